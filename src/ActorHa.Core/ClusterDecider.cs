@@ -39,6 +39,7 @@ public static class ClusterDecider
         VmRules.Take,
         VmRules.Start,
         StandbyRules.Empty,
+        PowerRules.Lapse,
         MemberRules.EndMaintenance,
         MemberRules.Forget,
         MemberRules.Tolerance,

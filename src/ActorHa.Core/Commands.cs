@@ -183,6 +183,7 @@ public static class CommandDecider
     private static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
+        if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} wants it off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host)) return Done($"{c.Host} is off already, proven");
         if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
         var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
@@ -197,7 +198,10 @@ public static class CommandDecider
         var isOn = c.Host == v.Self || v.Peer(c.Host).Verdict == Verdict.Alive;
         if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Done($"{c.Host} is alive");
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return No(why);
-        return Decision.Record("power on", $"{c.Operator} switches {c.Host} on", new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator));
+        var wait = Math.Ceiling(Strikes.Left(s, v, c.Host).TotalSeconds);
+        var when = wait > 0 ? $" in {wait:0} s, when no order to switch it off can take effect any more" : "";
+        var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
+        return Decision.Record("power on", $"{c.Operator} switches {c.Host} on{when}", order);
     }
 
     /// <summary>A person's word is a proof (docs/safety.md): refused while anything says that he may be wrong.</summary>

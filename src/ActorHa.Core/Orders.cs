@@ -23,6 +23,14 @@ public sealed record Orders(
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
 
+    /// <summary>Whether time alone may change them: an order to switch on waits for it.</summary>
+    internal static bool GoByTheClock(ClusterState s, View v)
+    {
+        foreach (var (_, h) in s.EachHost())
+            if (h.PowerOn?.Executor == v.Self) return true;
+        return !v.OnWithoutQuorum.IsEmpty;
+    }
+
     private static ImmutableSortedDictionary<VmName, VmOrder> VmOrders(ClusterState s, View v)
     {
         var orders = ImmutableSortedDictionary.CreateBuilder<VmName, VmOrder>();
@@ -53,7 +61,7 @@ public sealed record Orders(
         foreach (var (host, h) in s.EachHost())
         {
             if (MaySwitchOff(s, v, host, h)) orders[host] = Off(h.Request!, v);
-            else if (MaySwitchOn(v, h)) orders[host] = On(h.PowerOn!.Index, h);
+            else if (MaySwitchOn(s, v, host, h)) orders[host] = On(h.PowerOn!.Index, h);
             else if (MaySwitchOnAlone(s, v, host)) orders[host] = On(v.OnWithoutQuorum[host].Number, h);
         }
         return orders.ToImmutable();
@@ -74,17 +82,20 @@ public sealed record Orders(
         return v.Quorate;
     }
 
-    private static bool MaySwitchOn(View v, HostState h)
+    private static bool MaySwitchOn(ClusterState s, View v, MemberName host, HostState h)
     {
         if (h.PowerOn is not { } on || on.Executor != v.Self || !Mine(v, on.Run, on.Index)) return false;
         // Who is being switched off is not switched on.
-        return h.Request is null;
+        if (h.IsClosed) return false;
+        if (PowerRules.IsOvertaken(v, host, on)) return false;
+        return !Strikes.MayCome(s, v, host);
     }
 
     /// <summary>The one order that rests on no entry: the host may be what is missing for a majority.</summary>
     private static bool MaySwitchOnAlone(ClusterState s, View v, MemberName host) =>
         !v.Quorate
         && v.OnWithoutQuorum.ContainsKey(host)
+        && !Strikes.MayCome(s, v, host)
         && PowerRules.WhyNotWithoutQuorum(s, v, host) is null;
 
     private static FenceOrder Off(FenceRequest request, View v) => new(

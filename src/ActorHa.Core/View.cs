@@ -84,6 +84,9 @@ public sealed record View
     /// <summary>When entries were learned by this process, by index.</summary>
     public LearnedAt Learned { get; init; } = LearnedAt.Nothing;
 
+    /// <summary>The entry that ended the newest request against a host, whichever way, of those that this process has read.</summary>
+    public ImmutableSortedDictionary<MemberName, long> RequestEnded { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
+
     /// <summary>What the thread that holds this host's watchdog says of it.</summary>
     public WatchdogReport Watchdog { get; init; } = WatchdogReport.Closed;
 
@@ -127,6 +130,15 @@ public sealed record View
     /// joined nobody may say that it has been silent for as long as we have listened.
     /// </summary>
     public Instant HeardOf(PeerView peer) => peer.HeardAt ?? (peer.LifeLearned > Started ? peer.LifeLearned.Value : Started);
+
+    /// <summary>This process learns at that moment of the entry that leads from one state to the other.</summary>
+    public View Learn(ClusterState before, ClusterState after, Instant now)
+    {
+        var ended = RequestEnded;
+        foreach (var (host, h) in before.Hosts)
+            if (h.IsClosed && !after.Host(host).IsClosed) ended = ended.SetItem(host, after.Index);
+        return this with { Learned = Learned.Add(after.Index, now), RequestEnded = ended };
+    }
 
     /// <summary>Time since this process learned of the entry (at least; a restart begins anew).</summary>
     public TimeSpan SinceLearned(long index) => Now - Learned.Of(index, Now);

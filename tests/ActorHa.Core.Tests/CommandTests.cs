@@ -129,7 +129,7 @@ public sealed class CommandTests
         Closed().And(Fenced(A)).Commands(On(A)).ThenNothing("the recovery of lists is not recorded yet");
         var recovered = Closed().And(Fenced(A)).And(new VmWaiting(Lists, ""), new VmWaiting(Mail, ""), new VmWaiting(Tickets, ""), new VmWaiting(MonitorVm, ""));
         recovered.Commands(On(A)).ThenRecords<PowerOnOrdered>(o => o.Run == RunOf(B));
-        Assert.True(recovered.AndMine(new PowerOnOrdered(A, B, RunOf(B), Op)).Orders().Fences[A].SwitchOn);
+        Assert.True(recovered.AndMine(new PowerOnOrdered(A, B, RunOf(B), Op)).Later(13).Orders().Fences[A].SwitchOn);
         Assert.Empty(recovered.And(new PowerOnOrdered(A, B, RunOf(B), Op)).Orders().Fences);
     }
 

@@ -31,11 +31,11 @@ public sealed class DrillTests
         c.Later(0.5).AndMine(
             new FenceEnded(asked.Request, B, c.Index, true, "every SET was answered"),
             new HostFenced(asked.Request, B, I(1), Seen));
-        c.Decides().ThenBecause("proven off in its drill: witness switches it on").ThenRecords<PowerOnOrdered>();
+        c.Later(5).Decides().ThenBecause("proven off in its drill: witness switches it on").ThenRecords<PowerOnOrdered>();
         c.AndMine(new PowerOnOrdered(B, W, RunOf(W), Op));
         Assert.True(c.Orders().Fences[B].SwitchOn);
         c.AndMine(new PowerOnEnded(B, true, "reads on")).Decides().ThenNothing("it is off, and is to boot");
-        c.Later(30).And(Joins(B, 2)).Decides().ThenNothing("joined, not admitted yet");
+        c.Later(25).And(Joins(B, 2)).Decides().ThenNothing("joined, not admitted yet");
         c.Later(1).And(Admits(B, 2));
         var told = c.Decides().ThenBecause("drill of rainbowdash: good: proven off after 0.50 s").ThenBecause("joined at 30.50 s, admitted at 31.50 s")
             .ThenBecause("settle = 200ms is too short, set it to 300ms").ThenRecords<DrillEnded>(e => e is { Grade: DrillGrade.Good, Settle: { } s } && s == Sec(0.3));

@@ -171,14 +171,6 @@ public sealed class FenceWalkTests
             (report.Outcome, report.Sent, report.StrikesFor, report.Proof!.Visible));
     }
 
-    /// <summary>A host that had lost its power before shows nothing of what the order will do.</summary>
-    [Fact]
-    public void An_order_to_a_host_that_was_dark_before_may_still_strike()
-    {
-        var walk = new WalkBench().Off().Later(0.3).Hear(new FenceOrdered(WalkBench.Order())).Answered().Off();
-        Assert.Equal((FencerOutcome.Proven, Sec(2)), (Assert.Single(walk.Said).Outcome, walk.Said[0].StrikesFor));
-    }
-
     /// <summary>The first was dark 7.1 s after its answer: the second may be, too.</summary>
     [Fact]
     public void After_several_orders_the_report_says_for_how_long_one_may_strike()

@@ -27,7 +27,7 @@ public sealed class FoundBySimulationTests
         site.And(Joins(A, 2)).And(new FenceEnded(E(5), A, switching, true, "the request is over")).As(A, life: 2).Sees(B, Verdict.Alive, 0);
         site.Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now, hearsUs: v.Now)) });
         site.Decides().ThenRecordsNo<HostAdmitted>();
-        site.Later(2.1).Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now, hearsUs: v.Now)) });
+        site.Later(5.1).Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now, hearsUs: v.Now)) });
         site.Decides().ThenRecords<HostAdmitted>();
     }
 

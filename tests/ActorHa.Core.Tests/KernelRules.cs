@@ -409,7 +409,7 @@ public sealed partial class KernelRules
         c.And(new FenceDisputed(E(5), A)).Decides().ThenNothing("a SET against it may still take effect: request e5 stays open");
         c.Later(2).Decides().ThenRecords<FenceWithdrawn>();
         var answered = TheSite().And(Asks(A, B)).And(Switches(A, B));
-        answered.And(new FenceEnded(E(5), A, answered.Index, true, "stood down")).As(A).Later(2.1).Decides().ThenRecords<FenceWithdrawn>();
+        answered.And(new FenceEnded(E(5), A, answered.Index, true, "stood down")).As(A).Later(5.1).Decides().ThenRecords<FenceWithdrawn>();
     }
 
     // (14) stamp before the append
@@ -436,6 +436,6 @@ public sealed partial class KernelRules
         c.And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).And(new FenceEnded(E(5), A, switching, AllAnswered: false, "no answer")).As(A, life: 2);
         c.Decides().ThenNothing("not admitted yet");
         c.And(new FenceEnded(E(5), A, switching, AllAnswered: true, "answered")).Decides().ThenNothing("not admitted yet");
-        c.Later(2.1).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
+        c.Later(5.1).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
     }
 }

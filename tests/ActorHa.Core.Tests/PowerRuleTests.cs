@@ -12,7 +12,8 @@ public sealed class PowerRuleTests
     private static Case Recovered(PowerOnPolicy policy = PowerOnPolicy.On, string? person = null)
     {
         var c = TheSite(b => b.Policies = b.Policies with { PowerOnAfterFence = policy }).Sees(A, Verdict.PoweredOff)
-            .And(Asks(A, B, person: person), Switches(A, B)).AndMine(new HostFenced(E(5), A, I(1), Off));
+            .And(Asks(A, B, person: person), Switches(A, B));
+        c.AndMine(new FenceEnded(E(5), A, c.Index, true, "every SET was answered"), new HostFenced(E(5), A, I(1), Off)).Later(5);
         foreach (var (vm, epoch) in new[] { (Mail, 6), (Lists, 7) }) c.Runs(vm, B, epoch).Sees(vm, VmCondition.Running, epoch);
         return c.And(new VmWaiting(Tickets, "waits for memory: needs 128 MiB, rainbowdash has 64"), new VmWaiting(MonitorVm, "waits for its host applejack: not marked for failover"));
     }
@@ -77,7 +78,7 @@ public sealed class PowerRuleTests
     public void It_is_switched_on_where_it_was_proven_off()
     {
         var c = TheSite().And(Asks(A, B), Switches(A, B), new FenceLevelFailed(E(5), A, 0, "no answer"), new HostFenced(E(5), A, I(1), Off)).AndMine(new PowerOnOrdered(A, B, RunOf(B), "operator"));
-        Assert.Equal(1, c.Orders().Fences[A].Level);
+        Assert.Equal(1, c.Later(13).Orders().Fences[A].Level);
     }
 
     [Fact]
@@ -88,52 +89,6 @@ public sealed class PowerRuleTests
         c.Later(3601).As(A, life: 2).Sees(v => v with { Well = false }).Decides().ThenRecordsNo<HostReleased>();
         c.Sees(v => v with { Well = true, Peers = v.Peers.Clear() }).Decides().ThenRecordsNo<HostReleased>();
         c.As(A, life: 2).Decides().ThenRecords<HostReleased>(r => r.By == "time");
-    }
-
-    /// <summary>A slow chassis took several orders: the last ones would kill a host that is on again.</summary>
-    [Fact]
-    public void Power_comes_back_when_no_order_can_strike_any_more()
-    {
-        var site = TheSite().And(Asks(A, B)).AndMine(Switches(A, B));
-        site.AndMine(Ended(site), new HostFenced(E(5), A, I(1), Off))
-            .Sees(A, Reports(0, FencerOutcome.Proven) with { StrikesFor = Sec(7) });
-        ComesBackAfter(7, site);
-    }
-
-    /// <summary>What became of the order only its executor has seen.</summary>
-    [Fact]
-    public void A_member_that_did_not_switch_the_host_off_grants_the_device_its_patience()
-    {
-        var site = TheSite().As(W).And(Asks(A, B)).And(Switches(A, B));
-        ComesBackAfter(2, site.Enter(Ended(site), new HostFenced(E(5), A, I(1), Off)));
-    }
-
-    /// <summary>Its order has made the host dark 5.3 s later: that of who took over may need as long.</summary>
-    [Fact]
-    public void The_order_of_an_executor_that_died_says_how_long_the_next_one_may_need()
-    {
-        var site = TheSite().As(W).And(Asks(A, B), Switches(A, B)).Later(5).AndMine(Switches(A, W)).Later(0.3);
-        site.AndMine(Ended(site), new HostFenced(E(5), A, I(1), Off)).Sees(A, Reports(0, FencerOutcome.Proven));
-        ComesBackAfter(5.3, site);
-    }
-
-    /// <summary>Tried for minutes, the device was silent, not slow.</summary>
-    [Fact]
-    public void A_device_that_was_silent_for_long_keeps_nobody_without_power_for_as_long()
-    {
-        var site = TheSite().As(W).And(Asks(A, B), Switches(A, B)).Later(170).AndMine(Switches(A, W));
-        ComesBackAfter(20, site.AndMine(Ended(site), new HostFenced(E(5), A, I(1), Off)));
-    }
-
-    private static FenceEnded Ended(Case site) => new(E(5), A, site.Index, true, "every SET was answered");
-
-    private static void ComesBackAfter(double seconds, Case site)
-    {
-        site.Sees(A, Verdict.PoweredOff);
-        foreach (var vm in site.State.Vms.Keys) site.And(new VmWaiting(vm, ""));
-        var on = new PowerHost(A, true, false, "operator");
-        site.Later(seconds - 0.1).Commands(on).ThenNothing("an order to switch applejack off may still take effect");
-        site.Later(0.2).Commands(on).ThenRecords<PowerOnOrdered>();
     }
 
     [Fact]

@@ -137,6 +137,7 @@ public static class Directed
         .. DirectedHidden.All,
         .. DirectedStore.All,
         .. DirectedPeople.All,
+        .. DirectedPower.All,
     ];
 
     /// <summary>Plays those whose name holds a part; exit code 1 where something was found.</summary>

@@ -65,7 +65,7 @@ public sealed record SayFence(FencerReport Report) : FenceEffect;
 public sealed class FenceWalk(Timers timers, Instant started)
 {
     /// <summary>A level that proves nothing within so many patiences with one answer has failed.</summary>
-    internal const int Patiences = 10;
+    private const int Patiences = 10;
 
     private const int RoundsBeforeNextSet = 3;
     private const string OnlyItsAgent = "it answers, only its agent is away";
@@ -73,12 +73,6 @@ public sealed class FenceWalk(Timers timers, Instant started)
     /// <summary>A power supply goes down within tenths of a second: so long after a SET it is asked again soon.</summary>
     private static readonly TimeSpan Eager = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan EagerPause = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>
-    /// A chassis may cut the power seconds after it has answered. Another order would strike after the proof,
-    /// and kill a host that is on again.
-    /// </summary>
-    private static readonly TimeSpan Sluggish = TimeSpan.FromSeconds(5);
 
     // The target, as the journal and its watcher know it.
     private Timers _timers = timers;
@@ -306,18 +300,8 @@ public sealed class FenceWalk(Timers timers, Instant started)
         Read(now, todo);
     }
 
-    /// <summary>
-    /// One order was one darkness. Of several each may need as long as the first; where the host was dark before,
-    /// the order has shown nothing yet.
-    /// </summary>
-    private TimeSpan StrikesFor
-    {
-        get
-        {
-            if (_visible is not { } visible) return _timers.DevicePatience;
-            return _sent > 1 ? visible : TimeSpan.Zero;
-        }
-    }
+    /// <summary>Of several orders each may need as long as the first.</summary>
+    private TimeSpan StrikesFor => _sent > 1 ? _visible.GetValueOrDefault() : TimeSpan.Zero;
 
     private (Instant, Instant, PowerReading) Keep(PowerRead r, Instant now) =>
         _off is { } first && first.Reading.Source == r.Reading.Source ? first : (r.Asked, now, r.Reading);
@@ -335,7 +319,8 @@ public sealed class FenceWalk(Timers timers, Instant started)
             Say(todo, FencerOutcome.LevelFailed, $"{_sent} SET(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
             return;
         }
-        if (_rounds >= _untilSet && !(_isOnItsWay && !_order.SwitchOn && now - _setEnded < Sluggish))
+        // An order that was taken is given its time: another would strike after the proof.
+        if (_rounds >= _untilSet && !(_isOnItsWay && !_order.SwitchOn && now - _setEnded < Strikes.Sluggish))
         {
             // Answered and without effect: what is heard so long afterwards lives on, and can speak for itself.
             if (_order.StandDown && LivesSince(_setEnded + _timers.DevicePatience)) { StandDown(todo, "it is seen alive long after answered SETs"); return; }

@@ -8,47 +8,21 @@ internal static class PowerRules
     /// </summary>
     public static readonly TimeSpan WithoutQuorumAfter = TimeSpan.FromSeconds(60);
 
-    /// <summary>Why a host may not be switched on now; null when it may.</summary>
+    /// <summary>A fence has come and gone since the order: what was looked at before it was given holds no more.</summary>
+    public static bool IsOvertaken(View v, MemberName host, PowerOnOrder order) => v.RequestEnded.GetValueOrDefault(host) > order.Index;
+
+    /// <summary>Why a host may not be ordered on; null when it may.</summary>
     public static string? WhyNot(ClusterState s, View v, MemberName host)
     {
         if (WhyNever(s, v, host) is { } never) return never;
-        if (MayStrike(s, v, host)) return $"an order to switch {host} off may still take effect: its power comes back when none can";
         // Power-on only after the recovery is recorded: each VM running, waiting with its reason, or refused.
         var open = s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
         return open.Value is not null ? $"the recovery of {open.Key} is not recorded yet" : null;
     }
 
-    /// <summary>
-    /// Whether a device that is slow has an order of anybody's that may still cut the power of a host that comes on now. One that was lost
-    /// on its way may strike for much longer: a host comes on meanwhile, and waits with its VMs (rule 12).
-    /// </summary>
-    public static bool MayStrike(ClusterState s, View v, MemberName host)
-    {
-        var h = s.Host(host);
-        if (h.LastFenced == 0) return false;
-        var since = v.SinceLearned(h.LastFenced);
-        return since < KnownToStrike(s, v, host, h) || since < LeftToStrike(s, v, h);
-    }
-
-    /// <summary>Who proved the host off has seen what became of its orders; others grant the device what the configuration does.</summary>
-    private static TimeSpan KnownToStrike(ClusterState s, View v, MemberName host, HostState h)
-    {
-        if (!v.OwnEntries.Contains(h.LastFenced)) return s.Config.Timers.DevicePatience;
-        return v.Fencers.GetValueOrDefault(host) is { Outcome: FencerOutcome.Proven } report ? report.StrikesFor : TimeSpan.Zero;
-    }
-
-    /// <summary>
-    /// An executor that died, hung or was cut off has recorded no end of its orders. The first of them may be what made the host dark: then
-    /// the device needed so long for it, and may need as long for those that came after.
-    /// </summary>
-    private static TimeSpan LeftToStrike(ClusterState s, View v, HostState h)
-    {
-        if (h.OpenSwitches.IsEmpty || h.OpenSwitches.Min > h.LastFenced) return TimeSpan.Zero;
-        var took = v.Learned.Of(h.LastFenced, v.Now) - v.Learned.Of(h.OpenSwitches.Min, v.Now);
-        // After this the fencer calls a device failed.
-        var most = s.Config.Timers.DevicePatience * FenceWalk.Patiences;
-        return took < most ? took : most;
-    }
+    /// <summary>Why its power is held back for some seconds; null when it is not.</summary>
+    private static string? WhyNotYet(ClusterState s, View v, MemberName host) =>
+        Strikes.MayCome(s, v, host) ? $"an order to switch {host} off may still take effect: its power comes back when none can" : null;
 
     /// <summary>Why a host may not be switched on without quorum; null when it may: it only brings a member back, which starts nothing by itself.</summary>
     public static string? WhyNotWithoutQuorum(ClusterState s, View v, MemberName host)
@@ -103,6 +77,28 @@ internal static class PowerRules
         return null;
     }
 
+    /// <summary>An order of this member's that is not carried out says why: it waits, or it never will be.</summary>
+    public static Decision? Lapse(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (host, h) in s.EachHost())
+        {
+            if (h.PowerOn is not { } order || order.Executor != v.Self) continue;
+            // A drill gives its own order in that place.
+            if (h.Drill is not null) continue;
+            if (IsOvertaken(v, host, order)) return Drop(host, order, "a fence has overtaken it");
+            // Nobody knows how old it is: somebody may have their hands in the machine by now.
+            if (order.Run != v.Run) return Drop(host, order, $"the agent of {v.Self} has started anew");
+            if (WhyNotYet(s, v, host) is { } why) no.Say(host.Value, why);
+        }
+        return null;
+    }
+
+    /// <summary>Nothing more is sent by that order.</summary>
+    public static Decision Drop(MemberName host, PowerOnOrder order, string why) => Decision.Record(
+        "power-on",
+        $"the order of {order.Operator} to switch {host} on is dropped: {why}",
+        new PowerOnEnded(host, false, why));
+
     /// <summary>Policy: a host that was fenced gets its power back once its recovery is recorded; not one that is fenced again and again.</summary>
     public static Decision? Again(ClusterState s, View v, Refusals no)
     {
@@ -120,10 +116,12 @@ internal static class PowerRules
                     $"{host} was fenced {h.Fences} times: it stays off until released (actorha host release {host})");
                 continue;
             }
-            if (WhyNot(s, v, host) is { } why) { no.Say(host.Value, why); continue; }
+            if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
             // The surviving host switches; the witness comes in when nobody did.
-            var wait = Pause(s.Config.Timers, h.SwitchedOff!) + (v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter);
-            if (v.SinceLearned(h.SwitchedOff!.TriedIndex) < wait) { no.Say(host.Value, $"{host} is switched on by policy: waiting"); continue; }
+            var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
+            var waits = Strikes.MayCome(s, v with { Now = v.Now - turn }, host)
+                || v.SinceLearned(h.SwitchedOff!.TriedIndex) < Pause(s.Config.Timers, h.SwitchedOff) + turn;
+            if (waits) { no.Say(host.Value, $"{host} is switched on by policy: waiting"); continue; }
             if (v.IsHost && !s.Host(v.Self).IsFit) continue;
             return Decision.Record("power-on-again", $"{host} was fenced and its recovery is recorded: {v.Self} switches it on (policy)", new PowerOnOrdered(host, v.Self, v.Run, "policy"));
         }

@@ -310,9 +310,13 @@ public sealed partial class QuorumMind
     {
         // What it cannot read may have ended what it permitted itself: nothing of that goes on (found by the simulation). A life that is over still ends.
         if (_readOnly is not null) _view = _view with { OwnEntries = [], OnWithoutQuorum = _view.OnWithoutQuorum.Clear() };
-        // Orders follow from the state, the own entries and quorum alone, but for what was ordered without it.
-        if (_view.OnWithoutQuorum.IsEmpty && ReferenceEquals(_orderedBy.State, _state) && ReferenceEquals(_orderedBy.Own, _view.OwnEntries) && _orderedBy.Quorate == _view.Quorate) return;
-        _orderedBy = _view.OnWithoutQuorum.IsEmpty ? (_state, _view.OwnEntries, _view.Quorate) : (ClusterState.Empty, [], false);
+        // Orders follow from the state, the own entries and quorum alone, but for those to switch on.
+        var byTheClock = Orders.GoByTheClock(_state, _view);
+        var isAsBefore = ReferenceEquals(_orderedBy.State, _state)
+            && ReferenceEquals(_orderedBy.Own, _view.OwnEntries)
+            && _orderedBy.Quorate == _view.Quorate;
+        if (isAsBefore && !byTheClock) return;
+        _orderedBy = byTheClock ? (ClusterState.Empty, [], false) : (_state, _view.OwnEntries, _view.Quorate);
         var orders = Orders.Of(_state, _view);
         if (Same(orders, _orders)) return;
         _orders = orders;

@@ -184,6 +184,7 @@ public sealed partial class QuorumMind
     {
         // Watchers begin with the first configuration, which names whom they watch: nobody was listened to before.
         if (_state.ConfigNumber == 0) _view = _view with { Started = now };
+        var before = _state;
         (_state, _head) = (next, head);
         _feed = _feed.Folded(_head);
         _majority.HasRead(_head);
@@ -192,7 +193,7 @@ public sealed partial class QuorumMind
             Distrust($"entry {_head.Index} is another than the one this member has seen");
             return false;
         }
-        _view = _view with { Learned = _view.Learned.Add(_head.Index, now) };
+        _view = _view.Learn(before, next, now);
         return true;
     }
 

@@ -98,11 +98,11 @@ internal static class MemberRules
 
     /// <summary>
     /// True when no SET against the host can take effect any more: each was answered, or is older than it can live. A device
-    /// answers before the power is gone (found by the simulation): an answered one is waited for as long as for an answer.
+    /// answers before the power is gone: an answered one is waited for, too.
     /// </summary>
     public static bool Quiet(ClusterState s, View v, MemberName host) =>
         s.Host(host).OpenSwitches.All(i => v.SinceLearned(i) > s.Config.Timers.SetLifetime)
-        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > s.Config.Timers.DevicePatience);
+        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > Strikes.AfterAnswer(s.Config.Timers));
 
     /// <summary>Whether somebody has heard us lately; <paramref name="wellItself"/>: one that is well, and whose own beats reach us.</summary>
     private static bool SomebodyHearsUs(ClusterState s, View v, bool wellItself) =>

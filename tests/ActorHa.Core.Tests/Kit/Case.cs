@@ -49,8 +49,9 @@ internal sealed class Case
     /// <summary>One entry, by somebody else or by a process that did not learn its outcome.</summary>
     public Case Enter(params Event[] events)
     {
+        var before = State;
         State = State.Evolve(events, State.Index + 1);
-        View = View with { Learned = View.Learned.Add(State.Index, View.Now) };
+        View = View.Learn(before, State, View.Now);
         return this;
     }
 

@@ -17,7 +17,12 @@ internal static class ChassisFaults
             (w.Chassis.Holds, w.Chassis.HoldsFor) = (true, TimeSpan.FromSeconds(1 + (f.Salt % 160)));
             return () => (w.Chassis.Holds, w.Chassis.HoldsFor) = (false, null);
         }),
-        new("power off takes long", "chassis", 2, Whom.Nobody, (w, _, f) => { w.Chassis.OffLatency = TimeSpan.FromMilliseconds(f.Salt % 1800); return () => w.Chassis.OffLatency = TimeSpan.FromMilliseconds(20); }),
+        new("power off takes long", "chassis", 2, Whom.Nobody, (w, _, f) =>
+        {
+            // Less than the 5 s that are granted to any device, also on a clock that is a tenth too quick.
+            w.Chassis.OffLatency = TimeSpan.FromMilliseconds(f.Salt % 4400);
+            return () => w.Chassis.OffLatency = TimeSpan.FromMilliseconds(20);
+        }),
         new("odd readings", "chassis", 4, Whom.Nobody, (w, _, f) => { w.Chassis.Odd = new[] { Power.Standby, Power.Absent, Power.Unknown, Power.On }[f.Salt % 4]; return () => w.Chassis.Odd = null; }),
         new("one false off", "chassis", 3, Whom.Nobody, (w, _, _) => { w.Chassis.LieOnce(); return null; }),
         new("blade switches itself on", "chassis", 4, Whom.Nobody, (w, _, f) => { w.Chassis.OnAgain = TimeSpan.FromMilliseconds(20 + (f.Salt % 1000)); return () => w.Chassis.OnAgain = null; }),

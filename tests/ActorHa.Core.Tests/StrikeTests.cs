@@ -1,0 +1,164 @@
+using static ActorHa.Core.Tests.Case;
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>Power comes back only when no order to switch off can strike any more, and then it does.</summary>
+public sealed class StrikeTests
+{
+    private static readonly PowerHost On = new(A, true, false, "operator");
+
+    [Fact]
+    public void An_order_to_switch_on_is_taken_at_once_and_says_what_it_waits_for()
+    {
+        var site = Recovered(ProvenOff()).Later(1);
+        site.Commands(On).ThenBecause("operator switches applejack on in 4 s, when no order to switch it off can take effect any more");
+        Ordered(site).Decides().ThenSays("its power comes back when none can", alarm: false);
+        site.Later(4.1).Decides().ThenSaysNo("its power comes back when none can");
+        Assert.Equal("operator switches applejack on", site.Commands(On).Findings.Next!.Because);
+    }
+
+    /// <summary>The host may have been dark before, or have gone dark by itself.</summary>
+    [Fact]
+    public void Who_saw_the_host_go_dark_waits_all_the_same() => ComesBackAfter(5, ProvenOff().Sees(A, Reports(0, FencerOutcome.Proven)));
+
+    [Fact]
+    public void So_does_a_member_that_did_not_switch_it_off() => ComesBackAfter(5, ProvenOff().As(W));
+
+    [Fact]
+    public void A_device_that_is_configured_to_be_slower_is_waited_for_longer() => ComesBackAfter(9, ProvenOff(patience: 9));
+
+    [Fact]
+    public void So_is_one_that_was_seen_to_be_slower() =>
+        ComesBackAfter(7, ProvenOff().Sees(A, Reports(0, FencerOutcome.Proven) with { StrikesFor = Sec(7) }));
+
+    /// <summary>6 s until it misses its majority, 2 s for its last order's way, 5 s for the device.</summary>
+    [Theory]
+    [InlineData(Proof.Device)]
+    [InlineData(Proof.Person)]
+    [InlineData("watchdog")]
+    public void An_executor_that_recorded_no_end_may_have_sent_until_after_the_proof(string method) =>
+        ComesBackAfter(13, Switched().As(W).Later(100).And(FencedBy(method)));
+
+    /// <summary>It has not read the entry that ended the request, and counts from its own start.</summary>
+    [Fact]
+    public void An_agent_that_began_from_its_copy_waits_for_that_executor_too() =>
+        ComesBackAfter(13, Switched().As(W).And(FencedBy(Proof.Person)).Sees(v => v with { RequestEnded = v.RequestEnded.Clear() }));
+
+    [Fact]
+    public void An_order_that_was_lost_long_ago_does_not_shorten_the_wait_for_a_newer_one()
+    {
+        var site = Switched().And(Switches(A, W));
+        var ended = Ended(site);
+        ComesBackAfter(13, site.And(FencedBy(Proof.Person)).Later(20).And(ended));
+    }
+
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(false, 13)]
+    public void A_host_that_rebooted_under_the_order_is_not_switched_on_before_that_is_over(bool answered, int seconds)
+    {
+        var site = Switched();
+        var ended = Ended(site) with { AllAnswered = answered };
+        ComesBackAfter(seconds, site.Later(30).And(Joins(A, 2), ended));
+    }
+
+    [Fact]
+    public void Nor_is_it_admitted()
+    {
+        var site = Switched();
+        site.And(Joins(A, 2), Ended(site));
+        site.Later(4.9).As(A, life: 2).Decides().ThenRecordsNo<HostAdmitted>();
+        site.Later(0.2).As(A, life: 2).Decides().ThenRecords<HostAdmitted>();
+    }
+
+    [Fact]
+    public void A_host_that_nobody_has_switched_off_is_switched_on_at_once() =>
+        Assert.True(Ordered(TheSite().Sees(A, Verdict.PoweredOff)).Orders().Fences[A].SwitchOn);
+
+    [Theory]
+    [InlineData("rainbowdash", 5)]
+    [InlineData("witness", 10)]
+    public void Policy_waits_too_and_the_surviving_host_comes_first(string member, int seconds)
+    {
+        var site = Recovered(ProvenOff(policy: PowerOnPolicy.On).As(new(member)));
+        site.Later(seconds - 0.1).Decides().ThenRecordsNo<PowerOnOrdered>();
+        site.Later(0.2).Decides().ThenRecords<PowerOnOrdered>();
+    }
+
+    [Fact]
+    public void Without_quorum_a_very_slow_device_is_waited_for_beyond_the_minute()
+    {
+        var site = Recovered(ProvenOff(patience: 70))
+            .Sees(v => v with { Quorate = false, NotQuorateSince = v.Now })
+            .Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, new("operator", -1)) });
+        Assert.Empty(site.Later(69.9).Orders().Fences);
+        Assert.True(site.Later(0.2).Orders().Fences[A].SwitchOn);
+    }
+
+    /// <summary>It would come before the recovery is recorded, past a quarantine, and against a later order to switch off.</summary>
+    [Fact]
+    public void An_order_that_a_fence_has_overtaken_is_dropped()
+    {
+        var site = Ordered(TheSite().Sees(A, Verdict.Silent)).And(Asks(A, B));
+        Assert.Empty(site.Orders().Fences);
+        Recovered(site.And(Switches(A, B), FencedBy(Proof.Device))).Later(100);
+        Assert.Empty(site.Orders().Fences);
+        site.Decides().ThenBecause("the order of operator to switch applejack on is dropped: a fence has overtaken it");
+        Assert.Contains(site.Settle(), e => e is PowerOnEnded { Done: false });
+        Assert.True(Ordered(site).Orders().Fences[A].SwitchOn);
+    }
+
+    [Fact]
+    public void That_fails_no_drill()
+    {
+        var site = Ordered(TheSite().Sees(A, Verdict.Silent)).And(Asks(A, B), new DrillBegan(A, E(5), B, "operator"), Switches(A, B));
+        Recovered(site.And(Ended(site), FencedBy(Proof.Device))).Decides().ThenNothing("switched on when no order can strike any more");
+        site.Later(5.1).Decides().ThenRecords<PowerOnOrdered>();
+    }
+
+    [Fact]
+    public void An_order_that_waits_ends_with_its_agent_and_the_next_one_says_so()
+    {
+        var site = Ordered(Recovered(ProvenOff())).And(new AgentStarted(B, RunOf(B, 2), "1"));
+        site.As(W).Decides().ThenRecordsNo<PowerOnEnded>();
+        site.As(B, run: 2).Decides().ThenBecause("is dropped: the agent of rainbowdash has started anew");
+    }
+
+    [Fact]
+    public void Power_off_takes_an_order_back_that_waits()
+    {
+        var site = Ordered(Recovered(ProvenOff()));
+        var taken = site.Commands(On with { On = false }).ThenBecause("is dropped: operator wants it off");
+        Assert.Empty(site.AndMine([.. taken.Findings.Next!.Events]).Later(100).Orders().Fences);
+    }
+
+    private static Case Switched(double patience = 2, PowerOnPolicy policy = PowerOnPolicy.StayOff) => TheSite(b =>
+    {
+        b.Timers = b.Timers with { DevicePatience = Sec(patience) };
+        b.Policies = b.Policies with { PowerOnAfterFence = policy };
+    }).And(Asks(A, B)).AndMine(Switches(A, B));
+
+    private static Case ProvenOff(double patience = 2, PowerOnPolicy policy = PowerOnPolicy.StayOff)
+    {
+        var site = Switched(patience, policy);
+        return site.AndMine(Ended(site), FencedBy(Proof.Device));
+    }
+
+    private static FenceEnded Ended(Case site) => new(E(5), A, site.Index, true, "every SET was answered");
+
+    private static HostFenced FencedBy(string method) => new(E(5), A, I(1), new Proof(method, []));
+
+    /// <summary>No VM is left to be recovered.</summary>
+    private static Case Recovered(Case site) =>
+        site.Sees(A, Verdict.PoweredOff).With(s => s with { Vms = s.Vms.Clear(), Config = s.Config with { Vms = s.Config.Vms.Clear() } });
+
+    private static Case Ordered(Case site) => site.AndMine([.. site.Commands(On).ThenRecords<PowerOnOrdered>().Findings.Next!.Events]);
+
+    private static void ComesBackAfter(double seconds, Case site)
+    {
+        Ordered(Recovered(site));
+        Assert.Empty(site.Later(seconds - 0.1).Orders().Fences);
+        Assert.True(site.Later(0.2).Orders().Fences[A].SwitchOn);
+    }
+}
