@@ -29,6 +29,12 @@ public static class DirectedPower
             A(w).PowerOff(fence: false);
             AtTheOrder(w, () => Insists(w, w["witness"]));
         }),
+        Late("a person wants the host on before anybody has taken its VMs", w =>
+        {
+            w["witness"].Command(On(w) with { On = false, Force = true });
+            B(w).CrashAgent(TimeSpan.FromSeconds(10));
+            AtTheOrder(w, () => Insists(w, w["witness"]));
+        }),
         Late("an order to switch on is overtaken by a fence", w =>
         {
             w.Chassis.Silent = true;

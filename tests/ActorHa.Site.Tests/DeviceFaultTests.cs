@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using ActorHa.Ports.Api;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -69,6 +71,19 @@ public sealed class DeviceFaultTests(ShippedSite site, ITestOutputHelper output)
         Assert.Single(await EventsAsync("witness"), e => e is { Name: "HostFenced", Host: "applejack" });
         // The configuration as it was.
         await RenewAsync();
+    }
+
+    /// <summary>The host is dark before the order: nothing that is read shows whether the chassis has struck yet.</summary>
+    [SiteFact]
+    public async Task Case_28_a_host_that_is_ordered_on_at_once_gets_its_power_when_no_order_can_strike()
+    {
+        var dark = Stopwatch.StartNew();
+        await Lab.PowerOffAsync("applejack");
+        await UntilAsync("the proof", async () => (await EventsAsync("witness")).Any(e => e.Name == "HostFenced"));
+        await Site.CommandAsync(ApiContract.Power, new PowerCommand("applejack", PowerAction.On, "test", false));
+        await UntilAsync("its power", async () => !await IsOffAsync("applejack"));
+        Assert.True(dark.Elapsed > TimeSpan.FromSeconds(5), $"on after {dark.Elapsed}");
+        await EndOrRenewAsync();
     }
 
     private async Task NothingBeforeTheTruthAsync(string fault, string value)

@@ -77,9 +77,16 @@ public sealed partial class Audit
     /// <summary>
     /// I3: without an entry a host is ordered on only where we have switched it off (what a person or a failure has darkened
     /// stays dark until that is recorded), and only by who has read nothing for a whole minute that a majority recorded.
+    /// Never by an entry that is older than a proof which its writer has read.
     /// </summary>
     public void Ordered(SimMember by, Orders orders)
     {
+        foreach (var (host, order) in orders.Fences.Where(o => o.Value is { SwitchOn: true, Switch: > 0 }))
+        {
+            Checks++;
+            if (order.Switch < by.Mind!.State.Host(host).LastFenced)
+                Breach("I3", $"{by.Name} switches {host} on by an order from before its fence");
+        }
         foreach (var host in orders.Fences.Where(o => o.Value.Switch < 0).Select(o => o.Key))
         {
             Checks++;
