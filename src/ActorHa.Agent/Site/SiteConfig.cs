@@ -21,6 +21,8 @@ internal static class SiteConfig
 
     // Akka's wheel wakes a thread at each tick, also at rest: nothing here needs it more often. One thread for each way of the sockets.
     // A connection on which nothing comes is given up soon: after a cut of a minute the kernel tries an old one again only a minute later.
+    // Each speaks on a connection of its own. Once a peer has called, Akka never reads its own connection to that peer again: a peer that
+    // went on speaking there, its call having timed out, would not be heard for as long as both live.
     private static readonly Config Tuning = ConfigurationFactory.ParseString("""
         akka {
           loglevel = ERROR
@@ -34,6 +36,7 @@ internal static class SiteConfig
             allow-weakly-up-members = 3s
           }
           remote {
+            use-passive-connections = off
             retry-gate-closed-for = 1s
             transport-failure-detector.acceptable-heartbeat-pause = 10s
             log-remote-lifecycle-events = off

@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text.Json;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Site;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using Akka.Actor;
+using Akka.Remote;
+using Akka.Remote.Transport;
 using Xunit.Abstractions;
 using static ActorHa.Agent.Tests.Site.SiteBench;
 
@@ -19,7 +22,7 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
     private readonly ConcurrentDictionary<MemberName, Decided?> _say = new();
     private readonly ConcurrentQueue<string> _asked = new();
     private readonly Dictionary<MemberName, SiteOrders> _orders = [];
-    private readonly Guest _guest = new();
+    private readonly Dictionary<MemberName, Guest> _guests = new() { [A] = new(), [B] = new(), [W] = new() };
 
     public async Task InitializeAsync()
     {
@@ -28,12 +31,10 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
             var desk = new CommandDesk(TimeSpan.FromSeconds(20));
             desk.Quorum = _minds.ActorOf(Props.Create(() => new Mind(this, member, desk)));
             _orders[member] = new SiteOrders(desk, Read, () => _bench[member].Now, m => m != W);
-            _bench.Start(member, tenants: member == A ? [_orders[member], _guest] : [_orders[member]]);
+            _bench.Start(member, tenants: [_orders[member], _guests[member]]);
         }
         await _bench.TogetherAsync(A, B, W);
-        // Two that call each other at the same time drop one of the connections, with what was just said on it.
-        foreach (var member in new[] { B, W })
-            while (!await AnswersAsync(member)) _bench.Log.Say("test", $"{member} is asked again");
+        foreach (var member in new[] { B, W }) await UntilAnsweredAsync(member);
     }
 
     public async Task DisposeAsync() => await _bench.DisposeAsync();
@@ -109,17 +110,61 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
         Assert.Equal(["rainbowdash: ann"], _asked);
     }
 
+    /// <summary>
+    /// A busy machine's call that comes through after it was given up. Akka reads its own connection to the caller no more from then on.
+    /// </summary>
+    [Theory]
+    [InlineData("applejack", "rainbowdash")]
+    [InlineData("rainbowdash", "applejack")]
+    public async Task A_second_connection_that_ends_at_once_leaves_nobody_deaf(string from, string to)
+    {
+        var room = _guests[new(from)].Room!;
+        var second = await CallAsync(room, new(to));
+        await Task.Delay(500);
+        second.Disassociate("given up", room.Actors.Log);
+        await Task.Delay(500);
+        await UntilAnsweredAsync(B);
+    }
+
+    /// <summary>A handshake may time out on a busy machine.</summary>
+    private static async Task<AssociationHandle> CallAsync(SiteRoom room, MemberName to, int tries = 5)
+    {
+        try
+        {
+            return await TransportOf(room).Associate(room.AddressOf(to));
+        }
+        catch (AkkaException) when (tries > 1)
+        {
+            return await CallAsync(room, to, tries - 1);
+        }
+    }
+
+    /// <summary>Akka has no public way to a second connection.</summary>
+    private static Transport TransportOf(SiteRoom room)
+    {
+        var remoting = ((IRemoteActorRefProvider)((ExtendedActorSystem)room.Actors).Provider).Transport;
+        var field = remoting.GetType().GetField("_transportMapping", BindingFlags.NonPublic | BindingFlags.Instance)!;
+        var pair = ((System.Collections.IDictionary)field.GetValue(remoting)!).Values.Cast<IEnumerable<object>>().Single().Single();
+        return (Transport)pair.GetType().GetProperty("ProtocolTransport")!.GetValue(pair)!;
+    }
+
     private const string Order = """{"host":"applejack","action":"off","operator":"ann","force":false}""";
 
     private Task<CommandResult> OffAsync(MemberName at) => _orders[at].GiveAsync(ApiContract.Power, Order, Read(ApiContract.Power, Order));
 
-    private Task<T> AskAsync<T>(object message) => _guest.Room!.Find(B, "orders")!.Ask<T>(message, TimeSpan.FromSeconds(20));
+    private Task<T> AskAsync<T>(object message) => _guests[A].Room!.Find(B, "orders")!.Ask<T>(message, TimeSpan.FromSeconds(20));
+
+    /// <summary>What is said while a connection is being made may be lost.</summary>
+    private async Task UntilAnsweredAsync(MemberName member)
+    {
+        for (var asked = 1; !await AnswersAsync(member); asked++) Assert.True(asked < 20, $"{member} never answers\n{_bench.Log}");
+    }
 
     private async Task<bool> AnswersAsync(MemberName member)
     {
         try
         {
-            await _guest.Room!.Find(member, "orders")!.Ask<Turn>(new TurnAsked(), TimeSpan.FromSeconds(2));
+            await _guests[A].Room!.Find(member, "orders")!.Ask<Turn>(new TurnAsked(), TimeSpan.FromSeconds(2));
             return true;
         }
         catch (AskTimeoutException)
