@@ -57,6 +57,32 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
         await EndAsync();
     }
 
+    /// <summary>Either holds the storage alone: the order of our own scopes, and the unit for those of other hypervisors.</summary>
+    [SiteTheory]
+    [InlineData("systemctl stop actorha-storage")]
+    [InlineData("sed -i /^After=/d /etc/systemd/system/actorha-vm-.scope.d/order.conf")]
+    public async Task At_a_shutdown_the_storage_goes_after_the_guests(string withoutTheOther)
+    {
+        await ShellAsync(withoutTheOther);
+        await MountAsync("/bin/true");
+        await UntilAsync("the storage", async () => await StorageAsync() == "active");
+        Assert.Equal("4", await ShellAsync("systemctl restart storage; cat /var/lib/guests-left"));
+        await Lab.ShutdownAsync("applejack");
+        await EndAsync();
+        Assert.Equal("0", await ShellAsync("cat /var/lib/guests-left"));
+    }
+
+    [SiteFact]
+    public async Task An_agent_starts_beside_a_mount_that_hangs()
+    {
+        await ShellAsync("systemctl stop actorha-storage");
+        await MountAsync("/bin/sleep 1000");
+        await RestartAgentAsync();
+        Assert.Equal("activating", await StorageAsync());
+        await ShellAsync("systemctl stop storage");
+        await EndAsync();
+    }
+
     [SiteFact]
     public async Task A_host_that_loses_its_power_is_recovered_from()
     {
@@ -95,6 +121,20 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
             && (await Lab.AskAsync("inside", "applejack", "systemctl", "show", "--property=ActiveState", "--value", "actorha-agent")).Text.Trim() == "active");
         return after;
     }
+
+    /// <summary>A unit in the place of a network mount, until the host's next boot. It notes how many guests run as it goes.</summary>
+    private Task<string> MountAsync(string mounts) => ShellAsync($"""
+        cd /run/systemd/system
+        printf '%s\n' [Unit] Wants=storage.service After=storage.service >remote-fs.target
+        printf '%s\n' [Service] Type=oneshot RemainAfterExit=yes 'ExecStart={mounts}' \
+          'ExecStop=/bin/sh -c "readlink /proc/*/exe | grep qemu-system | wc -l >/var/lib/guests-left"' >storage.service
+        systemctl daemon-reload
+        systemctl start --no-block remote-fs.target
+        """);
+
+    private Task<string> StorageAsync() => ShellAsync("systemctl show --property=ActiveState --value storage");
+
+    private async Task<string> ShellAsync(string script) => (await Lab.AskAsync("inside", "applejack", "sh", "-ec", script)).Text.Trim();
 
     private async Task<int> AgentAsync(string host) => (await Lab.StatusAsync())[host].Process("agent")?.Pid ?? 0;
 

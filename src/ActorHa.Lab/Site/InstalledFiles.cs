@@ -37,6 +37,7 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
             File.WriteAllText(Path.Combine(units, $"{service}.service.d", "lab.conf"), DropIn(service["actorha-".Length..], paths.Logs(member.Name)));
         }
         if (member.Slot is null) return;
+        File.WriteAllText(Path.Combine(units, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
         Directory.CreateDirectory(Path.Combine(units, "actorha-vm-.scope.d"));
         File.WriteAllText(Path.Combine(units, "actorha-vm-.scope.d", "order.conf"), SiteFiles.Resource("order.conf"));
     }
