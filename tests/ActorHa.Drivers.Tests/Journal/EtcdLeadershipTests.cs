@@ -180,6 +180,18 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         }
     }
 
+    /// <summary>Found later, one damaged member raises the alarm CORRUPT, and no member takes a write.</summary>
+    [Fact]
+    public void A_member_is_checked_for_damage_at_its_start_only()
+    {
+        string[] files = ["actorha-etcd.service", "etcd.env.example"];
+        var checks = files.SelectMany(file => File.ReadLines(Programs.InRepository($"ops/systemd/{file}")))
+            .Where(line => !line.StartsWith('#'))
+            .Where(line => line.Contains("corrupt", StringComparison.OrdinalIgnoreCase)
+                || line.Contains("hash", StringComparison.OrdinalIgnoreCase));
+        Assert.Contains("--experimental-initial-corrupt-check=true", Assert.Single(checks), StringComparison.Ordinal);
+    }
+
     [NeedsFact("etcd")]
     public async Task The_units_flags_are_understood_by_the_installed_etcd()
     {

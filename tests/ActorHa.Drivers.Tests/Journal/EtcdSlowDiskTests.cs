@@ -79,6 +79,26 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
         await beating;
     }
 
+    /// <summary>Else a living host whose agent is away would count as silent, and be switched off.</summary>
+    [NeedsFact("etcd strace")]
+    public async Task A_probe_is_answered_while_the_disk_is_waited_for()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=500 --election-timeout=5000");
+        await using var members = new EtcdMembers(cluster.Options(EtcdCluster.Names[0]));
+        await Eventually.TrueAsync(() => new EtcdLeadership(members).MoveToAsync(EtcdCluster.Names[0]), "leader at a quick disk");
+        var probe = new EtcdPeerProbe(members);
+        using var slow = cluster.SlowDisk(Witness, TimeSpan.FromSeconds(4));
+        using var enough = new CancellationTokenSource();
+        var beating = BeatAsync(new EtcdJournalStore(members, "test"), enough.Token);
+        for (var i = 1; i <= 35; i++)
+        {
+            Assert.True(await probe.AnswersAsync(Witness, TimeSpan.FromSeconds(3), default), $"probe {i} is not answered");
+            await Task.Delay(400);
+        }
+        await enough.CancelAsync();
+        await beating;
+    }
+
     /// <summary>What agents write at rest: without it no disk would be measured.</summary>
     private static async Task BeatAsync(EtcdJournalStore store, CancellationToken over)
     {
