@@ -19,6 +19,24 @@ public static class SecretCheck
         return settings.Cluster == config.Name ? [.. Missing(file, "member", own, settings, config)] : [];
     }
 
+    /// <summary>Password files that an editor may have spoiled; none where the member's files are not all here.</summary>
+    /// <param name="file">A member's own file.</param>
+    /// <param name="folder">Where it lies: its relative paths count from there.</param>
+    /// <param name="files">Null = the file system.</param>
+    public static IEnumerable<HoconError> Oddities(HoconDocument file, string folder, IMemberFiles? files = null)
+    {
+        if (MemberSettingsReader.Read(file, folder, files).Settings is not { } settings) yield break;
+        var secrets = SiteFileCheck.Inside(file.Root.Fields["member"].Value, "secrets");
+        foreach (var (name, secret) in settings.Secrets)
+        {
+            if ((secrets as HoconObject)?.Fields.GetValueOrDefault($"{name}-file") is not { } named) continue;
+            if (SavedPassword.Oddity(secret.RevealText()) is not { } oddity) continue;
+            yield return new(
+                named.Value.Origin, $"member.secrets.{name}-file", $"a password that may not be meant so: {oddity}",
+                "the password alone, in UTF-8", "it is used as it stands");
+        }
+    }
+
     /// <summary>What one part of a file says too little of.</summary>
     /// <param name="file">The file.</param>
     /// <param name="key">The part's key.</param>

@@ -35,9 +35,10 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
     public Secret? ReadHexKey(Section section, string key, int leastBytes)
     {
         if (ReadFile(section, key) is not { } secret) return null;
-        var text = secret.RevealText();
+        var text = secret.RevealText().Trim();
         if (text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit) && text.Length / 2 >= leastBytes) return new(Convert.FromHexString(text));
-        section.Refuse(key, text.All(char.IsAsciiHexDigit) ? $"a key of {text.Length} hexadecimal digits" : "a key that is not hexadecimal",
+        var found = text.All(char.IsAsciiHexDigit) ? $"a key of {text.Length} hexadecimal digits" : "a key that is not hexadecimal";
+        section.Refuse(key, SavedPassword.Oddity(text) is { } oddity ? $"{found}: {oddity}" : found,
             $"at least {2 * leastBytes} hexadecimal digits, an even number", "openssl rand -hex 32 writes one");
         return null;
     }

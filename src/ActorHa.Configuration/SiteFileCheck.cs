@@ -21,7 +21,7 @@ public static class SiteFileCheck
         if (!document.Root.Fields.TryGetValue("members", out var members)) return [];
         if (members.Value is not HoconObject parts) return [new(members.Value.Origin, "members", members.Value.Describe(), "an object with each member's own part")];
         var errors = new List<HoconError>();
-        var well = new List<(Origin At, MemberSettings Settings)>();
+        var well = new List<(HoconField Part, MemberSettings Settings)>();
         foreach (var (name, part) in parts.Fields)
         {
             var alone = HoconObject.Empty(part.KeyOrigin);
@@ -31,16 +31,18 @@ public static class SiteFileCheck
             if (config is not null) errors.AddRange(Compare(name, part.KeyOrigin, settings, config));
             if (config is not null) doubts?.Warn(SecretCheck.Missing(document, $"members.{name}", part, settings, config));
             if (doubts is not null) NameServers.LookAtMember(part.KeyOrigin, settings, doubts);
-            well.Add((part.KeyOrigin, settings));
+            well.Add((part, settings));
         }
         // All on one machine is a site for trying things out.
-        if (well.Exists(m => !IPAddress.IsLoopback(m.Settings.Heartbeat.Listen.Address)))
-            errors.AddRange(well.Where(m => IsNowhere(m.Settings.Heartbeat.Listen.Address)).Select(m => new HoconError(
-                m.At,
-                $"members.{m.Settings.Name}.heartbeat.listen",
-                $"{m.Settings.Heartbeat.Listen.Address}",
-                "an address that the other members reach")));
-        return [.. errors, .. well.SelectMany(m => Addresses(m.At, m.Settings, well.Select(w => w.Settings)))];
+        var isSpread = well.Exists(m => !IPAddress.IsLoopback(m.Settings.Heartbeat.Listen.Address));
+        var unreached = well.ToLookup(m => isSpread && IsNowhere(m.Settings.Heartbeat.Listen.Address));
+        errors.AddRange(unreached[true].Select(m => new HoconError(
+            ListenOf(m.Part).Origin,
+            $"members.{m.Settings.Name}.heartbeat.listen",
+            $"{m.Settings.Heartbeat.Listen.Address}",
+            "an address that the other members reach")));
+        // Nobody is told to send to such an address.
+        return [.. errors, .. well.SelectMany(m => Addresses(m.Part.KeyOrigin, m.Settings, unreached[false].Select(w => w.Settings)))];
     }
 
     /// <summary>What keeps the agent from starting, or from being heard, whose own file this is; none where it is nobody's.</summary>
@@ -62,6 +64,12 @@ public static class SiteFileCheck
                 .Select(e => e with { Key = $"member{e.Key[$"members.{name}".Length..]}" }),
         ];
     }
+
+    private static HoconValue ListenOf(HoconField part) => Inside(Inside(part.Value, "heartbeat"), "listen");
+
+    /// <summary>What a key of an object says; the object itself where the key is left out.</summary>
+    internal static HoconValue Inside(HoconValue value, string key) =>
+        (value as HoconObject)?.Fields.GetValueOrDefault(key)?.Value ?? value;
 
     private static bool IsNowhere(IPAddress address) =>
         IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);

@@ -163,6 +163,8 @@ public sealed class Section
         switch (Value(key))
         {
             case HoconList list:
+                // In a broken text its items may be what could not be read: one error for one fault.
+                if (list.Items.IsEmpty && reader.Broken) bad.Add(key);
                 return list.Items;
             case null:
                 Missing(key, form);

@@ -26,6 +26,10 @@ public sealed class FenceAgentReaderTests
     [InlineData("agent = ipmilan", "c.conf:11:54: cluster.devices.ipmi.agent: found ipmilan, expected the name of an agent: fence_ and a-z, 0-9, _ and -")]
     [InlineData("agent = \"fence_x/../sh\"", "c.conf:11:54: cluster.devices.ipmi.agent: found \"fence_x/../sh\", expected the name of an agent: fence_ and a-z, 0-9, _ and -")]
     [InlineData("agent = fence_scsi", "c.conf:11:54: cluster.devices.ipmi.agent: found fence_scsi, expected an agent that cuts a host's power (it cuts the host from its storage; the host runs on)")]
+    [InlineData(
+        "agent = fence_aws_vpc_net",
+        "c.conf:11:54: cluster.devices.ipmi.agent: found fence_aws_vpc_net, expected an agent that cuts a host's power "
+        + "(it cuts the instance from its network; it runs on)")]
     [InlineData("agent = fence_t, patience = 31s", "c.conf:11:74: cluster.devices.ipmi.patience: found 31s, expected from 1s to 30s")]
     [InlineData("agent = fence_t, password = x", "c.conf:11:63: cluster.devices.ipmi.password: found a password, expected none here: member.secrets in each member's own file (this configuration is copied to every member and kept in the journal for ever)")]
     [InlineData("agent = fence_t, options { snmp_priv_passwd = x }", "c.conf:11:73: cluster.devices.ipmi.options.snmp_priv_passwd: found a password, expected none here: member.secrets in each member's own file (this configuration is copied to every member and kept in the journal for ever)")]

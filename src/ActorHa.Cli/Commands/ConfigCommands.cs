@@ -37,7 +37,9 @@ internal static class ConfigCommands
     {
         var path = Path.GetFullPath(file);
         var isHere = path == call.Terminal.Host.At(OwnFile);
-        var wrong = SiteFileCheck.OfOwn(document, Path.GetDirectoryName(path) ?? "", config, isHere)
+        var folder = Path.GetDirectoryName(path) ?? "";
+        Warn(call, SecretCheck.Oddities(document, folder));
+        var wrong = SiteFileCheck.OfOwn(document, folder, config, isHere)
             .Where(e => told.All(t => (t.Origin, t.Expected) != (e.Origin, e.Expected)))
             .ToList();
         Warn(call, wrong);

@@ -83,7 +83,8 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     /// Whether the agent is there, knows its options, reads this plug and finds it in its list. That the plug is the host's
     /// no agent can say: <see cref="ProtectionCheck.Shown"/> leaves that to whoever knows whether the host lives.
     /// </summary>
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) => _check.RunAsync(patience, cancel);
+    public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        _unit.Hint.AddTo(await _check.RunAsync(patience, cancel));
 
     /// <summary>Nothing: the unit is shared by its plugs.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -45,6 +45,8 @@ public sealed class FenceAgentUnit : IAsyncDisposable
 
     internal Redactor Redactor { get; }
 
+    internal PasswordHint Hint => new(_secrets.Values);
+
     /// <summary>The fence device of one plug.</summary>
     /// <param name="plug">As the device names it; <c>-</c> where it has but one.</param>
     /// <exception cref="FormatException">It is no plug's name.</exception>

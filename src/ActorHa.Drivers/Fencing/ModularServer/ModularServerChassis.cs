@@ -20,6 +20,7 @@ public sealed class ModularServerChassis : IAsyncDisposable
         ModularServerOptions options, string password, TimeProvider? time = null, string? privacyPassword = null)
     {
         Options = options;
+        Hint = new([password, privacyPassword]);
         Time = time ?? BootClock.Instance;
         manager = new SnmpManager(options.Address, new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword), time: Time);
     }
@@ -39,6 +40,8 @@ public sealed class ModularServerChassis : IAsyncDisposable
     internal SnmpManager Manager => manager;
 
     internal TimeProvider Time { get; }
+
+    internal PasswordHint Hint { get; }
 
     /// <summary>The fence device of one slot.</summary>
     /// <param name="plug">The slot's number, <c>1</c> to <c>6</c>, as the configuration writes it.</param>

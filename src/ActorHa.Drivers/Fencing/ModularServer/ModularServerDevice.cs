@@ -77,8 +77,8 @@ public sealed class ModularServerDevice : IFenceDevice
     /// Whether power can be read, and whether the slot is the host's: the slot's network addresses against the host's
     /// own. Whether the user may *write* cannot be known without switching; only a drill shows it.
     /// </summary>
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
-        check.RunAsync(hostMacs, patience, cancel);
+    public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        chassis.Hint.AddTo(await check.RunAsync(hostMacs, patience, cancel));
 
     /// <summary>Nothing: the chassis is shared by its slots, and closed by whoever opened it.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

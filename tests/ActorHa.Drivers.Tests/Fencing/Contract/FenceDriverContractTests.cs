@@ -108,6 +108,15 @@ public sealed class FenceDriverContractTests
             Assert.True(world.HasPower);
         });
 
+    /// <summary>Some devices answer a wrong password with silence.</summary>
+    [NeedsFact(Programs, root: true), Trait("Needs", "root")]
+    public Task A_check_that_fails_says_what_is_odd_about_the_password() => Each(Short, async (world, device) =>
+    {
+        world.Darken();
+        var check = await device.CheckAsync(Macs, Short, default);
+        Assert.EndsWith("(look at the password: it ends with a blank)", check.Detail, StringComparison.Ordinal);
+    }, new Secret("switchThePower "));
+
     [Fact]
     public async Task A_device_that_cannot_be_made_answers_with_the_reason()
     {
@@ -125,12 +134,12 @@ public sealed class FenceDriverContractTests
 
     private static Task Each(Func<DriverWorld, IFenceDevice, Task> act) => Each(Patience, act);
 
-    private static async Task Each(TimeSpan granted, Func<DriverWorld, IFenceDevice, Task> act)
+    private static async Task Each(TimeSpan granted, Func<DriverWorld, IFenceDevice, Task> act, Secret? password = null)
     {
         foreach (var driver in DeviceRegistry.Drivers)
         {
             await using var world = DriverWorld.Of[driver](granted);
-            await using var registry = new DeviceRegistry(Settings(world.Password)) { AgentFolder = world.AgentFolder };
+            await using var registry = new DeviceRegistry(Settings(password ?? world.Password)) { AgentFolder = world.AgentFolder };
             var config = new DeviceConfig(driver, world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal));
             await using var device = registry.Make("dev", config, "1");
             Assert.True(device is not NoDevice, device.Name);

@@ -1,0 +1,15 @@
+using ActorHa.Configuration;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Fencing;
+
+/// <summary>A device says "wrong password" at best, and the file looks right: a check that fails says what is odd about it.</summary>
+internal sealed class PasswordHint(IEnumerable<string?> passwords)
+{
+    private readonly string? _oddity = passwords.Select(SavedPassword.Oddity).FirstOrDefault(odd => odd is not null);
+
+    /// <summary>The check, with the hint where the password may be why it has failed.</summary>
+    public ProtectionCheck AddTo(ProtectionCheck check) => _oddity is not null && check is { Ready: false, Wrong: false }
+        ? check with { Detail = $"{check.Detail} (look at the password: {_oddity})" }
+        : check;
+}
