@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorHa.Agent.Os;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
@@ -27,12 +26,8 @@ public sealed class DiskWatch(MemberName member, IReadOnlyList<NeededFolder> fol
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
 
-    /// <summary>Between two trials whether something can be written: each wears a memory card a little.</summary>
-    private static readonly TimeSpan TryEvery = TimeSpan.FromMinutes(1);
-
     private readonly Func<string, FileSystem?> _look = look ?? FileSystem.Of;
     private readonly Dictionary<string, string> _refusals = [];
-    private long? _tried;
 
     /// <summary>What is wrong, as last seen.</summary>
     public IReadOnlyList<AlarmDto> Alarms { get; private set; } = [];
@@ -48,7 +43,7 @@ public sealed class DiskWatch(MemberName member, IReadOnlyList<NeededFolder> fol
     public void Look()
     {
         var seen = folders.Select(f => (Folder: f, Disk: TryLook(f.Path))).ToList();
-        if (_tried is not { } at || Stopwatch.GetElapsedTime(at) >= TryEvery) Try();
+        Try();
         var disks = seen.Where(s => s.Disk is not null).GroupBy(s => s.Disk!.Mount);
         Alarms = [.. disks.Select(d => Judge(d.First().Disk!, [.. d.Select(s => s.Folder)])).OfType<AlarmDto>()];
     }
@@ -84,10 +79,9 @@ public sealed class DiskWatch(MemberName member, IReadOnlyList<NeededFolder> fol
         ? $"du -axm {disk.Mount} | sort -n | tail shows what takes it"
         : "journalctl --vacuum-size=100M and apt-get clean make room";
 
-    /// <summary>A disk that fails, or a quota, shows only when something is written.</summary>
+    /// <summary>A disk that fails, or a quota, shows only when something is written: ext4 may stop and still say "rw".</summary>
     private void Try()
     {
-        _tried = Stopwatch.GetTimestamp();
         _refusals.Clear();
         foreach (var folder in folders.Where(f => f.IsOwn && Directory.Exists(f.Path)))
             if (WhyNotWritten(folder.Path) is { } why) _refusals[folder.Path] = why;

@@ -44,6 +44,19 @@ public sealed class DiskWatchTests
         Assert.Contains("is read-only: journalctl -k says why", stopped, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_disk_that_takes_no_write_is_told_at_the_next_look_though_the_kernel_calls_it_writable()
+    {
+        using var folder = new TempFolder();
+        var watch = new DiskWatch(Self, [new(folder.Path, "the agent's state", true)], _ => Disk(20_000, 10_000));
+        watch.Look();
+        Assert.Empty(watch.Alarms);
+        // In the place of the trial's file: not even root can write that.
+        Directory.CreateDirectory(Path.Combine(folder.Path, ".written"));
+        watch.Look();
+        Assert.Equal("disk-read-only", Assert.Single(watch.Alarms).Name);
+    }
+
     [Theory]
     [InlineData(100, 25)]
     [InlineData(1000, 200)]
