@@ -115,11 +115,29 @@ public sealed class StatusTests
     [Theory]
     [InlineData("no-tolerance", ExitCodes.NotWell)]
     [InlineData("large-packets", ExitCodes.NotWell)]
+    [InlineData("etcd-silent", ExitCodes.NotWell)]
+    [InlineData("read-only", ExitCodes.NotWell)]
+    [InlineData("degraded", ExitCodes.NotWell)]
     [InlineData("slow-disk", ExitCodes.Ok)]
+    [InlineData("certificate", ExitCodes.Ok)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Alarms = [new(alarm, "a sentence")] };
+        Assert.Equal(code, (await Run.Plain(agent, "status")).Code);
+    }
+
+    /// <summary>Nobody fences it, and every VM runs: but no host is left to take them.</summary>
+    [Theory]
+    [InlineData("silent", ExitCodes.NotWell)]
+    [InlineData("powered-off", ExitCodes.NotWell)]
+    [InlineData("agent-silent", ExitCodes.NotWell)]
+    [InlineData("unknown", ExitCodes.Ok)]
+    public async Task A_host_that_is_gone_exits_4_though_it_had_no_VM(string verdict, int code)
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        var members = Samples.Well.Members.Select(m => m.Name == "rainbowdash" ? m with { Verdict = verdict } : m);
+        agent.Answers["GET /status"] = Samples.Well with { Members = [.. members] };
         Assert.Equal(code, (await Run.Plain(agent, "status")).Code);
     }
 

@@ -73,7 +73,7 @@ public static class DirectedPower
         };
     }
 
-    /// <summary>A person asks four times a second until the order has struck, and at every moment between a join and its first beat.</summary>
+    /// <summary>A person asks four times a second until the order has struck, and all the time just after a join.</summary>
     private static void Insists(WorldModel w, SimMember at)
     {
         for (var seconds = 0.0; seconds < 4; seconds += 0.25) In(w, seconds, () => at.Command(On(w)));

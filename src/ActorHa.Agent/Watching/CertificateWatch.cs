@@ -16,6 +16,10 @@ public sealed class CertificateWatch
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
 
+    /// <summary>Connections that stand outlive their certificates: all seems well.</summary>
+    private static readonly AlarmDto NoTolerance =
+        new("no-tolerance", "a certificate is not valid: no tolerance left, a connection that ends cannot be made again");
+
     private readonly MemberName _self;
     private readonly TlsFiles? _files;
     private readonly Func<IReadOnlyDictionary<MemberName, CertificateTerm>> _shown;
@@ -37,8 +41,8 @@ public sealed class CertificateWatch
     /// <summary>What is wrong with this member's files, or soon will be. Waits for no disk: the mind's pulses say it.</summary>
     public IReadOnlyList<AlarmDto> Own => [.. Judge(_own)];
 
-    /// <summary>The same of all certificates that are known here.</summary>
-    public IReadOnlyList<AlarmDto> All => [.. Judge(Known).Distinct()];
+    /// <summary>The same of all certificates that are known here, and what follows where one is not valid.</summary>
+    public IReadOnlyList<AlarmDto> All => [.. Judge(Known).Distinct().Concat(WhyNobodyAnswers is null ? [] : [NoTolerance])];
 
     /// <summary>What ends this, or keeps it from beginning, is why nobody answers; null where no certificate is to blame.</summary>
     public string? WhyNobodyAnswers

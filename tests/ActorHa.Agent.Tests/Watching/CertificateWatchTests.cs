@@ -49,6 +49,15 @@ public sealed class CertificateWatchTests : IDisposable
         Assert.StartsWith("the certificate of witness expired on ", Watch().WhyNobodyAnswers, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(-1, true)]
+    public void No_tolerance_is_left_from_its_end_on(int minutesLeft, bool isSaid)
+    {
+        _shown = new(_time.GetUtcNow().AddDays(-9), _time.GetUtcNow().AddMinutes(minutesLeft));
+        Assert.Equal(isSaid, Watch().All.Any(a => a.Name == "no-tolerance"));
+    }
+
     [Fact]
     public void A_machine_that_boots_in_the_past_is_told_from_one_with_an_old_certificate()
     {
