@@ -53,7 +53,7 @@ public static class FailoverBench
         await RestoreAsync(site);
         return
         [
-            ("noticed", r.Noticed), ("committed", r.Committed), ("proven off", r.Proven),
+            ("fault made", reply.Milliseconds), ("noticed", r.Noticed), ("committed", r.Committed), ("proven off", r.Proven),
             ("started", r.Started), ("started, all", r.AllStarted), ("guest alive", r.GuestAlive),
             ("asked → decided", r.Decided), ("asked → journal", r.Journalled),
         ];
