@@ -173,18 +173,32 @@ public static class CommandDecider
         var h = s.Host(host);
         if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
         if (host == v.Self) return NotHere($"{host} cannot switch itself off through the proof: ask another member");
-        if (!h.IsLiving) return No($"{host} is off already, proven");
+        if (!h.IsLiving) return No(WhyNotOff(s, v, host) ?? $"{host} is off already, proven");
         if (h.IsClosed) return No($"{host} is being fenced already");
         if (FenceRules.Brake(s, host) is { } brake) return No(brake);
         if (v.IsHost && !s.Host(v.Self).IsFit) return NotHere($"{v.Self} is not admitted, or closed: ask another member");
         return Arming.WhyNot(s, host) is { Length: > 0 } why ? No($"{host} is not protected: {why}") : null;
     }
 
+    /// <summary>Why a host without a life in the journal may have power all the same; null while its proof is the last word.</summary>
+    private static string? WhyNotOff(ClusterState s, View v, MemberName host)
+    {
+        const string Help = "it can be switched off at its device, or from here when it has joined";
+        var h = s.Host(host);
+        if (h.Joined == Incarnation.None) return $"{host} has never joined: {Help}";
+        var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
+        var wasSwitchedOn = endedByDevice && h.SwitchedOff is null;
+        // For a moment the watcher's reading is older than the proof.
+        var readsOn = v.Peer(host).Power == Power.On && v.SinceLearned(h.LastFenced) > s.Config.Timers.DevicePatience;
+        return wasSwitchedOn || readsOn ? $"{host} has got power since it was proven off: {Help}" : null;
+    }
+
     private static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
         if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} wants it off");
-        if (isOff && s.Config.Hosts.ContainsKey(c.Host)) return Done($"{c.Host} is off already, proven");
+        if (isOff && s.Config.Hosts.ContainsKey(c.Host))
+            return WhyNotOff(s, v, c.Host) is { } why ? No(why) : Done($"{c.Host} is off already, proven");
         if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
         var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
         if (owned.Count > 0 && !c.Force) return No($"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");

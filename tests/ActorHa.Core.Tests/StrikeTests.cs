@@ -133,6 +133,26 @@ public sealed class StrikeTests
         Assert.Empty(site.AndMine([.. taken.Findings.Next!.Events]).Later(100).Orders().Fences);
     }
 
+    [Fact]
+    public void A_host_that_was_switched_on_and_boots_is_not_called_off() =>
+        Ordered(Recovered(ProvenOff())).Later(6).AndMine(new PowerOnEnded(A, true, "on"))
+            .Commands(On with { On = false }).ThenNothing("applejack has got power since it was proven off");
+
+    [Theory]
+    [InlineData(0.3, Power.On, "applejack is off already, proven")]
+    [InlineData(60, Power.Off, "applejack is off already, proven")]
+    [InlineData(60, Power.On, "applejack has got power since it was proven off")]
+    public void Nor_is_one_that_the_device_reads_on_after_the_proof(double later, Power read, string answer) =>
+        ProvenOff().Later(later).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false }).ThenNothing(answer);
+
+    [Fact]
+    public void Nor_one_that_never_joined()
+    {
+        var third = new MemberName("pinkiepie");
+        TheSite(b => b.Hosts[third] = new HostConfig(64, []))
+            .Commands(On with { Host = third, On = false }).ThenNothing("pinkiepie has never joined");
+    }
+
     private static Case Switched(double patience = 2, PowerOnPolicy policy = PowerOnPolicy.StayOff) => TheSite(b =>
     {
         b.Timers = b.Timers with { DevicePatience = Sec(patience) };
