@@ -102,7 +102,7 @@ public static class ClusterConfigReader
             doubts.Warn(choices.OriginOf("freeze-at-most"), choices.PathOf("freeze-at-most"),
                 "a limit, and shutdown = release", "shutdown = freeze",
                 "VMs that start elsewhere at once wait for nobody");
-        var devices = DeviceReader.Read(cluster);
+        var devices = DeviceReader.Read(cluster, doubts);
         var hosts = ReadHosts(cluster, devices, timers);
         var witnesses = ReadWitnesses(cluster, hosts);
         var entries = cluster.NamedEntries("vms", Reference.Template("vm"));

@@ -15,7 +15,7 @@ internal static class DeviceReader
         ["modular-server"] = ModularServer,
     };
 
-    public static ImmutableSortedDictionary<string, DeviceConfig> Read(Section cluster)
+    public static ImmutableSortedDictionary<string, DeviceConfig> Read(Section cluster, Doubts doubts)
     {
         var devices = ImmutableSortedDictionary.CreateBuilder<string, DeviceConfig>(StringComparer.Ordinal);
         // Which defaults hold depends on the driver, and only the entry itself says which that is.
@@ -31,6 +31,7 @@ internal static class DeviceReader
             else
             {
                 devices.Add(name, new(driver, read(section).ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal)));
+                if (driver == "modular-server") LookAtPort(section, devices[name], doubts);
                 continue;
             }
             devices.Add(name, new("", ImmutableSortedDictionary<string, string>.Empty)); // known by name, so that plugs are not blamed
@@ -60,6 +61,16 @@ internal static class DeviceReader
         var privacy = Word(section, "privacy", "AES", "DES");
         if (level == "authPriv") yield return ("privacy", privacy);
         if (section.Value("serial") is not null) yield return ("serial", section.Parsed("serial", "a serial of 1 to 16 characters", t => t.Trim().Length is > 0 and <= 16 ? t : null) ?? "");
+    }
+
+    /// <summary>An address in brackets is read with a port behind it, too, which nobody uses.</summary>
+    private static void LookAtPort(Section section, DeviceConfig device, Doubts doubts)
+    {
+        var (address, port) = (device.Options["address"], device.Options["port"]);
+        if (address.Split("]:") is not [_, var written]) return;
+        if (written == port) return;
+        doubts.Warn(section.OriginOf("address"), section.PathOf("address"), address, $"the address alone, and port = {written}",
+            $"the chassis is asked at port {port}");
     }
 
     internal static void RefusePassword(Section section, string key)

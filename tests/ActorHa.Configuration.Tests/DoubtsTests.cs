@@ -84,6 +84,16 @@ public sealed class DoubtsTests
         Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains(warning, StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("[fd00:41::2]:1161", true)]
+    [InlineData("[fd00:41::2]:161", false)]
+    [InlineData("fd00:41::2:1161", false)]
+    public void A_port_behind_the_address_of_a_chassis_is_not_dropped_without_a_word(string address, bool warns)
+    {
+        var read = Read($"devices {{ ims {{ driver = modular-server, user = u, address = \"{address}\" }} }} }}");
+        Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is asked at port 161", StringComparison.Ordinal)));
+    }
+
     private static Doubts Read(string rest)
     {
         var read = ClusterConfigReader.Parse(Head + rest, "c.conf");
