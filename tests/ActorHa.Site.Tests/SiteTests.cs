@@ -35,7 +35,11 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
         _began = Stopwatch.GetTimestamp();
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public Task DisposeAsync()
+    {
+        if (site.IsUnfinished) site.KeepLogs();
+        return Task.CompletedTask;
+    }
 
     protected void Say(string text) =>
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(_began).TotalSeconds,7:0.00} s  {text}"));

@@ -64,6 +64,17 @@ public abstract class SiteUnderTest : IAsyncLifetime
         IsUnfinished = false;
     }
 
+    /// <summary>Copies the logs to where the next site does not overwrite them.</summary>
+    public void KeepLogs()
+    {
+        var kept = Path.Combine($"{Paths.Dir}-failed", $"{DateTime.UtcNow:yyyyMMdd-HHmmss}");
+        Directory.CreateDirectory(kept);
+        File.Copy(Paths.Log, Path.Combine(kept, "lab.log"), overwrite: true);
+        foreach (var host in new DirectoryInfo(Paths.Home("")).EnumerateDirectories())
+            foreach (var log in new DirectoryInfo(Paths.Logs(host.Name)).EnumerateFiles())
+                log.CopyTo(Path.Combine(kept, $"{host.Name}-{log.Name}"), overwrite: true);
+    }
+
     /// <summary>Whole again, as at first: everything on, joined, protected, running; the VMs that recover elsewhere back on applejack.</summary>
     public async Task RestoreAsync()
     {
