@@ -13,6 +13,8 @@ public sealed class NodeWatcherActor(PeerWatch watch, WatcherParts parts, ILogge
     // The system's timers count whole milliseconds: one that is a little early must not turn in a hot loop.
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(200);
+    // With the 400 ms between two questions this is as long as an answer holds.
+    private static readonly TimeSpan LatestAnswer = TimeSpan.FromMilliseconds(800);
     private readonly WatchTick _tick = new();
     private Verdict _said = Verdict.Unheard;
 
@@ -29,10 +31,7 @@ public sealed class NodeWatcherActor(PeerWatch watch, WatcherParts parts, ILogge
         var (ask, seen, news) = watch.Receive(message, now);
         if (message is WatchTick) Rest();
         if (parts.AsksPower && ask.HasFlag(WatchAsk.Power)) parts.Fencer()?.Tell(new PowerWanted(Self));
-        if (ask.HasFlag(WatchAsk.Probe))
-            Pipe(
-                async ct => new ProbeAnswered(now, await parts.Probe.AnswersAsync(watch.Peer, ProbePatience, ct)),
-                _ => new ProbeAnswered(now, false));
+        if (ask.HasFlag(WatchAsk.Probe)) Probe(now);
         if (seen is not null)
         {
             parts.Show(seen);
@@ -42,6 +41,14 @@ public sealed class NodeWatcherActor(PeerWatch watch, WatcherParts parts, ILogge
         if (news.Verdict != _said) WatcherLog.Verdict(log, watch.Peer, news.Verdict, news.Evidence);
         _said = news.Verdict;
         parts.Quorum.Tell(new PeerSaid(watch.Peer, news));
+    }
+
+    /// <summary>"No" comes soon, for a recovery waits for it. A starved host's "yes" counts also behind it, and outranks it.</summary>
+    private void Probe(Instant now)
+    {
+        var no = new ProbeAnswered(now, false);
+        After(ProbePatience, no);
+        Pipe(async ct => new ProbeAnswered(now, await parts.Probe.AnswersAsync(watch.Peer, LatestAnswer, ct)), _ => no);
     }
 
     /// <summary>Beats come ten times a second and wake it by themselves: it looks by the clock only when they may be missing.</summary>

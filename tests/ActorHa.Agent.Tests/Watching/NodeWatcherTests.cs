@@ -41,6 +41,24 @@ public sealed class NodeWatcherTests
         Assert.True(stage.Probed > 0);
     }
 
+    [Fact]
+    public async Task A_starved_host_that_answers_late_is_not_silent()
+    {
+        using var stage = new WatcherStage(asksPower: false) { AnswersAfter = TimeSpan.FromMilliseconds(700) };
+        var verdicts = await stage.VerdictsAsync(TimeSpan.FromSeconds(5));
+        Assert.DoesNotContain(Verdict.Silent, verdicts);
+        Assert.Equal(Verdict.AgentSilent, verdicts[^1]);
+    }
+
+    [Fact]
+    public async Task A_host_without_power_is_not_waited_for_so_long()
+    {
+        using var stage = new WatcherStage(asksPower: true) { AnswersAfter = TimeSpan.MaxValue };
+        await stage.VerdictsAsync(LookAfter);
+        stage.ReadsOff();
+        Assert.Contains(Verdict.PoweredOff, await stage.VerdictsAsync(TimeSpan.FromMilliseconds(200)));
+    }
+
     /// <summary>A watcher of a host; its fencer and its mind are probes.</summary>
     private sealed class WatcherStage : IDisposable, IPeerProbe
     {
@@ -50,6 +68,7 @@ public sealed class NodeWatcherTests
         private readonly TestProbe _fencer;
         private readonly IActorRef _watcher;
         private long _sequence;
+        private int _waiting;
 
         public WatcherStage(bool asksPower)
         {
@@ -64,6 +83,19 @@ public sealed class NodeWatcherTests
 
         public int Probed { get; private set; }
 
+        /// <summary>How long the host's etcd needs; null = it refuses at once.</summary>
+        public TimeSpan? AnswersAfter { get; init; }
+
+        public void ReadsOff() => _watcher.Tell(new PowerAnswered(_clock.Now, new PowerReading(Power.Off, "chassis", "")));
+
+        public async Task<List<Verdict>> VerdictsAsync(TimeSpan during)
+        {
+            var step = TimeSpan.FromMilliseconds(50);
+            var told = new List<Walk>();
+            for (var past = TimeSpan.Zero; past < during; past += step) told.AddRange(await LaterAsync<Walk>(step));
+            return [.. told.Select(w => ((TargetSeen)w.Message).View.Verdict)];
+        }
+
         public Instant Beat()
         {
             var at = _clock.Now;
@@ -76,18 +108,31 @@ public sealed class NodeWatcherTests
         /// <summary>Moves time on, and takes what the fencer was told.</summary>
         public async Task<IReadOnlyList<T>> LaterAsync<T>(TimeSpan by)
         {
-            await _stage.SettledAsync();
+            await SettledAsync();
             _time.Advance(by);
-            await _stage.SettledAsync();
+            await SettledAsync();
             return [.. _fencer.Told().OfType<T>()];
         }
 
-        public Task<bool> AnswersAsync(MemberName peer, TimeSpan patience, CancellationToken cancel)
+        public async Task<bool> AnswersAsync(MemberName peer, TimeSpan patience, CancellationToken cancel)
         {
             Probed++;
-            return Task.FromResult(false);
+            if (AnswersAfter is not { } needed) return false;
+            var answer = new TaskCompletionSource<bool>();
+            using var timer = _time.CreateTimer(End, null, needed < patience ? needed : patience, Timeout.InfiniteTimeSpan);
+            Interlocked.Increment(ref _waiting);
+            return await answer.Task;
+
+            void End(object? state)
+            {
+                Interlocked.Decrement(ref _waiting);
+                answer.SetResult(needed < patience);
+            }
         }
 
         public void Dispose() => _stage.Dispose();
+
+        private Task SettledAsync() =>
+            Eventually.True(() => Volatile.Read(ref _waiting) == _stage.Mind.Unfinished, "all is done but what waits for time");
     }
 }
