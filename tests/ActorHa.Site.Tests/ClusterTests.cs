@@ -121,9 +121,10 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
         var good = await File.ReadAllTextAsync(file);
         try
         {
+            await StopAsync("rainbowdash");
             var end = DateTimeOffset.UtcNow.AddSeconds(40);
             Replace(file, EndingAt(end, good));
-            await Lab.RestartAsync("rainbowdash", "agent");
+            await Lab.StartAsync("rainbowdash", "agent");
             await RunAsync("rainbowdash");
             await TogetherAsync(Soon, All);
             const string Ended = "rainbowdash.crt is a certificate that ended";
