@@ -139,6 +139,13 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
         }
         Say("renewed");
         await TogetherAsync(Soon, All);
+        // Connections that stand have outlived the old one: only new ones show which it has.
+        foreach (var member in All)
+        {
+            Say((await Lab.KillAsync(member, "etcd")).Text);
+            await Task.Delay(TimeSpan.FromSeconds(8));
+            await RunAsync(All);
+        }
         await HarmlessAsync(before);
     }
 

@@ -27,15 +27,51 @@ public sealed class EtcdCertificateTests
         Assert.DoesNotContain(other, later.Members.Keys);
     }
 
-    private static void Expire(EtcdTls files, string authorityKey)
+    [NeedsFact("etcd openssl")]
+    public async Task A_renewed_certificate_is_shown_at_the_next_connection_and_half_a_file_changes_nothing()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(tls: true);
+        var files = cluster.TlsOf(new("pinkiepie"));
+        Expire(files, Path.Combine(cluster.Pki, "ca.key"));
+        await Task.Delay(TimeSpan.FromSeconds(1)); // its life, where etcd was quick to start
+        await using var members = new EtcdMembers(cluster.Options() with { Tls = files });
+        using var meter = new EtcdMeter(cluster.Endpoint(0), files);
+        Task<int> AnsweringAsync() => members.ConnectAsync(TimeSpan.FromSeconds(5), default);
+        Assert.Equal(0, await AnsweringAsync());
+
+        Programs.Run(Programs.InRepository("ops/make-certificates"), cluster.Pki, "pinkiepie");
+        await Eventually.TrueAsync(async () => await AnsweringAsync() == 3, "answers to the renewed one");
+        await meter.ReadAsync(default);
+        Assert.NotNull(meter.Now);
+
+        await File.WriteAllTextAsync(files.CertFile, "-----BEGIN CERT");
+        foreach (var channel in members.Channels) channel.HangUp();
+        await Eventually.TrueAsync(async () => await AnsweringAsync() == 3, "answers to the last whole one");
+    }
+
+    [NeedsTheory("etcd openssl")]
+    [InlineData(null, 3)]
+    [InlineData("2.5.29.17", 2)] // its names and addresses
+    public async Task A_member_is_believed_only_at_an_address_that_its_certificate_names(string? without, int believed)
+    {
+        await using var cluster = await EtcdCluster.StartAsync(tls: true);
+        Reissue(cluster.TlsOf(EtcdCluster.Names[1]), Path.Combine(cluster.Pki, "ca.key"), TimeSpan.FromDays(30), without);
+        await using var members = new EtcdMembers(cluster.Options());
+        await Eventually.TrueAsync(async () => await members.ConnectAsync(TimeSpan.FromSeconds(5), default) == believed, "such answers");
+    }
+
+    private static void Expire(EtcdTls files, string authorityKey) => Reissue(files, authorityKey, TimeSpan.FromSeconds(1), null);
+
+    private static void Reissue(EtcdTls files, string authorityKey, TimeSpan life, string? without)
     {
         using var authority = X509Certificate2.CreateFromPemFile(files.CaFile, authorityKey);
         using var old = X509CertificateLoader.LoadCertificateFromFile(files.CertFile);
         using var key = System.Security.Cryptography.ECDsa.Create();
         key.ImportFromPem(File.ReadAllText(files.KeyFile));
         var request = new CertificateRequest(old.SubjectName, key, System.Security.Cryptography.HashAlgorithmName.SHA256);
-        foreach (var extension in old.Extensions.Where(e => e.Oid?.Value != "2.5.29.35")) request.CertificateExtensions.Add(extension);
-        using var ended = request.Create(authority, authority.NotBefore, authority.NotBefore.AddSeconds(1), [1, 2, 3, 4]);
-        File.WriteAllText(files.CertFile, ended.ExportCertificatePem());
+        foreach (var extension in old.Extensions.Where(e => e.Oid?.Value != "2.5.29.35"))
+            if (extension.Oid?.Value != without) request.CertificateExtensions.Add(extension);
+        using var made = request.Create(authority, authority.NotBefore, authority.NotBefore + life, [1, 2, 3, 4]);
+        File.WriteAllText(files.CertFile, made.ExportCertificatePem());
     }
 }

@@ -1,8 +1,5 @@
 using System.Diagnostics;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using ActorHa.Core;
 using ActorHa.Drivers.Journal.Etcd.Wire;
 using Grpc.Core;
@@ -18,7 +15,6 @@ internal sealed class EtcdChannel : IDisposable
 {
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
-    private readonly X509Certificate2Collection _certificates = [];
     /// <summary>Longest answer taken, in bytes: a wrong length must not eat the agent's memory.</summary>
     private const int LongestMessage = 64 * 1024 * 1024;
 
@@ -28,10 +24,12 @@ internal sealed class EtcdChannel : IDisposable
     public EtcdChannel(EtcdEndpoint endpoint, EtcdTls? tls, TimeSpan connectTimeout)
     {
         Name = endpoint.Name;
+        // The socket is kept so that HangUp ends the connection at once; disposing the handler would wait for the streams in use.
+        var dialer = new EtcdDialer(endpoint, tls) { Connected = socket => Volatile.Write(ref _socket, socket) };
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = connectTimeout,
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = dialer.ConnectAsync,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             PooledConnectionLifetime = Timeout.InfiniteTimeSpan,
             EnableMultipleHttp2Connections = false,
@@ -42,11 +40,6 @@ internal sealed class EtcdChannel : IDisposable
             // No HTTP/2 pings: etcd hangs up on a client that pings an idle connection (grpc-keepalive-min-time 5 s, and
             // never without a stream). EtcdMembers asks for the members instead, which a frozen process cannot answer.
         };
-        if (endpoint.Address.Scheme == Uri.UriSchemeHttps)
-        {
-            var files = tls ?? throw new ArgumentException($"{endpoint.Address} needs certificates", nameof(tls));
-            handler.SslOptions = SslOptions(files, _certificates);
-        }
         _channel = GrpcChannel.ForAddress(endpoint.Address, new GrpcChannelOptions
         {
             HttpHandler = handler,
@@ -136,7 +129,6 @@ internal sealed class EtcdChannel : IDisposable
     {
         HangUp();
         _channel.Dispose();
-        foreach (var certificate in _certificates) certificate.Dispose();
     }
 
     private static async Task AskAsync(
@@ -154,23 +146,6 @@ internal sealed class EtcdChannel : IDisposable
         }
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancel);
-            // Kept so that HangUp ends the connection at once; disposing the handler would wait for the streams in use.
-            Volatile.Write(ref _socket, socket);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
     private static EtcdCallException Explain(Exception fault, bool late, TimeSpan patience)
     {
         if (late)
@@ -179,33 +154,5 @@ internal sealed class EtcdChannel : IDisposable
         // Of the transport's own faults the innermost says what is wrong: "connection refused", not "error starting a call".
         var transport = refusal.Status.DebugException?.GetBaseException();
         return new EtcdCallException((int)refusal.StatusCode, transport?.Message ?? refusal.Status.Detail, fault);
-    }
-
-    /// <param name="tls">The files.</param>
-    /// <param name="own">Takes what is read from them, to be disposed with the connection.</param>
-    /// <param name="shown">Told what the other shows, valid or not.</param>
-    internal static SslClientAuthenticationOptions SslOptions(
-        EtcdTls tls, X509Certificate2Collection own, Action<X509Certificate2>? shown = null)
-    {
-        own.Add(X509Certificate2.CreateFromPemFile(tls.CertFile, tls.KeyFile));
-        own.Add(X509CertificateLoader.LoadCertificateFromFile(tls.CaFile));
-        var certificate = own[0];
-        return new SslClientAuthenticationOptions
-        {
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-            ClientCertificates = [certificate],
-            LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
-            RemoteCertificateValidationCallback = shown is null ? null : (_, other, _, errors) =>
-            {
-                if (other is X509Certificate2 theirs) shown(theirs);
-                return errors == SslPolicyErrors.None;
-            },
-            CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                CustomTrustStore = { own[1] },
-                RevocationMode = X509RevocationMode.NoCheck,
-            },
-        };
     }
 }

@@ -15,7 +15,6 @@ internal sealed class EtcdMeter : IDisposable
     private static readonly Uri Metrics = new("/metrics", UriKind.Relative);
 
     private readonly HttpClient _http;
-    private readonly X509Certificate2Collection _certificates = [];
     private readonly Queue<(long At, EtcdReading Reading)> _readings = new();
     private readonly SemaphoreSlim _turn = new(1);
     private volatile StoreFigures? _now;
@@ -29,13 +28,13 @@ internal sealed class EtcdMeter : IDisposable
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = Patience,
+            ConnectCallback = new EtcdDialer(member, tls) { Shown = Note }.ConnectAsync,
             // A certificate is shown at the beginning of a connection alone: one that was renewed, or has ended, would not be seen.
             PooledConnectionLifetime = Window / 2,
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
         };
-        if (tls is not null) handler.SslOptions = EtcdChannel.SslOptions(tls, _certificates, Note);
         _http = new HttpClient(handler) { BaseAddress = member.Address, Timeout = Patience };
     }
 
@@ -70,7 +69,6 @@ internal sealed class EtcdMeter : IDisposable
     {
         _http.Dispose();
         _turn.Dispose();
-        foreach (var certificate in _certificates) certificate.Dispose();
     }
 
     private void Note(X509Certificate2 shown) => _certificate = new CertificateTerm(shown.NotBefore, shown.NotAfter);

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorHa.Core;
 
@@ -22,7 +21,6 @@ internal sealed class EtcdPath : IDisposable
     private static readonly Uri Version = new("/version", UriKind.Relative);
     private static readonly string Ballast = new('x', Large);
 
-    private readonly X509Certificate2Collection _certificates = [];
     private readonly Uri _address;
     private readonly Func<HttpClient> _connect;
     private HttpClient _http;
@@ -31,17 +29,17 @@ internal sealed class EtcdPath : IDisposable
     public EtcdPath(EtcdEndpoint peer, EtcdTls? tls)
     {
         (Peer, _address) = (peer.Name, peer.Address);
-        var ssl = tls is null ? null : EtcdChannel.SslOptions(tls, _certificates);
+        var dialer = new EtcdDialer(peer, tls);
         _connect = () =>
         {
             var handler = new SocketsHttpHandler
             {
                 ConnectTimeout = Patience,
+                ConnectCallback = dialer.ConnectAsync,
                 UseProxy = false,
                 UseCookies = false,
                 AllowAutoRedirect = false,
             };
-            if (ssl is not null) handler.SslOptions = ssl;
             return new HttpClient(handler) { BaseAddress = peer.Address, Timeout = Patience };
         };
         _http = _connect();
@@ -61,11 +59,7 @@ internal sealed class EtcdPath : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        _http.Dispose();
-        foreach (var certificate in _certificates) certificate.Dispose();
-    }
+    public void Dispose() => _http.Dispose();
 
     private async Task<bool> AnewAsync(CancellationToken cancel)
     {

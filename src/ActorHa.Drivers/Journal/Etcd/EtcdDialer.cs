@@ -1,0 +1,99 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorHa.Drivers.Journal.Etcd;
+
+/// <summary>
+/// Makes connections to a member of etcd, each with the certificates that the files hold at that moment. A handler's own TLS would keep
+/// those of its making: renewed in time, and with no alarm left, an agent would still lose its journal when the old ones end.
+/// </summary>
+internal sealed class EtcdDialer
+{
+    private readonly EtcdTls? _files;
+    private volatile Certificates? _last;
+
+    /// <summary>Reads the files for the first time, and fails where they will not do.</summary>
+    public EtcdDialer(EtcdEndpoint member, EtcdTls? tls)
+    {
+        if (member.Address.Scheme != Uri.UriSchemeHttps) return;
+        _files = tls ?? throw new ArgumentException($"{member.Address} needs certificates", nameof(tls));
+        _last = Read(_files);
+    }
+
+    /// <summary>Told of each socket when it is connected.</summary>
+    public Action<Socket>? Connected { get; init; }
+
+    /// <summary>Told what the other shows, valid or not.</summary>
+    public Action<X509Certificate2>? Shown { get; init; }
+
+    /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
+    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        SslStream? secure = null;
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, cancel);
+            Connected?.Invoke(socket);
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            if (_files is null) return plain;
+            secure = new SslStream(plain);
+            await secure.AuthenticateAsClientAsync(Options(context.InitialRequestMessage, Newest(_files)), cancel);
+            return secure;
+        }
+        catch
+        {
+            if (secure is not null) await secure.DisposeAsync();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private SslClientAuthenticationOptions Options(HttpRequestMessage first, Certificates ours) => new()
+    {
+        TargetHost = first.RequestUri!.IdnHost,
+        ApplicationProtocols = first.Version.Major == 2 ? [SslApplicationProtocol.Http2] : null,
+        EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+        ClientCertificates = [ours.Own],
+        LocalCertificateSelectionCallback = (_, _, _, _, _) => ours.Own,
+        RemoteCertificateValidationCallback = Shown is null ? null : (_, other, _, errors) =>
+        {
+            if (other is X509Certificate2 theirs) Shown(theirs);
+            return errors == SslPolicyErrors.None;
+        },
+        CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { ours.Authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        },
+    };
+
+    private Certificates Newest(EtcdTls files)
+    {
+        try
+        {
+            return _last = Read(files);
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        {
+            // Half a file, or a new key beside the old certificate: they are being replaced.
+            return _last!;
+        }
+    }
+
+    private Certificates Read(EtcdTls files)
+    {
+        var (own, authority) = (File.ReadAllText(files.CertFile), File.ReadAllBytes(files.CaFile));
+        var content = own + Convert.ToBase64String(authority);
+        if (_last is { } last && last.Content == content) return last;
+        var key = File.ReadAllText(files.KeyFile);
+        return new(content, X509Certificate2.CreateFromPem(own, key), X509CertificateLoader.LoadCertificate(authority));
+    }
+
+    /// <summary>Left to the collector: connections that stand may still use them.</summary>
+    private sealed record Certificates(string Content, X509Certificate2 Own, X509Certificate2 Authority);
+}
