@@ -20,7 +20,7 @@ public sealed class EtcdCertificateTests
         }
 
         // Renewed for the past, as it were: etcd reads its files at each handshake.
-        Expire(cluster.TlsOf(other), Path.Combine(cluster.Pki, "ca.key"));
+        await ExpireAsync(cluster.TlsOf(other), Path.Combine(cluster.Pki, "ca.key"));
         await using var later = new EtcdFigures(cluster.Endpoint(0), cluster.TlsOf(own), cluster.Endpoint(1));
         await Eventually.TrueAsync(() => later.Certificates.ContainsKey(other), "certificate of the other");
         Assert.True(later.Certificates[other].Until < DateTimeOffset.UtcNow);
@@ -32,8 +32,7 @@ public sealed class EtcdCertificateTests
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var files = cluster.TlsOf(new("pinkiepie"));
-        Expire(files, Path.Combine(cluster.Pki, "ca.key"));
-        await Task.Delay(TimeSpan.FromSeconds(1)); // its life, where etcd was quick to start
+        await ExpireAsync(files, Path.Combine(cluster.Pki, "ca.key"));
         await using var members = new EtcdMembers(cluster.Options() with { Tls = files });
         using var meter = new EtcdMeter(cluster.Endpoint(0), files);
         Task<int> AnsweringAsync() => members.ConnectAsync(TimeSpan.FromSeconds(5), default);
@@ -60,7 +59,12 @@ public sealed class EtcdCertificateTests
         await Eventually.TrueAsync(async () => await members.ConnectAsync(TimeSpan.FromSeconds(5), default) == believed, "such answers");
     }
 
-    private static void Expire(EtcdTls files, string authorityKey) => Reissue(files, authorityKey, TimeSpan.FromSeconds(1), null);
+    /// <summary>It cannot begin before its authority, which may have been made in this very second.</summary>
+    private static Task ExpireAsync(EtcdTls files, string authorityKey)
+    {
+        Reissue(files, authorityKey, TimeSpan.FromSeconds(1), null);
+        return Task.Delay(TimeSpan.FromSeconds(2));
+    }
 
     private static void Reissue(EtcdTls files, string authorityKey, TimeSpan life, string? without)
     {
