@@ -35,6 +35,8 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
         }
         await _bench.TogetherAsync(A, B, W);
         foreach (var member in new[] { B, W }) await UntilAnsweredAsync(member);
+        // Who was long in answering counts as away for some seconds more.
+        await _bench.TogetherAsync(A, B, W);
     }
 
     public async Task DisposeAsync() => await _bench.DisposeAsync();
