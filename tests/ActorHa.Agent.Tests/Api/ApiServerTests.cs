@@ -57,10 +57,13 @@ public sealed class ApiServerTests : IDisposable
         Assert.Empty(_mind.Told());
     }
 
-    [Fact]
-    public async Task A_request_that_is_too_large_is_told_so()
+    /// <summary>Also one that no buffer holds: its sender is still writing when the limit is passed.</summary>
+    [Theory]
+    [InlineData(1 << 20)]
+    [InlineData(16 << 20)]
+    public async Task A_request_that_is_too_large_is_told_so(int bytes)
     {
-        var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand(new string('#', 1 << 20), 0, "test"));
+        var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand(new string('#', bytes), 0, "test"));
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
         Assert.Contains("1048576 bytes", error, StringComparison.Ordinal);
     }
