@@ -23,6 +23,7 @@ internal static class SiteConfig
     // A connection on which nothing comes is given up soon: after a cut of a minute the kernel tries an old one again only a minute later.
     // Each speaks on a connection of its own. Once a peer has called, Akka never reads its own connection to that peer again: a peer that
     // went on speaking there, its call having timed out, would not be heard for as long as both live.
+    // No batching: it keeps answers back until a read is complete, and TLS never says so of a greeting that came amid its handshake.
     private static readonly Config Tuning = ConfigurationFactory.ParseString("""
         akka {
           loglevel = ERROR
@@ -42,6 +43,7 @@ internal static class SiteConfig
             log-remote-lifecycle-events = off
             dot-netty.tcp {
               connection-timeout = 3s
+              batching.enabled = off
               server-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
               client-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
             }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Reflection;
 using System.Text.Json;
 using ActorHa.Agent.Quorum;
@@ -16,6 +17,7 @@ namespace ActorHa.Agent.Tests.Site;
 /// <summary>An order that is given at any member takes effect at the one that can take it.</summary>
 public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
+    private const string ForABusyMachine = "akka.remote.dot-netty.tcp.connection-timeout = 15s";
     private static readonly Decided NotHere = new(false, "ask another member", Elsewhere: true);
     private readonly SiteBench _bench = new(output);
     private readonly ActorSystem _minds = ActorSystem.Create("minds");
@@ -31,7 +33,7 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
             var desk = new CommandDesk(TimeSpan.FromSeconds(20));
             desk.Quorum = _minds.ActorOf(Props.Create(() => new Mind(this, member, desk)));
             _orders[member] = new SiteOrders(desk, Read, () => _bench[member].Now, m => m != W);
-            _bench.Start(member, tenants: [_orders[member], _guests[member]]);
+            _bench.Start(member, akka: ForABusyMachine, tenants: [_orders[member], _guests[member]]);
         }
         await _bench.TogetherAsync(A, B, W);
         foreach (var member in new[] { B, W }) await UntilAnsweredAsync(member);
@@ -128,18 +130,26 @@ public sealed class SiteOrdersTests(ITestOutputHelper output) : IAsyncLifetime, 
         await UntilAnsweredAsync(B);
     }
 
-    /// <summary>A handshake may time out on a busy machine.</summary>
-    private static async Task<AssociationHandle> CallAsync(SiteRoom room, MemberName to, int tries = 5)
+    /// <summary>
+    /// About one greeting in six arrives before the one who is called has done with TLS. Its answer must not wait for the caller's next
+    /// heartbeat. A busy machine may hold up one or two.
+    /// </summary>
+    [Fact]
+    public async Task Calls_are_answered_at_once()
     {
-        try
+        var room = _guests[A].Room!;
+        var late = 0;
+        for (var calls = 0; calls < 100; calls++)
         {
-            return await TransportOf(room).Associate(room.AddressOf(to));
+            var clock = Stopwatch.StartNew();
+            var call = await CallAsync(room, B);
+            if (clock.Elapsed > TimeSpan.FromSeconds(3)) late++;
+            call.Disassociate("answered", room.Actors.Log);
         }
-        catch (AkkaException) when (tries > 1)
-        {
-            return await CallAsync(room, to, tries - 1);
-        }
+        Assert.InRange(late, 0, 2);
     }
+
+    private static Task<AssociationHandle> CallAsync(SiteRoom room, MemberName to) => TransportOf(room).Associate(room.AddressOf(to));
 
     /// <summary>Akka has no public way to a second connection.</summary>
     private static Transport TransportOf(SiteRoom room)
