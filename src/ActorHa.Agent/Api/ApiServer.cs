@@ -21,13 +21,6 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>As <c>actorha maintenance on --for</c> has it.</summary>
     private const long Century = 36_525L * 24 * 3600;
 
-    private const int MostBytes = 1 << 20;
-
-    /// <summary>
-    /// So much of a refused request is read and thrown away. Beyond it the server hangs up, and who still writes sees no answer.
-    /// </summary>
-    private const int MostHeardOut = 64 << 20;
-
     private readonly Dictionary<string, Func<string, Command>> _orders = [];
     private readonly WebApplication _app;
     private readonly string _socket;
@@ -52,7 +45,7 @@ public sealed class ApiServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(k =>
         {
             k.ListenUnixSocket(socket);
-            k.Limits.MaxRequestBodySize = MostHeardOut;
+            k.Limits.MaxRequestBodySize = RequestBody.MostHeardOut;
         });
         _app = builder.Build();
         var log = logs.CreateLogger("interface");
@@ -157,7 +150,7 @@ public sealed class ApiServer : IAsyncDisposable
         if (!request.HasJsonContentType()) return Problem(StatusCodes.Status415UnsupportedMediaType, "a command is application/json");
         try
         {
-            request.Body = await BoundedAsync(request.Body);
+            request.Body = await RequestBody.ReadAsync(request.Body);
             var body = await request.ReadFromJsonAsync<TBody>(Whole);
             return body is null ? Problem(StatusCodes.Status400BadRequest, "an empty request") : Json(await order(body));
         }
@@ -167,25 +160,13 @@ public sealed class ApiServer : IAsyncDisposable
         }
         catch (BadHttpRequestException e)
         {
-            var tooLarge = e.StatusCode == StatusCodes.Status413PayloadTooLarge;
-            return Problem(e.StatusCode, tooLarge ? $"a request may have {MostBytes} bytes at most" : e.Message);
+            return Problem(e.StatusCode, RequestBody.Why(e));
         }
         catch (TimeoutException e)
         {
             return Problem(StatusCodes.Status504GatewayTimeout, e.Message);
         }
     });
-
-    private static async Task<Stream> BoundedAsync(Stream body)
-    {
-        var (kept, piece) = (new MemoryStream(), new byte[4096]);
-        while (await body.ReadAsync(piece) is > 0 and var length)
-        {
-            if (kept.Length <= MostBytes) kept.Write(piece, 0, length);
-        }
-        kept.Position = 0;
-        return kept.Length <= MostBytes ? kept : throw new BadHttpRequestException("too large", StatusCodes.Status413PayloadTooLarge);
-    }
 
     internal static IResult Json<T>(T value) => Results.Json(value, ApiContract.Json);
 
