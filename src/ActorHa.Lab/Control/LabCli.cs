@@ -148,7 +148,8 @@ public static class LabCli
                                              build it; --fresh empties the hosts' disks; --driver: what its VMs run with
               down                           end everything; the directory stays
               status [--json]                how it stands
-              run HOST [--] COMMAND…         a command inside a host, as if logged in there; behind -- all words are its own
+              run HOST [--] COMMAND…         a command inside a host, as if logged in there; behind -- all words are its own;
+                                             etcdctl shows the host's certificate there, unless it is given one
               referee                        which VM ran where, judged from disks, serial lines and process tables
             """);
         foreach (var line in LabCommands.Usage) output.WriteLine($"  {line}");

@@ -64,9 +64,20 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         File.WriteAllText(Path.Combine(etc, "actorha.conf"), MemberConf(member));
         File.WriteAllText(Path.Combine(etc, "start-etcd"), $"export GOGC={site.Etcd.Gogc} GOMAXPROCS={site.Etcd.Processors}\nexec {string.Join(" \\\n  ", EtcdCommand(member).Select(Quote))}\n");
         File.WriteAllText(Path.Combine(etc, "start-agent"), $"exec {AgentCommand(member)}\n");
+        WriteEtcdctl(member, Path.Combine(etc, "etcdctl"));
         if (site.Driver == "libvirt" && member.Slot is not null) new LibvirtFiles(paths).Write(member);
         WriteSecret(Path.Combine(etc, "heartbeat.key"), File.ReadAllText(paths.HeartbeatKey));
         WriteSecret(Path.Combine(etc, "ims.password"), site.Chassis.Password + "\n");
+    }
+
+    private void WriteEtcdctl(MemberDescription member, string file)
+    {
+        File.Delete(file);
+        if (site.Etcd.Tls is not { } tls) return;
+        File.WriteAllText(file, Resource("etcdctl.sh")
+            .Replace("{ca}", Quote(Own(tls.Ca, member)))
+            .Replace("{certificate}", Quote(Own(tls.Certificate, member)))
+            .Replace("{key}", Quote(Own(tls.Key, member))));
     }
 
     /// <summary>The member's own file: only what is its own.</summary>

@@ -22,6 +22,15 @@ say() { printf '%s\n' "init: $*" | stamp; }
 
 die() { say "$*"; exit 1; }
 
+# In this host alone; see etcdctl.sh.
+cover_etcdctl() {
+  local real
+  [ -e "$LAB_HOME/etc/etcdctl" ] || return 0
+  real=$(command -v etcdctl) || return 0
+  : >/run/lab/etcdctl
+  install "$LAB_HOME/etc/etcdctl" /run/lab/etcdctl.sh && mount --bind "$real" /run/lab/etcdctl && mount --bind /run/lab/etcdctl.sh "$real"
+}
+
 boot() {
   mount -t tmpfs -o mode=755 run /run || die "cannot mount /run"
   mount -t tmpfs -o mode=1777 shm /dev/shm || die "cannot mount /dev/shm"
@@ -34,6 +43,7 @@ boot() {
   mount --bind "$LAB_HOME/etc/hosts" /etc/hosts || die "cannot cover /etc/hosts"
   # What the kernel offers for sleeping, where the lab says so (a host that can hibernate, on a machine that cannot).
   [ ! -e "$LAB_HOME/etc/power-state" ] || mount --bind "$LAB_HOME/etc/power-state" /sys/power/state || die "cannot cover /sys/power/state"
+  cover_etcdctl || die "cannot cover etcdctl"
   hostname "$LAB_HOST" || die "cannot set the host name"
   echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 2>/dev/null
   ip link set lo up && ip addr add "$LAB_ADDRESS" dev eth0 && ip link set eth0 up || die "no network"

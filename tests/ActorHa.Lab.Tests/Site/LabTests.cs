@@ -11,6 +11,29 @@ public sealed class LabTests(TestLab lab, ITestOutputHelper output) : IClassFixt
 {
     private LabClient Client => lab.Client;
 
+    [NeedsFact(TestLab.Programs + " etcdctl", root: true)]
+    public async Task A_script_speaks_to_etcd_with_the_labs_certificates_or_without()
+    {
+        const string Plain = "http://192.168.41.11:2379,http://192.168.41.12:2379";
+        const string Value = "http://stays as it is";
+        await lab.EtcdIsWell();
+        var pki = Path.Combine(lab.Dir, "pki");
+        string[] certificate = [$"--cacert={pki}/ca.crt", $"--cert={pki}/witness.crt", $"--key={pki}/witness.key"];
+
+        await InsideAsync("etcdctl", "put", "word", Value);
+
+        Assert.Contains(Value, await InsideAsync("etcdctl", $"--endpoints={Plain}", "get", "word"));
+        Assert.Contains(Value, await InsideAsync("etcdctl", "get", "--endpoints", Plain, "--", "word"));
+        Assert.Contains(Value, await InsideAsync($"ETCDCTL_ENDPOINTS={Plain}", "etcdctl", "get", "word"));
+        Assert.Contains(Value, await InsideAsync(["etcdctl", "--endpoints=https://192.168.41.12:2379", .. certificate, "get", "word"]));
+        // etcd itself stays as strict as a real site's.
+        var refused = await Assert.ThrowsAsync<LabException>(
+            () => InsideAsync($"ETCDCTL_CACERT={pki}/ca.crt", "etcdctl", "--command-timeout=1s", "get", "word"));
+        Assert.Contains("deadline exceeded", refused.Message);
+
+        async Task<string> InsideAsync(params string[] words) => (await Client.AskAsync("inside", ["witness", "env", .. words])).Text;
+    }
+
     [NeedsFact(TestLab.Programs, root: true)]
     public async Task What_is_sent_over_a_cut_is_lost_and_what_is_sent_after_healing_arrives()
     {
