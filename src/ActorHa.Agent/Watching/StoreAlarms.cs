@@ -53,7 +53,7 @@ public static class StoreAlarms
         // What is not in use comes back.
         var way = store.Used < store.Quota * NearlyFull / 2 ? "etcdctl defrag there" : "a larger --quota-backend-bytes on every member";
         return $"{SayPart(member, store)}, {store.Bytes >> 20} of {store.Quota >> 20} MiB: "
-            + $"full, it takes no writes, and no VM is recovered; {way} makes room";
+            + $"at 100 % it takes no writes, and no VM is recovered; {way} makes room";
     }
 
     private static double Part(StoreFigures store) => store.Quota > 0 ? (double)store.Bytes / store.Quota : 0;
