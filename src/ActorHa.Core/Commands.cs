@@ -173,7 +173,7 @@ public static class CommandDecider
         var h = s.Host(host);
         if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
         if (host == v.Self) return NotHere($"{host} cannot switch itself off through the proof: ask another member");
-        if (!h.IsLiving) return No(WhyNotOff(s, v, host) ?? $"{host} is off already, proven");
+        if (!h.IsLiving) return No(WhyNotOff(s, v, host) ?? OffAlready(v, host));
         if (h.IsClosed) return No($"{host} is being fenced already");
         if (FenceRules.Brake(s, host) is { } brake) return No(brake);
         if (v.IsHost && !s.Host(v.Self).IsFit) return NotHere($"{v.Self} is not admitted, or closed: ask another member");
@@ -193,12 +193,17 @@ public static class CommandDecider
         return wasSwitchedOn || readsOn ? $"{host} has got power since it was proven off: {Help}" : null;
     }
 
+    /// <summary>A proof tells of its own time. A witness, or a host whose device is silent, knows nothing newer, and says so.</summary>
+    private static string OffAlready(View v, MemberName host) => v.Peer(host).Power is Power.On or Power.Off
+        ? $"{host} is off already, proven"
+        : $"{host} is off already, proven, unless it was switched on by hand since: {v.Self} has no reading of its power";
+
     private static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
         if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} wants it off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
-            return WhyNotOff(s, v, c.Host) is { } why ? No(why) : Done($"{c.Host} is off already, proven");
+            return WhyNotOff(s, v, c.Host) is { } why ? No(why) : Done(OffAlready(v, c.Host));
         if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
         var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
         if (owned.Count > 0 && !c.Force) return No($"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");

@@ -145,6 +145,15 @@ public sealed class StrikeTests
     public void Nor_is_one_that_the_device_reads_on_after_the_proof(double later, Power read, string answer) =>
         ProvenOff().Later(later).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false }).ThenNothing(answer);
 
+    [Theory]
+    [InlineData(Power.Unknown, true)]
+    [InlineData(Power.Off, false)]
+    public void Who_has_no_reading_says_that_the_proof_is_all_it_knows(Power read, bool doubts)
+    {
+        var asked = ProvenOff().Later(60).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false });
+        Assert.Equal(doubts, asked.Findings.Refusals[0].Because.Contains("unless it was switched on by hand", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Nor_one_that_never_joined()
     {
