@@ -30,20 +30,30 @@ public static class NetworkAddresses
 
     /// <summary>
     /// The cards' own addresses where they are bonded: all then show the bond's, and the chassis knows theirs. A card counts where it is
-    /// named itself, or its bond is.
+    /// named itself, or what stands on it is: its bond, or a bridge or VLAN on that.
     /// </summary>
     private static IEnumerable<string> Permanent(IReadOnlyCollection<string> interfaces, string sysfs)
     {
-        if (!Directory.Exists(sysfs)) yield break;
-        foreach (var card in Directory.EnumerateDirectories(sysfs))
+        if (!Directory.Exists(sysfs)) return [];
+        var cards = interfaces.Count == 0
+            ? Directory.EnumerateDirectories(sysfs)
+            : interfaces.SelectMany(name => WithAllBelow(Path.Combine(sysfs, name)));
+        return cards
+            .Select(card => Path.Combine(card, "bonding_slave", "perm_hwaddr"))
+            .Where(File.Exists)
+            .Select(address => File.ReadAllText(address).Trim().ToLowerInvariant());
+    }
+
+    /// <summary>An interface has a link <c>lower_NAME</c> to each that it stands on; the kernel allows no circle.</summary>
+    private static List<string> WithAllBelow(string folder)
+    {
+        try
         {
-            var address = Path.Combine(card, "bonding_slave", "perm_hwaddr");
-            if (!File.Exists(address)) continue;
-            // The link "master" leads to the bond.
-            var master = new DirectoryInfo(Path.Combine(card, "master"));
-            var bond = master.Exists ? Path.GetFileName(master.LinkTarget ?? "") : "";
-            var isNamed = interfaces.Count == 0 || interfaces.Contains(Path.GetFileName(card)) || interfaces.Contains(bond);
-            if (isNamed) yield return File.ReadAllText(address).Trim().ToLowerInvariant();
+            return [folder, .. Directory.GetDirectories(folder, "lower_*").SelectMany(WithAllBelow)];
+        }
+        catch (DirectoryNotFoundException) // a VM has just ended, and its tap has left the bridge
+        {
+            return [];
         }
     }
 

@@ -51,6 +51,17 @@ public class HostFactsTests
         Assert.DoesNotContain("02:00:00:00:00:01", NetworkAddresses.Macs([], folder.Path));
     }
 
+    /// <summary>Folders as Linux 6.1 links them. A named interface must exist: the loopback plays the bridge.</summary>
+    [NeedsFact]
+    public void A_named_bridge_stands_for_the_bonded_cards_below_it_and_for_no_others()
+    {
+        using var folder = new TempFolder();
+        folder.File("lo/lower_bond0.5/lower_bond0/lower_eno1/bonding_slave/perm_hwaddr", "00:1e:67:0a:0b:01\n");
+        folder.File("lo/lower_bond0.5/lower_bond0/lower_eno2/bonding_slave/perm_hwaddr", "00:1e:67:0a:0b:02\n");
+        folder.File("eno3/bonding_slave/perm_hwaddr", "00:1e:67:0a:0b:03\n");
+        Assert.Equal(["00:1e:67:0a:0b:01", "00:1e:67:0a:0b:02"], NetworkAddresses.Macs(["lo"], folder.Path));
+    }
+
     [Fact]
     public void A_misspelt_interface_is_refused() =>
         Assert.Equal("no such network interface: eth99", Assert.Throws<InvalidDataException>(() => NetworkAddresses.Macs(["eth99"])).Message);
