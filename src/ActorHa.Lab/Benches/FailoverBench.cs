@@ -64,7 +64,8 @@ public static class FailoverBench
     {
         await site.Lab.HealAsync();
         await site.Lab.PowerOnAsync("applejack");
-        await site.AwaitAsync("applejack to rejoin", site.IsReadyAsync, Patience);
+        // On a busy machine the chassis may have answered too late: then the host is rightly kept out for set-lifetime.
+        await site.AwaitAsync("applejack to rejoin", site.IsReadyAsync, Patience + new Core.Timers().SetLifetime);
         foreach (var vm in Recovery.Vms)
         {
             await site.PostAsync("witness", ApiContract.Vm, new VmCommand(vm, VmAction.Move, "applejack", "bench"));
