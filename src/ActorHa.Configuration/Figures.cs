@@ -14,7 +14,7 @@ internal static class Figures
         if (section.IsBad("memory") || section.IsBad("hosts") || hosts.Values.Any(h => h.MemoryMb == 0)) return;
         var arguments = QemuWords.ArgumentsOf(section);
         for (var i = 1; i < arguments.Length; i++)
-            if (arguments[i - 1].Text == "-m" && QemuWords.Memory(arguments[i].Text) is { } guest && guest > vm.MemoryMb << 20)
+            if (QemuWords.Option(arguments[i - 1].Text) == "-m" && QemuWords.Memory(arguments[i].Text) > vm.MemoryMb << 20)
                 doubts.Warn(arguments[i].Origin, section.PathOf("definition"),
                     $"-m {arguments[i].Text}, memory = {Units.PrintMebibytes(vm.MemoryMb)}",
                     "memory that holds the whole guest", "a host that takes it over may run out of memory");

@@ -73,19 +73,35 @@ public sealed class LibvirtDomain
     /// <summary>What a QEMU process needs beside the memory of its guest, MiB.</summary>
     public static long ProcessMb(long guestMb) => 96 + guestMb / 256;
 
-    /// <summary>Disks and network addresses that no other VM may have, each with what it is.</summary>
-    public IEnumerable<(string Thing, string What)> Own()
+    /// <summary>Its disks and network addresses, which another VM might name as well.</summary>
+    internal IEnumerable<VmThing> Things()
     {
         foreach (var mac in _domain.Descendants("mac").Select(m => (string?)m.Attribute("address")).OfType<string>())
-            yield return (mac.ToLowerInvariant(), "network address");
+            yield return VmThing.Address(mac);
         foreach (var disk in _domain.Descendants("disk"))
-        {
-            if (disk.Element("readonly") is not null || disk.Element("shareable") is not null) continue;
-            if ((string?)disk.Attribute("device") is "cdrom" or "floppy") continue;
-            var source = disk.Element("source");
-            var path = (string?)source?.Attribute("file") ?? (string?)source?.Attribute("dev");
-            if (path is ['/', ..]) yield return (path, "disk");
-        }
+            if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
+        foreach (var variables in _domain.Elements("os").Elements("nvram"))
+            if ((PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf(variables.Value.Trim())) is { Length: > 0 } place)
+                yield return new(place, "store of UEFI variables");
+    }
+
+    private static bool MayShare(XElement disk)
+    {
+        if ((string?)disk.Attribute("device") is "cdrom" or "floppy") return true;
+        return disk.Elements().Any(e => e.Name.LocalName is "readonly" or "shareable" or "transient");
+    }
+
+    /// <summary>A path, a volume of a pool, or a place on the network; null where it names none.</summary>
+    private static string? PlaceOf(XElement? source)
+    {
+        if (source is null) return null;
+        if ((source.Attribute("file") ?? source.Attribute("dev"))?.Value is ['/', ..] path) return QemuDisks.PathOf(path);
+        if (source.Attribute("volume") is { } volume) return $"{volume.Value} in the pool {source.Attribute("pool")?.Value}";
+        if (source.Attribute("protocol") is not { } protocol) return null;
+        var servers = source.Elements("host").Select(h => string.Join(':', h.Attributes().Where(IsAddress).Select(a => a.Value)));
+        return $"{protocol.Value}://{string.Join(',', servers.Order(StringComparer.Ordinal))}/{source.Attribute("name")?.Value}";
+
+        static bool IsAddress(XAttribute attribute) => attribute.Name.LocalName is "name" or "port" or "socket";
     }
 
     private static long Bytes(XElement? memory)

@@ -4,49 +4,124 @@ namespace ActorHa.Configuration;
 
 /// <summary>A disk that a definition names.</summary>
 /// <param name="File">Its path, or where it is on the network.</param>
-/// <param name="MayShare">Another virtual machine may have it as well: QEMU's own words say so.</param>
+/// <param name="MayShare">Another virtual machine may have it as well: QEMU's own words say so, of this very disk.</param>
 /// <param name="Argument">Number of the argument that names it.</param>
 public sealed record QemuDisk(string File, bool MayShare, int Argument);
 
 /// <summary>The disks in the arguments of a virtual machine.</summary>
 public static partial class QemuDisks
 {
-    /// <summary>Arguments whose next one is a disk's file.</summary>
-    private static readonly string[] Drives = ["-cdrom", "-hda", "-hdb", "-hdc", "-hdd", "-sd", "-mtdblock", "-pflash"];
+    /// <summary>Options whose value is a disk's file.</summary>
+    private static readonly string[] Plain = ["-cdrom", "-hda", "-hdb", "-hdc", "-hdd", "-fda", "-fdb", "-sd", "-mtdblock", "-pflash"];
+
+    /// <summary>Keys that say where on the network a disk is.</summary>
+    private static readonly string[] Whereabouts =
+        ["conf", "device", "export", "host", "image", "lun", "namespace", "path", "pool", "port", "portal", "server", "target", "volume"];
 
     /// <summary>All disks with a path of their own, or on the network.</summary>
     public static IEnumerable<QemuDisk> Of(IReadOnlyList<string> arguments)
     {
-        var mayShare = arguments.Any(a => QemuWords.Has(a, "share-rw", "on"));
-        for (var i = 0; i < arguments.Count; i++)
+        var words = arguments.Select((text, at) => new Word(at > 0 ? QemuWords.Option(arguments[at - 1]) : "", text, at)).ToList();
+        // With -snapshot a guest writes into a file of its own. That does not hold for -blockdev.
+        var isSnapshot = arguments.Any(a => QemuWords.Option(a) == "-snapshot");
+        var allShare = words.Exists(w => w.Option == "-global" && w.Keys.Exists(k => Last(k.Key) == "share-rw" && QemuWords.IsOn(k.Value)));
+        var common = Common(words);
+        foreach (var word in words)
         {
-            var before = i > 0 ? arguments[i - 1] : "";
-            foreach (var file in Files(before, arguments[i]).Distinct())
-                if (file.StartsWith('/')) yield return new(Plain(file), mayShare || before == "-cdrom" || IsReadOnly(arguments[i]), i);
-                else if (Remote().IsMatch(file)) yield return new(file, mayShare || IsReadOnly(arguments[i]), i);
+            var mayShare = allShare || IsRead(word) || word.Names.Any(common.Contains) || (isSnapshot && FollowsSnapshot(word));
+            foreach (var place in Places(word).Distinct()) yield return new(place, mayShare, word.At);
         }
     }
 
-    private static IEnumerable<string> Files(string before, string argument) =>
-        QemuWords.Options(argument).Where(o => o.Key is "file" or "filename" or "file.filename").Select(o => o.Value)
-            .Concat(JsonFile().Matches(argument).Select(m => m.Groups[1].Value))
-            .Concat(Drives.Contains(before) ? [argument] : []);
-
     /// <summary>One path is one text: <c>/dev//mapper/mail</c> is <c>/dev/mapper/mail</c>.</summary>
-    private static string Plain(string file) => $"/{string.Join('/', file.Split('/').Where(part => part is not ("" or ".")))}";
+    internal static string PathOf(string file) =>
+        (file.StartsWith('/') ? "/" : "") + string.Join('/', file.Split('/').Where(part => part is not ("" or ".")));
 
-    private static bool IsReadOnly(string argument)
+    /// <summary>Names of the nodes that are only read, or whose device shares them; what such a node stands on is one, too.</summary>
+    private static HashSet<string> Common(List<Word> words)
     {
-        if (QemuWords.Says(argument, "readonly") || QemuWords.Has(argument, "read-only", "on")) return true;
-        return QemuWords.Has(argument, "media", "cdrom") || JsonReadOnly().IsMatch(argument);
+        var nodes = words.Where(w => w.Option == "-blockdev").ToList();
+        var below = nodes.SelectMany(n => n.Names.SelectMany(name => n.Values("file").Select(file => (Name: name, File: file))))
+            .ToLookup(n => n.Name, n => n.File);
+        var open = new Stack<string>(words.Where(IsSharingDevice).SelectMany(device => device.Values("drive"))
+            .Concat(nodes.Where(IsRead).SelectMany(n => n.Names))
+            .Concat(words.Where(w => w.Option is "-drive" or "-blockdev").SelectMany(w => w.Values("backing"))));
+        var common = new HashSet<string>();
+        while (open.TryPop(out var name))
+            if (common.Add(name))
+                foreach (var file in below[name]) open.Push(file);
+        return common;
     }
 
-    [GeneratedRegex("^(rbd|nbd|iscsi|gluster[a-z+]*|ssh|sheepdog|nvme)(\\+[a-z]+)?:")]
+    private static bool IsSharingDevice(Word word)
+    {
+        if (word.Option != "-device") return false;
+        return word.Says("share-rw") || word.Values("driver").Append(word.Text.Split(',')[0]).Any(d => d is "ide-cd" or "scsi-cd");
+    }
+
+    private static bool IsRead(Word word)
+    {
+        if (word.Option == "-cdrom" || word.Values("media").Contains("cdrom")) return true;
+        return word.Says("readonly") || word.Says("read-only") || word.Says("snapshot");
+    }
+
+    private static bool FollowsSnapshot(Word word) => word.Option != "-blockdev" && !word.Values("snapshot").Any();
+
+    /// <summary>Other options have a <c>file</c> as well, which is no disk: a secret, a table for the firmware.</summary>
+    private static IEnumerable<string> Places(Word word)
+    {
+        if (Plain.Contains(word.Option) || IsBareDisk(word)) return PlaceOf(word.Text);
+        if (word.Option is not ("-drive" or "-blockdev")) return [];
+        // A backing image is only read.
+        var keys = word.Keys.FindAll(k => !k.Key.Split('.').Contains("backing"));
+        var files = keys.Where(k => Last(k.Key) == "filename" || (k.Key == "file" && word.Option == "-drive"));
+        return files.SelectMany(k => PlaceOf(k.Value)).Concat(OnNetwork(keys));
+    }
+
+    /// <summary>QEMU takes what belongs to no option for the first hard disk.</summary>
+    private static bool IsBareDisk(Word word) => word.Option.Length == 0 && word.Text.StartsWith('/') && word.Text.Length > 1;
+
+    private static IEnumerable<string> PlaceOf(string text)
+    {
+        if (Protocol().Match(text) is not { Success: true } protocol) return text.Length > 0 ? [PathOf(text)] : [];
+        if (protocol.Groups[1].Value is "file" or "host_device") return [PathOf(text[protocol.Length..])];
+        return Remote().IsMatch(protocol.Groups[1].Value) ? [text] : [];
+    }
+
+    /// <summary><c>driver=rbd,pool=vms,image=mail</c>, also below <c>file.</c></summary>
+    private static IEnumerable<string> OnNetwork(List<(string Key, string Value)> keys)
+    {
+        var (key, driver) = keys.Find(k => Last(k.Key) == "driver" && Remote().IsMatch(k.Value));
+        if (key is null) return [];
+        var prefix = key[..^"driver".Length];
+        var where = keys.Where(k => k.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(k => (Key: k.Key[prefix.Length..], k.Value))
+            .Where(k => Whereabouts.Contains(k.Key.Split('.')[0]))
+            .Select(k => $"{k.Key}={k.Value}")
+            .Order(StringComparer.Ordinal)
+            .ToList();
+        return where.Count > 0 ? [$"{driver}:{string.Join(',', where)}"] : [];
+    }
+
+    private static string Last(string key) => key[(key.LastIndexOf('.') + 1)..];
+
+    [GeneratedRegex("^([^/:]+):")]
+    private static partial Regex Protocol();
+
+    [GeneratedRegex(@"^(rbd|nbd|iscsi|gluster|nfs|ssh|sheepdog|nvme)(\+[a-z]+)?\z")]
     private static partial Regex Remote();
 
-    [GeneratedRegex("\"filename\"\\s*:\\s*\"([^\"]+)\"")]
-    private static partial Regex JsonFile();
+    /// <summary>An argument, and the option that it is the value of.</summary>
+    private sealed record Word(string Option, string Text, int At)
+    {
+        public List<(string Key, string Value)> Keys { get; } = QemuWords.Options(Text);
 
-    [GeneratedRegex("\"read-only\"\\s*:\\s*true")]
-    private static partial Regex JsonReadOnly();
+        /// <summary>By which devices and other nodes know it.</summary>
+        public IEnumerable<string> Names => Values("id").Concat(Values("node-name"));
+
+        /// <summary>None or one: of a key that stands twice the last counts.</summary>
+        public IEnumerable<string> Values(string key) => Keys.Where(k => k.Key == key).Select(k => k.Value).TakeLast(1);
+
+        public bool Says(string key) => QemuWords.Says(Text, key);
+    }
 }

@@ -11,38 +11,48 @@ internal static class SharedDisks
     /// <summary>Tells of the second VM with a disk or a network address of another.</summary>
     public static void Look(IEnumerable<(string Name, Section Section)> vms, Doubts doubts)
     {
-        var owners = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, section) in vms)
-            foreach (var (thing, what, origin) in Things(name, section))
-            {
-                if (DiskNames.IsNumberedByKernel(thing))
-                    doubts.Warn(origin, section.PathOf("definition"), thing, DiskNames.Lasting,
-                        "the kernel numbers disks anew with each boot: on the next host it may be another one, and is written to");
-                if (!owners.TryAdd(thing, name) && owners[thing] != name)
-                    doubts.Fault(
-                        origin,
-                        section.PathOf("definition"),
-                        $"{thing}, which is {owners[thing]}'s {what}",
-                        $"a {what} of its own");
-            }
+        var all = vms.SelectMany(vm => Things(vm.Name, vm.Section).Select(t => (Vm: vm.Name, vm.Section, t.Thing, t.Origin))).ToList();
+        var owners = all.Where(t => !t.Thing.MayShare).DistinctBy(t => t.Thing.Name).ToDictionary(t => t.Thing.Name, t => t.Vm);
+        foreach (var (vm, section, (name, what, mayShare), origin) in all)
+        {
+            var key = section.PathOf("definition");
+            if (!mayShare && DiskNames.IsNumberedByKernel(name))
+                doubts.Warn(origin, key, name, DiskNames.Lasting,
+                    "the kernel numbers disks anew with each boot: on the next host it may be another one, and is written to");
+            if (!owners.TryGetValue(name, out var owner) || owner == vm) continue;
+            var found = $"{name}, which is {owner}'s {what}";
+            if (mayShare)
+                doubts.Warn(origin, key, found, $"a {what} of its own, or one that {owner} shares or only reads as well",
+                    $"{owner} writes to it as if it were alone; on one host QEMU does not start the second");
+            else doubts.Fault(origin, key, found, $"a {what} of its own");
+        }
     }
 
-    private static IEnumerable<(string Thing, string What, Origin Origin)> Things(string name, Section section)
+    private static IEnumerable<(VmThing Thing, Origin Origin)> Things(string name, Section section)
     {
-        if (section.Value("definition") is HoconScalar text) return Things(name, section, text);
+        if (section.Value("definition") is HoconScalar text) return Things(name, section, text).Select(thing => (thing, text.Origin));
         var items = QemuWords.ArgumentsOf(section);
-        string[] arguments = [.. items.Select(a => a.Text.Replace("{vm}", name, StringComparison.Ordinal))];
-        var disks = QemuDisks.Of(arguments).Where(d => !d.MayShare).Select(d => (d.File, "disk", items[d.Argument].Origin));
-        return Addresses(arguments).Select(a => (a.Address, "network address", items[a.At].Origin)).Concat(disks);
+        string[] arguments = [.. items.Select(a => QemuWords.Filled(a.Text, name))];
+        var disks = QemuDisks.Of(arguments).Select(d => (new VmThing(d.File, "disk", d.MayShare), items[d.Argument].Origin));
+        return arguments.SelectMany((argument, at) => Addresses(argument).Select(a => (a, items[at].Origin))).Concat(disks);
     }
 
-    private static IEnumerable<(string Thing, string What, Origin Origin)> Things(string name, Section section, HoconScalar text)
+    private static IEnumerable<VmThing> Things(string name, Section section, HoconScalar text)
     {
-        if ((section.Value("driver") as HoconScalar)?.Text == "proxmox") return [($"VM {text.Text.TrimStart('0')}", "VM", text.Origin)];
-        var xml = text.Text.Replace("{vm}", name, StringComparison.Ordinal);
-        return LibvirtDomain.Read(xml, out _)?.Own().Select(t => (t.Thing, t.What, text.Origin)) ?? [];
+        if ((section.Value("driver") as HoconScalar)?.Text == "proxmox") return [new($"VM {text.Text.TrimStart('0')}", "VM")];
+        return LibvirtDomain.Read(QemuWords.Filled(text.Text, name), out _)?.Things() ?? [];
     }
 
-    private static IEnumerable<(string Address, int At)> Addresses(string[] arguments) => arguments.SelectMany((argument, at) =>
-        QemuWords.Options(argument).Where(o => o.Key == "mac").Select(o => (o.Value.ToLowerInvariant(), at)));
+    private static IEnumerable<VmThing> Addresses(string argument) =>
+        QemuWords.Options(argument).Where(o => o.Key is "mac" or "macaddr").Select(o => VmThing.Address(o.Value));
+}
+
+/// <summary>Something that a virtual machine has, and another might name as well.</summary>
+/// <param name="Name">The same text however it was written.</param>
+/// <param name="What">What it is, for people.</param>
+/// <param name="MayShare">Its definition says that it is only read, or shared.</param>
+internal sealed record VmThing(string Name, string What, bool MayShare = false)
+{
+    /// <summary>The address of a network card.</summary>
+    public static VmThing Address(string mac) => new(mac.ToLowerInvariant().Replace('-', ':'), "network address");
 }

@@ -18,10 +18,8 @@ internal static class SharedPorts
             var arguments = QemuWords.ArgumentsOf(section);
             for (var i = 0; i < arguments.Length; i++)
             {
-                var own = arguments[i].Text
-                    .Replace("{vm}", name, StringComparison.Ordinal)
-                    .Replace("{run}", $"/run/{name}", StringComparison.Ordinal);
-                foreach (var thing in Things(i > 0 ? arguments[i - 1].Text : "", own))
+                var option = i > 0 ? QemuWords.Option(arguments[i - 1].Text) : "";
+                foreach (var thing in Things(option, QemuWords.Filled(arguments[i].Text, name)))
                 {
                     if (owners.TryAdd(thing, (name, hosts)) || owners[thing].Name == name) continue;
                     var (other, others) = owners[thing];

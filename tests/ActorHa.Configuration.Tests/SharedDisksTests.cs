@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorHa.Configuration;
 
 namespace ActorHa.Configuration.Tests;
@@ -93,5 +94,86 @@ public sealed class SharedDisksTests
             """);
         if (refusal is null) Assert.Empty(read.Doubts.Faults);
         else Assert.Contains(refusal, Assert.Single(read.Doubts.Faults).ToString(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Both VMs have the same arguments, as after a copy. Files are held against QEMU in <c>DiskLockTests</c>.</summary>
+    [Theory]
+    [InlineData("-blockdev driver=rbd,node-name=d,pool=vms,image=mail", "rbd:image=mail,pool=vms")]
+    [InlineData("-blockdev driver=rbd,node-name=d,pool=vms,image={vm}", null)]
+    [InlineData("-drive file.driver=iscsi,file.portal=san,file.target=iqn.x,file.lun=1", "iscsi:lun=1,portal=san,target=iqn.x")]
+    [InlineData("""-blockdev {"driver":"nbd","server":{"host":"san","port":"10809"}}""", "nbd:server.host=san,server.port=10809")]
+    [InlineData("-drive file=nfs://nas/vms/mail.img", "nfs://nas/vms/mail.img")]
+    [InlineData("-drive file=mail.img", "mail.img")]
+    [InlineData("-drive file={run}/scratch.img", null)]
+    [InlineData("-drive file=null-co://", null)]
+    [InlineData("-drive if=none,id=empty,file=", null)]
+    [InlineData("""-device {"driver":"e1000","mac":"52:54:00:00:00:01"}""", "52:54:00:00:00:01")]
+    [InlineData("-net nic,macaddr=52-54-00-00-00-01", "52:54:00:00:00:01")]
+    [InlineData("-kernel /boot/vmlinuz -initrd /boot/initrd", null)]
+    [InlineData("""-blockdev {"filename":"\ud800"}""", null)]
+    public void A_copied_block_is_found_however_it_is_spelt(string arguments, string? twice) =>
+        AssertTwice(twice, $"definition = {JsonSerializer.Serialize(arguments.Split(' '))}");
+
+    [Theory]
+    [InlineData("<devices><disk><source pool='vms' volume='mail'/></disk></devices>", "mail in the pool vms")]
+    [InlineData(
+        "<devices><disk><source protocol='rbd' name='vms/mail'><host name='mon' port='6789'/></source></disk></devices>",
+        "rbd://mon:6789/vms/mail")]
+    [InlineData("<devices><disk><source protocol='rbd' name='vms/{vm}'/></disk></devices>", null)]
+    [InlineData("<devices><disk><source dev='/dev//mapper/mail'/></disk></devices>", "/dev/mapper/mail")]
+    [InlineData("<devices><disk><source file='/srv/base.img'/><transient/></disk></devices>", null)]
+    [InlineData("<devices><disk><source pool='vms' volume='quorum'/><shareable/></disk></devices>", null)]
+    [InlineData("<os><loader readonly='yes'>/usr/CODE.fd</loader><nvram>/srv/mail_VARS.fd</nvram></os>", "/srv/mail_VARS.fd")]
+    [InlineData("<os><nvram template='/usr/VARS.fd'/></os>", null)]
+    public void So_is_a_copied_domain(string part, string? twice) =>
+        AssertTwice(twice, $"driver = libvirt, definition = \"<domain><memory>4096</memory>{part}</domain>\"");
+
+    /// <summary>One of them says that it shares, or only reads; the other knows nothing of it.</summary>
+    [Theory]
+    [InlineData("lists", "mail")]
+    [InlineData("mail", "lists")]
+    public void A_disk_that_only_one_calls_common_is_a_warning(string sharing, string alone)
+    {
+        var doubts = DoubtsOf($$"""
+            {{sharing}} { memory = 1M, definition = [ "-drive", "file=/srv/d,if=none,id=d", "-device", "virtio-blk,drive=d,share-rw=on" ] }
+            {{alone}} { memory = 1M, definition = [ "-drive", "file=/srv/d" ] }
+            """);
+        Assert.Empty(doubts.Faults);
+        var warning = Assert.Single(doubts.Warnings);
+        Assert.Equal(($"cluster.vms.{sharing}.definition", $"/srv/d, which is {alone}'s disk"), (warning.Key, warning.Found));
+    }
+
+    [Fact]
+    public void Arguments_thrown_together_are_read_to_their_end()
+    {
+        string[] options = ["-drive", "--blockdev", "-device", "-global", "-hda", "-snapshot", "-", "--", ""];
+        string[] parts = ["file=a", "file=b", "node-name=a", "id=b", "drive=a", "backing=b", "share-rw", "driver=rbd", "x.driver=nbd",
+            "pool=p", "readonly=y", "filename=/", "file=file:", "=", ",", "{", "{\"file\":[{}],\"\":1}", "{\"a\":\"\\udc00\"}"];
+        var random = new Random(16);
+        for (var round = 0; round < 5000; round++)
+        {
+            var arguments = Enumerable.Range(0, random.Next(12))
+                .Select(i => i % 2 == 0 ? options[random.Next(options.Length)] : string.Join(',', random.GetItems(parts, random.Next(4))))
+                .ToList();
+            Assert.All(QemuDisks.Of(arguments), disk => Assert.InRange(disk.Argument, 0, arguments.Count - 1));
+        }
+    }
+
+    private static void AssertTwice(string? twice, string definition)
+    {
+        var doubts = DoubtsOf($"lists {{ memory = 128M, {definition} }}, mail {{ memory = 128M, {definition} }}");
+        Assert.Empty(doubts.Warnings);
+        if (twice is null) Assert.Empty(doubts.Faults);
+        else Assert.StartsWith($"{twice}, which is lists's ", Assert.Single(doubts.Faults).Found, StringComparison.Ordinal);
+    }
+
+    private static Doubts DoubtsOf(string vms)
+    {
+        var read = ClusterConfigReader.Parse($$"""
+            cluster { name = c, witnesses = [ w ], hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }
+              vms { {{vms}} } }
+            """);
+        Assert.Empty(read.Errors);
+        return read.Doubts;
     }
 }
