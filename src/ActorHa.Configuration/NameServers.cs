@@ -30,14 +30,14 @@ internal static class NameServers
     }
 
     /// <summary>Warns of an etcd member that is found by its name.</summary>
-    public static void LookAtMember(Origin at, MemberSettings settings, Doubts doubts)
+    public static void LookAtMember(Origin at, string part, MemberSettings settings, Doubts doubts)
     {
         var journals = settings.Peers
             .Select(p => (Key: $"peers.{p.Key}.etcd", At: p.Value.Etcd))
             .Prepend(("etcd.endpoint", settings.Etcd.Endpoint));
         foreach (var (key, address) in journals)
             if (address is not null && IsName(address.IdnHost))
-                doubts.Warn(at, $"members.{settings.Name}.{key}", address.IdnHost, Expected, Why);
+                doubts.Warn(at, $"{part}.{key}", address.IdnHost, Expected, Why);
     }
 
     private static HoconObject? Inside(HoconObject? outer, string key) => outer?.Fields.GetValueOrDefault(key)?.Value as HoconObject;

@@ -30,17 +30,18 @@ public static class SiteFileCheck
             if (read.Settings is not { } settings) { errors.AddRange(read.Errors.Select(e => e with { Key = Within(name, e.Key) })); continue; }
             if (config is not null) errors.AddRange(Compare(name, part.KeyOrigin, settings, config));
             if (config is not null) doubts?.Warn(SecretCheck.Missing(document, $"members.{name}", part, settings, config));
-            if (doubts is not null) NameServers.LookAtMember(part.KeyOrigin, settings, doubts);
+            if (doubts is not null) NameServers.LookAtMember(part.KeyOrigin, $"members.{name}", settings, doubts);
+            doubts?.Warn(MemberAddresses.OfEtcd($"members.{name}", part.Value, settings));
             well.Add((part, settings));
         }
         // All on one machine is a site for trying things out.
         var isSpread = well.Exists(m => !IPAddress.IsLoopback(m.Settings.Heartbeat.Listen.Address));
-        var unreached = well.ToLookup(m => isSpread && IsNowhere(m.Settings.Heartbeat.Listen.Address));
+        var unreached = well.ToLookup(m => isSpread && MemberAddresses.IsNowhere(m.Settings.Heartbeat.Listen.Address));
         errors.AddRange(unreached[true].Select(m => new HoconError(
             ListenOf(m.Part).Origin,
             $"members.{m.Settings.Name}.heartbeat.listen",
             $"{m.Settings.Heartbeat.Listen.Address}",
-            "an address that the other members reach")));
+            MemberAddresses.Reached)));
         // Nobody is told to send to such an address.
         return [.. errors, .. well.SelectMany(m => Addresses(m.Part.KeyOrigin, m.Settings, unreached[false].Select(w => w.Settings)))];
     }
@@ -65,14 +66,25 @@ public static class SiteFileCheck
         ];
     }
 
+    /// <summary>What is doubtful in the addresses of a member's own file; none where it is nobody's, or cannot be read.</summary>
+    /// <param name="document">The file.</param>
+    /// <param name="folder">Where it lies: its relative paths count from there.</param>
+    public static IReadOnlyList<HoconError> DoubtsOfOwn(HoconDocument document, string folder)
+    {
+        if (!document.Root.Fields.TryGetValue("member", out var own)) return [];
+        if (MemberSettingsReader.Read(document, folder, new ElsewhereFiles()).Settings is not { } settings) return [];
+        var doubts = new Doubts();
+        doubts.Warn(MemberAddresses.OfBeats("member", own.Value, settings));
+        doubts.Warn(MemberAddresses.OfEtcd("member", own.Value, settings));
+        NameServers.LookAtMember(own.KeyOrigin, "member", settings, doubts);
+        return doubts.Warnings;
+    }
+
     private static HoconValue ListenOf(HoconField part) => Inside(Inside(part.Value, "heartbeat"), "listen");
 
     /// <summary>What a key of an object says; the object itself where the key is left out.</summary>
     internal static HoconValue Inside(HoconValue value, string key) =>
         (value as HoconObject)?.Fields.GetValueOrDefault(key)?.Value ?? value;
-
-    private static bool IsNowhere(IPAddress address) =>
-        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     /// <summary>Beats go where a member listens: sent elsewhere they are lost, and it is called silent.</summary>
     private static IEnumerable<HoconError> Addresses(Origin at, MemberSettings one, IEnumerable<MemberSettings> all)

@@ -42,6 +42,8 @@ internal static class ConfigCommands
         var wrong = SiteFileCheck.OfOwn(document, folder, config, isHere)
             .Where(e => told.All(t => (t.Origin, t.Expected) != (e.Origin, e.Expected)))
             .ToList();
+        // Where the own part is one of the site's, that has been looked at.
+        if (!document.Root.Fields.ContainsKey("members")) Warn(call, SiteFileCheck.DoubtsOfOwn(document, folder));
         Warn(call, wrong);
         if (wrong.Count > 0)
             call.Terminal.Error.WriteLine("actorha: with this member's own part its agent does not start, or is not heard");

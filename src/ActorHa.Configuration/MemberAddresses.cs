@@ -1,0 +1,65 @@
+using System.Net;
+using ActorHa.Hocon;
+
+namespace ActorHa.Configuration;
+
+/// <summary>
+/// Addresses in one member's part that lead to another machine than is meant. All seems well with them until a host dies: an etcd that
+/// answers in its place is taken for a sign of its life, and its VMs are never recovered.
+/// </summary>
+internal static class MemberAddresses
+{
+    /// <summary>What is expected instead of one that is nowhere.</summary>
+    public const string Reached = "an address that the other members reach";
+
+    /// <summary>Whether no other machine reaches this one by it.</summary>
+    public static bool IsNowhere(IPAddress address) =>
+        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    /// <summary>Peers whose etcd is looked for at this member, or at another one. A tunnel may be meant, so they are warnings.</summary>
+    /// <param name="key">Path of the member's part.</param>
+    /// <param name="part">That part.</param>
+    /// <param name="settings">What it says.</param>
+    public static IEnumerable<HoconError> OfEtcd(string key, HoconValue part, MemberSettings settings)
+    {
+        foreach (var (name, peer) in settings.Peers)
+        {
+            // All on one machine is a site for trying things out.
+            if (peer.Etcd is null || IsNowhere(peer.Heartbeat.Address)) continue;
+            if (AddressOf(peer.Etcd) is not { } address || address.Equals(peer.Heartbeat.Address)) continue;
+            if (Whose(address, settings) is not { } other) continue;
+            yield return new(
+                At(part, "peers", name.Value, "etcd"),
+                $"{key}.peers.{name}.etcd",
+                $"{peer.Etcd.Host}, which is {other}",
+                $"an address of {name}",
+                $"its answer would be taken for a sign of life of {name}, and nothing recovered when that is lost");
+        }
+    }
+
+    /// <summary>Addresses of beats that stay on this machine, though others lead away from it.</summary>
+    public static IEnumerable<HoconError> OfBeats(string key, HoconValue part, MemberSettings settings)
+    {
+        var all = settings.Peers
+            .Select(p => (Path: new[] { "peers", p.Key.Value, "heartbeat" }, p.Value.Heartbeat.Address))
+            .Append((["heartbeat", "listen"], settings.Heartbeat.Listen.Address))
+            .ToList();
+        if (all.TrueForAll(a => IsNowhere(a.Address))) return [];
+        return all.Where(a => IsNowhere(a.Address))
+            .Select(a => new HoconError(At(part, a.Path), $"{key}.{string.Join('.', a.Path)}", $"{a.Address}", Reached));
+    }
+
+    private static string? Whose(IPAddress address, MemberSettings settings)
+    {
+        if (IsNowhere(address) || address.Equals(settings.Heartbeat.Listen.Address)) return $"{settings.Name} itself";
+        return settings.Peers.Where(p => p.Value.Heartbeat.Address.Equals(address)).Select(p => p.Key.Value).FirstOrDefault();
+    }
+
+    private static IPAddress? AddressOf(Uri etcd)
+    {
+        if (etcd.IsLoopback) return IPAddress.Loopback;
+        return IPAddress.TryParse(etcd.IdnHost, out var address) ? address : null;
+    }
+
+    private static Origin At(HoconValue part, params string[] path) => path.Aggregate(part, SiteFileCheck.Inside).Origin;
+}
