@@ -39,10 +39,7 @@ public sealed class SiteTrust : IDisposable
     {
         if (shown is null) return "no certificate";
         if (!members.Any(m => Names(shown, m))) return $"a certificate of {shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}";
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.CustomTrustStore.AddRange(_authorities);
+        using var chain = new X509Chain { ChainPolicy = AuthorityFile.Trust(_authorities) };
         if (chain.Build(shown)) return null;
         if (DateTime.Now > shown.NotAfter) return $"a certificate that ended on {shown.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
         if (DateTime.Now < shown.NotBefore) return $"a certificate that begins on {shown.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm}Z";

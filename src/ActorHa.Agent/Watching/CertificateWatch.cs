@@ -13,6 +13,8 @@ namespace ActorHa.Agent.Watching;
 /// </summary>
 public sealed class CertificateWatch
 {
+    private const string Authority = "the authority of all certificates";
+
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
 
@@ -73,12 +75,13 @@ public sealed class CertificateWatch
     /// <summary>What people should know of it now; null = nothing.</summary>
     private string? Say(string whose, CertificateTerm term, DateTimeOffset now)
     {
-        if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: ops/make-certificates makes another";
+        var wayOut = whose == Authority ? "actorha alarm certificate says how to replace it" : "ops/make-certificates makes another";
+        if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: {wayOut}";
         if (now < term.From) return $"{whose} is not valid before {Day(term.From)}, and the clock of {_self} says {Day(now)}: timedatectl";
         var life = term.Until - term.From;
         var soon = life / 3 < Soon ? life / 3 : Soon;
         if (term.Until - now >= soon) return null;
-        return $"{whose} expires on {Day(term.Until)}, then nobody answers it: ops/make-certificates makes another";
+        return $"{whose} expires on {Day(term.Until)}, then nobody answers it: {wayOut}";
     }
 
     private static string Day(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-dd HH:mm}Z";
@@ -90,13 +93,28 @@ public sealed class CertificateWatch
         try
         {
             using var own = X509CertificateLoader.LoadCertificateFromFile(_files.CertificateFile);
-            using var authority = X509CertificateLoader.LoadCertificateFromFile(_files.CaFile);
-            _own = [(NameOf(_self), Term(own)), ("the authority of all certificates", Term(authority))];
+            _own = [(NameOf(_self), Term(own)), .. Signers(own, _files.CaFile).Select(term => (Authority, term))];
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
             // Whoever needs them says so.
         }
+    }
+
+    /// <summary>
+    /// Of several authorities in the file only those count that this certificate hangs on: one that is being replaced may end. Where none
+    /// does, all are looked at.
+    /// </summary>
+    private static List<CertificateTerm> Signers(X509Certificate2 own, string file)
+    {
+        var authorities = AuthorityFile.Read(File.ReadAllBytes(file));
+        using var chain = new X509Chain { ChainPolicy = AuthorityFile.Trust(authorities) };
+        chain.ChainPolicy.DisableCertificateDownloads = true;
+        if (authorities.Count > 1) _ = chain.Build(own);
+        var links = chain.ChainElements.Select(link => link.Certificate).ToList();
+        List<CertificateTerm> terms = [.. (links.Count > 1 ? links.Skip(1) : authorities).Select(Term)];
+        foreach (var certificate in links.Concat(authorities)) certificate.Dispose();
+        return terms;
     }
 
     private static CertificateTerm Term(X509Certificate2 certificate) => new(certificate.NotBefore, certificate.NotAfter);

@@ -13,11 +13,12 @@ public sealed class TestPki : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _authority;
 
-    public TestPki()
+    public TestPki(TimeSpan? life = null)
     {
         var request = new CertificateRequest("CN=test CA", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
-        _authority = request.CreateSelfSigned(Began, Began.AddYears(1));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
+        _authority = request.CreateSelfSigned(Began, Began + (life ?? TimeSpan.FromDays(365)));
         File.WriteAllText(Path.Combine(_folder, "ca.crt"), _authority.ExportCertificatePem());
     }
 
@@ -30,6 +31,7 @@ public sealed class TestPki : IDisposable
         names.AddDnsName(name);
         names.AddIpAddress(IPAddress.Parse("192.0.2.1"));
         request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_authority, true, false));
         OidCollection usages = [new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")];
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, false));
         using var certificate = request.Create(_authority, Began, ends ?? Began.AddMonths(6), RandomNumberGenerator.GetBytes(8));

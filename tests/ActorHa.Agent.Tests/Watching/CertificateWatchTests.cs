@@ -1,5 +1,6 @@
 using ActorHa.Agent.Tests.Site;
 using ActorHa.Agent.Watching;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 using ActorHa.TestKit;
@@ -66,6 +67,25 @@ public sealed class CertificateWatchTests : IDisposable
         var watch = new CertificateWatch(Self, _pki.Make(Self.Value), () => shown, early);
         Assert.Contains("is not valid before", watch.WhyNobodyAnswers, StringComparison.Ordinal);
         Assert.Contains("the clock of applejack says 2001-02-03 04:05Z", watch.WhyNobodyAnswers, StringComparison.Ordinal);
+    }
+
+    /// <summary>While one takes the place of another the file holds both, in any order.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Of_two_authorities_the_one_counts_that_has_signed(bool isFirst)
+    {
+        using var ending = new TestPki(life: TimeSpan.FromHours(49));
+        var (old, renewed) = (ending.Make(Self.Value, _time.GetUtcNow().AddMinutes(30)), _pki.Make(Self.Value));
+        string[] both = [File.ReadAllText(old.CaFile), File.ReadAllText(renewed.CaFile)];
+        bool IsTold(TlsFiles files)
+        {
+            File.WriteAllLines(files.CaFile, isFirst ? both : both.Reverse());
+            var watch = new CertificateWatch(Self, files, () => new Dictionary<MemberName, CertificateTerm>(), _time);
+            return watch.Own.Any(a => a.Because.StartsWith("the authority of all certificates expires", StringComparison.Ordinal));
+        }
+        Assert.True(IsTold(old));
+        Assert.False(IsTold(renewed));
     }
 
     [Fact]

@@ -48,6 +48,36 @@ public sealed class EtcdCertificateTests
         await Eventually.TrueAsync(async () => await AnsweringAsync() == 3, "answers to the last whole one");
     }
 
+    /// <summary>The three rounds of docs/alarms/certificate.md: after each step of each, all three members answer.</summary>
+    [NeedsFact("etcd openssl")]
+    public async Task An_authority_is_replaced_while_all_believe_each_other()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(tls: true);
+        var (next, authority) = (Path.Combine(cluster.Pki, "next"), Path.Combine(cluster.Pki, "ca.crt"));
+        Programs.Run(Programs.InRepository("ops/make-certificates"), [next, .. EtcdCluster.Names.Select(n => $"{n}=127.0.0.1")]);
+        var (old, renewed) = (await File.ReadAllTextAsync(authority), await File.ReadAllTextAsync(Path.Combine(next, "ca.crt")));
+        async Task RestartAsync(ActorHa.Core.MemberName name)
+        {
+            cluster.KillMember(name);
+            cluster.Restart(name);
+            await using var members = new EtcdMembers(cluster.Options(name));
+            var leadership = new EtcdLeadership(members);
+            await Eventually.TrueAsync(
+                async () => await leadership.LookAsync() is { Sure: true } seen && seen.Members.All(m => m.Answered), "three and a leader");
+        }
+
+        await File.WriteAllTextAsync(authority, old + renewed);
+        foreach (var name in EtcdCluster.Names) await RestartAsync(name);
+        foreach (var name in EtcdCluster.Names)
+        {
+            File.Copy(Path.Combine(next, $"{name}.crt"), cluster.TlsOf(name).CertFile, overwrite: true);
+            File.Copy(Path.Combine(next, $"{name}.key"), cluster.TlsOf(name).KeyFile, overwrite: true);
+            await RestartAsync(name);
+        }
+        await File.WriteAllTextAsync(authority, renewed);
+        foreach (var name in EtcdCluster.Names) await RestartAsync(name);
+    }
+
     [NeedsTheory("etcd openssl")]
     [InlineData(null, 3)]
     [InlineData("2.5.29.17", 2)] // its names and addresses

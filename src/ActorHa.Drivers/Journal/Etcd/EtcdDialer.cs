@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ActorHa.Configuration;
 
 namespace ActorHa.Drivers.Journal.Etcd;
 
@@ -64,12 +65,7 @@ internal sealed class EtcdDialer
             if (other is X509Certificate2 theirs) Shown(theirs);
             return errors == SslPolicyErrors.None;
         },
-        CertificateChainPolicy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            CustomTrustStore = { ours.Authority },
-            RevocationMode = X509RevocationMode.NoCheck,
-        },
+        CertificateChainPolicy = AuthorityFile.Trust(ours.Authorities),
     };
 
     private Certificates Newest(EtcdTls files)
@@ -91,9 +87,9 @@ internal sealed class EtcdDialer
         var content = own + Convert.ToBase64String(authority);
         if (_last is { } last && last.Content == content) return last;
         var key = File.ReadAllText(files.KeyFile);
-        return new(content, X509Certificate2.CreateFromPem(own, key), X509CertificateLoader.LoadCertificate(authority));
+        return new(content, X509Certificate2.CreateFromPem(own, key), AuthorityFile.Read(authority));
     }
 
     /// <summary>Left to the collector: connections that stand may still use them.</summary>
-    private sealed record Certificates(string Content, X509Certificate2 Own, X509Certificate2 Authority);
+    private sealed record Certificates(string Content, X509Certificate2 Own, X509Certificate2Collection Authorities);
 }

@@ -1,0 +1,30 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace ActorHa.Configuration;
+
+/// <summary>
+/// The file of the authority, read as etcd reads it: all certificates in it count. It has two while one authority takes the place of
+/// another, and a company's has its whole chain.
+/// </summary>
+public static class AuthorityFile
+{
+    /// <summary>All that it holds; at least one.</summary>
+    /// <exception cref="CryptographicException">It holds none.</exception>
+    public static X509Certificate2Collection Read(byte[] content)
+    {
+        X509Certificate2Collection all = [];
+        all.ImportFromPem(Encoding.UTF8.GetString(content));
+        if (all.Count == 0) all.Add(X509CertificateLoader.LoadCertificate(content));
+        return all;
+    }
+
+    /// <summary>Believes these, and nobody else.</summary>
+    public static X509ChainPolicy Trust(X509Certificate2Collection authorities)
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.AddRange(authorities);
+        return policy;
+    }
+}
