@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorHa.Lab.Demo;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
@@ -46,6 +47,43 @@ public sealed class FaultTests(ShippedSite site, ITestOutputHelper output) : Sit
         await RecoveredAsync(await Lab.FreezeAsync("applejack"));
         Assert.True(await IsOffAsync("applejack"));
         await FencedOnceAsync();
+        await EndAsync();
+    }
+
+    [SiteFact]
+    public async Task A_guest_that_stands_still_is_an_alarm_on_every_member_until_it_is_started_anew()
+    {
+        const string stuck = """
+            cluster.vms.stuck {
+              memory = 16M, stop-grace = 0s, failover = no, hosts = [applejack]
+              definition = [ "-machine", "pc,accel=tcg", "-m", "16", "-nodefaults", "-display", "none"
+                "-device", "ib700", "-watchdog-action", "pause", "-monitor", "unix:{run}/monitor,server=on,wait=off" ]
+            }
+            """;
+        var own = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        await Site.ConfigureAsync($"{own}\n{stuck}");
+        async Task<bool> RunsAsync() => await Site.VmAsync("stuck") is { State: VmState.Active };
+        async Task<int> TellingAsync()
+        {
+            var all = await Task.WhenAll(new[] { "applejack", "rainbowdash", "witness" }.Select(Running.StatusAsync));
+            return all.Count(s => s!.Alarms.Any(a => a.Because.StartsWith("stuck runs on applejack, and", StringComparison.Ordinal)));
+        }
+        await UntilAsync("it to run", RunsAsync);
+
+        // The port by which a guest starts this watchdog; 15 is no time at all.
+        var init = (await Lab.StatusAsync())["applejack"].Process("init")!.Pid;
+        using var monitor = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await monitor.ConnectAsync(new UnixDomainSocketEndPoint($"/proc/{init}/root/run/actorha/vms/stuck/monitor"));
+        await monitor.SendAsync("o /b 0x443 15\n"u8.ToArray());
+        await UntilAsync("the alarm on every member", async () => await TellingAsync() == 3);
+
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("stuck", VmAction.Stop, null, "test"));
+        await UntilAsync("it to stop", async () => await Site.VmAsync("stuck") is { State: VmState.Stopped });
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("stuck", VmAction.Start, null, "test"));
+        await UntilAsync("it to run again", RunsAsync);
+        await UntilAsync("the alarm's end", async () => await TellingAsync() == 0);
+        await Site.ConfigureAsync(own);
+        await UntilAsync("it to be gone", async () => !(await VmProcessesAsync("applejack")).ContainsKey("stuck"));
         await EndAsync();
     }
 

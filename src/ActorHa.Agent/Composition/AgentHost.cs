@@ -105,7 +105,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         }
         _disks = new Watching.DiskWatch(who.Name, Needed(settings));
         _papers = new Watching.CertificateWatch(who.Name, settings.Etcd.Tls, () => parts.Figures.Certificates, TimeProvider.System);
-        _notes = new Watching.PulseNotes(who.Name, () => [.. _disks.Alarms, .. _papers.Own], TimeProvider.System);
+        _notes = new Watching.PulseNotes(who.Name, () => [.. _disks.Alarms, .. _papers.Own, .. crew.Troubles.Alarms], TimeProvider.System);
         var quorumParts = new QuorumParts(parts.Journal, crew, Desk, Ledger, Learned, Turned, () => DateTimeOffset.UtcNow)
         {
             Notes = _notes,

@@ -39,7 +39,7 @@ public sealed class Crew(
     private WatchdogThread? _watchdog;
 
     /// <summary>Guests of this host that stand still.</summary>
-    public GuestTroubles Troubles { get; } = new();
+    public GuestTroubles Troubles { get; } = new(who.Name);
 
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("the crew has no mind yet");
 

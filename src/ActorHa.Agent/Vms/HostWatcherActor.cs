@@ -95,8 +95,8 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
             case Found f:
                 Looked();
                 quorum.Tell(new WellSaid(true, ""));
+                troubles?.Found(f.Vms);
                 // What could not be killed at first is tried again with each search, for ever.
-                troubles?.Found(f.Vms.Select(v => v.Vm));
                 if (_killAll) Kill(f.Vms.Select(v => v.Vm).Where(_supervisors.ContainsKey));
                 foreach (var (vm, supervisor) in _supervisors)
                 {

@@ -7,7 +7,7 @@ namespace ActorHa.Agent.Tests.Vms;
 public sealed class GuestTroublesTests
 {
     private static readonly VmName Mail = new("mail");
-    private readonly GuestTroubles troubles = new();
+    private readonly GuestTroubles troubles = new(new("a"));
 
     private void Hears(VmNoticeKind kind) => troubles.Hear(new VmNotice(Mail, new Epoch(3), 7, kind, "internal error"));
 
@@ -20,14 +20,23 @@ public sealed class GuestTroublesTests
         foreach (var end in new[] { VmNoticeKind.Resumed, VmNoticeKind.Exited, VmNoticeKind.GuestShutdown })
         {
             Hears(VmNoticeKind.Stopped);
-            Assert.Equal("mail runs here, and its guest stands still: internal error", Assert.Single(troubles.Alarms).Because);
+            Assert.Equal("mail runs on a, and its guest stands still: internal error", Assert.Single(troubles.Alarms).Because);
             Hears(end);
             Assert.Empty(troubles.Alarms);
         }
         Hears(VmNoticeKind.GuestPanicked);
-        troubles.Found([Mail]);
+        troubles.Found([new(Mail, new Epoch(3), 7)]);
         Assert.Single(troubles.Alarms);
         troubles.Found([]);
+        Assert.Empty(troubles.Alarms);
+    }
+
+    /// <summary>Its page's way out, stop and start, takes less time than lies between two searches.</summary>
+    [Fact]
+    public void A_guest_that_was_started_anew_does_not_inherit_the_alarm()
+    {
+        Hears(VmNoticeKind.Stopped);
+        troubles.Found([new(Mail, new Epoch(4), 8)]);
         Assert.Empty(troubles.Alarms);
     }
 }

@@ -22,6 +22,19 @@ public sealed class StandstillTests
     }
 
     [NeedsFact("python3")]
+    public async Task A_guest_that_reboots_after_its_panic_stands_no_more()
+    {
+        await using var bench = new Bench();
+        var driver = bench.Driver(FakeQemu.Install(bench));
+        var panic = """{"event":"GUEST_PANICKED","data":{"action":"run"}}""";
+        var reset = """{"event":"RESET","data":{"guest":true,"reason":"guest-reset"}}""";
+        await driver.StartAsync(bench.Order(7, FakeQemu.Says("running", panic, FakeQemu.Later, reset)), None);
+        Assert.Equal(VmNoticeKind.GuestPanicked, (await bench.NoticeAsync(driver)).Kind);
+        FakeQemu.Go(bench);
+        Assert.Equal(VmNoticeKind.Resumed, (await bench.NoticeAsync(driver)).Kind);
+    }
+
+    [NeedsFact("python3")]
     public async Task What_was_answered_before_the_guest_went_on_is_past()
     {
         await using var bench = new Bench();

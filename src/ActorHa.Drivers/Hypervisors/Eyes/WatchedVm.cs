@@ -233,16 +233,28 @@ internal sealed class WatchedVm : IDisposable
                 break;
             case "RESUME":
                 _shutdown = null;
-                bool stood;
-                lock (_ioErrors)
-                {
-                    (stood, _stands) = (_stands, false);
-                    _resumed++;
-                    _ioErrors.Clear();
-                }
-                if (stood) Tell(VmNoticeKind.Resumed, "the guest goes on");
+                GoOn();
+                break;
+            // A guest that QEMU lets run after its panic reboots by itself, and nothing is resumed.
+            case "RESET" when IsGuestsOwn(data):
+                GoOn();
                 break;
         }
+    }
+
+    private static bool IsGuestsOwn(JsonElement data) =>
+        data.ValueKind == JsonValueKind.Object && data.TryGetProperty("guest", out var guest) && guest.ValueKind == JsonValueKind.True;
+
+    private void GoOn()
+    {
+        bool stood;
+        lock (_ioErrors)
+        {
+            (stood, _stands) = (_stands, false);
+            _resumed++;
+            _ioErrors.Clear();
+        }
+        if (stood) Tell(VmNoticeKind.Resumed, "the guest goes on");
     }
 
     private void Tell(VmNoticeKind kind, string why) => _ = _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why));
