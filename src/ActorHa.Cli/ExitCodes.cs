@@ -25,8 +25,8 @@ public static class ExitCodes
           1  refused by the cluster, a drill failed, or a hook could not be set; the reason is printed
           2  bad usage, a bad file, or not confirmed by the operator
           3  the agent does not answer, or the output cannot be written; a command may have been taken all the same
-          4  status: not quorate, not configured, a host not protected or not admitted, a wanted VM down, or no
-             tolerance left;
+          4  status: not quorate, not configured, a host not protected or not admitted, a wanted VM down, maintenance,
+             or no tolerance left;
              protection: a host is not protected; hook status: a hypervisor does not ask
         """;
 }

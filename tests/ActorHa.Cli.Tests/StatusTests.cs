@@ -118,6 +118,8 @@ public sealed class StatusTests
     [InlineData("etcd-silent", ExitCodes.NotWell)]
     [InlineData("read-only", ExitCodes.NotWell)]
     [InlineData("degraded", ExitCodes.NotWell)]
+    [InlineData("no-host-left", ExitCodes.NotWell)]
+    [InlineData("guest-stands-still", ExitCodes.NotWell)]
     [InlineData("slow-disk", ExitCodes.Ok)]
     [InlineData("certificate", ExitCodes.Ok)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)
@@ -125,6 +127,14 @@ public sealed class StatusTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Alarms = [new(alarm, "a sentence")] };
         Assert.Equal(code, (await Run.Plain(agent, "status")).Code);
+    }
+
+    [Fact]
+    public async Task Maintenance_exits_4_for_nothing_is_recovered_while_it_lasts()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /status"] = Samples.Well with { Maintenance = new(true) };
+        Assert.Equal(ExitCodes.NotWell, (await Run.Plain(agent, "status")).Code);
     }
 
     /// <summary>Nobody fences it, and every VM runs: but no host is left to take them.</summary>

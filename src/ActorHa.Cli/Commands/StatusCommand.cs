@@ -54,6 +54,9 @@ internal static class StatusCommand
     private static bool IsWell(StatusDto status)
     {
         if (!status.Quorate || status.ConfigNumber == 0) return false;
+        // Nothing is recovered meanwhile, and a VM that has ended still counts as active.
+        if (status.Maintenance.On) return false;
+        if (status.Alarms.Any(alarm => alarm.Name == "guest-stands-still")) return false;
         if (status.Vms.Any(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed })) return false;
         if (status.Alarms.Any(EndsTolerance)) return false;
         var hosts = status.Members.Where(m => m.Role == "host").ToList();
@@ -64,5 +67,5 @@ internal static class StatusCommand
 
     /// <summary>A vote is missing, or a member could not do its part of a recovery.</summary>
     private static bool EndsTolerance(AlarmDto alarm) =>
-        alarm.Name is "no-tolerance" or "large-packets" or "etcd-silent" or "read-only" or "degraded";
+        alarm.Name is "no-tolerance" or "large-packets" or "etcd-silent" or "read-only" or "degraded" or "no-host-left";
 }
