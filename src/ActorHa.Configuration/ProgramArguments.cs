@@ -12,7 +12,7 @@ internal static partial class ProgramArguments
         var before = "";
         foreach (var argument in QemuWords.ArgumentsOf(section))
         {
-            if (before.Length == 0 && Program().IsMatch(argument.Text))
+            if (before.Length == 0 && IsProgram(argument.Text))
                 doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Text, "the program's arguments alone",
                     "the driver names the program, and QEMU would take this for a disk");
             // The command line of a guest's kernel may look like options.
@@ -22,6 +22,9 @@ internal static partial class ProgramArguments
             before = argument.Text;
         }
     }
+
+    /// <summary>Whether an argument is QEMU itself.</summary>
+    public static bool IsProgram(string argument) => Program().IsMatch(argument);
 
     [GeneratedRegex(@"^(\S*/)?(qemu-system-\S+|qemu-kvm|kvm)\z")]
     private static partial Regex Program();

@@ -78,8 +78,8 @@ public static partial class QemuDisks
         return files.SelectMany(k => PlaceOf(k.Value)).Concat(OnNetwork(keys));
     }
 
-    /// <summary>QEMU takes what belongs to no option for the first hard disk.</summary>
-    private static bool IsBareDisk(Word word) => word.Option.Length == 0 && word.Text.StartsWith('/') && word.Text.Length > 1;
+    /// <summary>QEMU takes what belongs to no option for the first hard disk. Its own name there has a warning of its own.</summary>
+    private static bool IsBareDisk(Word word) => word is { Option: "", Text: ['/', _, ..] } && !ProgramArguments.IsProgram(word.Text);
 
     private static IEnumerable<string> PlaceOf(string text)
     {

@@ -144,6 +144,10 @@ public sealed class SharedDisksTests
     }
 
     [Fact]
+    public void A_program_that_was_copied_with_its_arguments_is_no_common_disk() => Assert.Empty(
+        DoubtsOf("lists { memory = 1M, definition = [ /usr/bin/kvm ] }, mail { memory = 1M, definition = [ /usr/bin/kvm ] }").Faults);
+
+    [Fact]
     public void Arguments_thrown_together_are_read_to_their_end()
     {
         string[] options = ["-drive", "--blockdev", "-device", "-global", "-hda", "-snapshot", "-", "--", ""];
