@@ -61,6 +61,24 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         await JournalStoreContract.Committed(store, head, "written with all");
     }
 
+    /// <summary>Else they are read once a minute: both waits together are shorter.</summary>
+    [NeedsFact("etcd etcdctl")]
+    public async Task Another_members_size_is_followed_while_it_fills_up_and_while_room_is_made()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
+        await using var members = new EtcdMembers(cluster.Options());
+        await using var figures = new EtcdFigures(cluster.Endpoint(0), null, cluster.Endpoint(1));
+        long? Others() => figures.Members.GetValueOrDefault(EtcdCluster.Names[1])?.Bytes;
+        await Eventually.TrueAsync(() => Others() is not null, "figures");
+        await FillAsync(new EtcdJournalStore(members, "test"));
+        await Eventually.TrueAsync(() => Others() >= Quota * 0.8, "word of the full database", 30);
+
+        var ctl = $"export ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=1m ETCDCTL_ENDPOINTS={cluster.Endpoint(1).Address.Authority}\n";
+        var revision = "$(etcdctl endpoint status -w json | grep -o '\"revision\":[0-9]*' | cut -d: -f2)";
+        Programs.Run("sh", "-c", $"{ctl}etcdctl compact --physical {revision} && etcdctl defrag");
+        await Eventually.TrueAsync(() => Others() < Quota / 2, "word of the room", 20);
+    }
+
     private static async Task<bool> TakesAsync(EtcdJournalStore store) =>
         (await store.PulseAsync(new MemberName("spike"), JournalStoreContract.Bytes("x"), Patience, default)).Accepted;
 

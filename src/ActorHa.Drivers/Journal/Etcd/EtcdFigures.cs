@@ -4,8 +4,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// The figures that etcd's members keep of themselves: this member's own every few seconds, the others' once a minute. A disk that syncs
-/// slowly shows here long before a host dies and the vote of a slow witness is waited for.
+/// The figures that etcd's members keep of themselves: this member's own every few seconds, the others' once a minute, or sooner
+/// where room runs out. A disk that syncs slowly shows here long before a host dies and the vote of a slow witness is waited for.
 /// </summary>
 public sealed class EtcdFigures : IStoreFigures, IAsyncDisposable
 {
@@ -15,11 +15,20 @@ public sealed class EtcdFigures : IStoreFigures, IAsyncDisposable
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TryEvery = TimeSpan.FromSeconds(10);
 
+    /// <summary>From this part of a quota on people are about to be told, or wait to see that they have made room.</summary>
+    private const double Tight = 0.75;
+
+    /// <summary>Databases grow together: where this one has changed by such a part of its quota, so have the others.</summary>
+    private const double Leap = 0.05;
+
     private readonly EtcdMeter _own;
     private readonly EtcdMeter[] _others;
     private readonly EtcdPath[] _paths;
     private readonly CancellationTokenSource _ending = new();
     private readonly Task[] _reading;
+
+    /// <summary>Size of this member's database at its last leap.</summary>
+    private long? _size;
 
     /// <summary>Begins to read.</summary>
     /// <param name="own">This member's etcd.</param>
@@ -35,6 +44,7 @@ public sealed class EtcdFigures : IStoreFigures, IAsyncDisposable
         [
             AgainAsync(_own.ReadAsync, () => _own.Now is { Leads: false } ? Every : EveryLeading),
             .. _others.Select(o => AgainAsync(o.ReadAsync, () => EtcdMeter.Window)),
+            AgainAsync(FollowSizesAsync, () => EveryLeading),
             .. _paths.Select(p => AgainAsync(p.TryAsync, () => TryEvery)),
         ];
     }
@@ -78,6 +88,17 @@ public sealed class EtcdFigures : IStoreFigures, IAsyncDisposable
         foreach (var meter in _others.Append(_own)) meter.Dispose();
         foreach (var path in _paths) path.Dispose();
         _ending.Dispose();
+    }
+
+    /// <summary>The others' sizes do not wait for their minute where a quota is near.</summary>
+    private Task FollowSizesAsync(CancellationToken cancel)
+    {
+        if (_own.Now is not { Quota: > 0 } own) return Task.CompletedTask;
+        _size ??= own.Bytes;
+        var hasLeapt = Math.Abs(own.Bytes - _size.Value) >= own.Quota * Leap;
+        if (hasLeapt) _size = own.Bytes;
+        var isTight = Members.Values.Any(m => m.Quota > 0 && m.Bytes >= m.Quota * Tight);
+        return hasLeapt || isTight ? ReadOthersAsync(cancel) : Task.CompletedTask;
     }
 
     private async Task AgainAsync(Func<CancellationToken, Task> act, Func<TimeSpan> every)
