@@ -94,6 +94,20 @@ public sealed class DoubtsTests
         Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is asked at port 161", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void Every_example_is_well()
+    {
+        var examples = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "hocon"))
+            .Where(f => Path.GetFileName(f) != "reference.conf");
+        Assert.NotEmpty(examples);
+        Assert.All(examples.Select(file => HoconDocument.Load(file)), document =>
+        {
+            var read = ClusterConfigReader.Read(document);
+            Assert.Empty(read.Errors.Concat(SiteFileCheck.Of(document, read.Config, read.Doubts)));
+            Assert.Empty(read.Doubts.Faults.Concat(read.Doubts.Warnings));
+        });
+    }
+
     private static Doubts Read(string rest)
     {
         var read = ClusterConfigReader.Parse(Head + rest, "c.conf");

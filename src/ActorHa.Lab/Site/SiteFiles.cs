@@ -116,8 +116,10 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
     /// <summary>The cluster's file: <c>hocon/lab.conf</c>, with what its driver adds, its directory replaced by this lab's.</summary>
     public string ClusterConf() => (Resource("lab.conf") + DriverConf()).Replace(LabPaths.DefaultDir, paths.Dir);
 
-    /// <summary>What other VMs than QEMU's own have in place of their definitions.</summary>
-    private string DriverConf() => site.Driver == SiteDescription.Drivers[0] ? "" : "\n" + Resource($"lab-{site.Driver}.conf");
+    /// <summary>What other VMs than QEMU's own have in place of their definitions. What it includes stands before it already.</summary>
+    private string DriverConf() => site.Driver == SiteDescription.Drivers[0]
+        ? ""
+        : "\n" + Resource($"lab-{site.Driver}.conf").Replace("include \"lab.conf\"", "");
 
     /// <summary>The command that becomes the member's etcd.</summary>
     public IReadOnlyList<string> EtcdCommand(MemberDescription member)
