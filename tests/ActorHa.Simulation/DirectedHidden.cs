@@ -204,7 +204,7 @@ public static class DirectedHidden
         {
             w.Isolate("applejack");
             B(w).EtcdUp = false;
-            Witness(w).Lag = TimeSpan.FromMilliseconds(5);
+            w.Journal.LoseWrites(Witness(w));
             In(w, 80, () => B(w).EtcdUp = true);
         }, 100, Variant.Plain with { PowerOn = PowerOnPolicy.On }),
         // The order stands, and the next SET would strike the survivor.

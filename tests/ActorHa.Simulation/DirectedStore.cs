@@ -8,6 +8,7 @@ namespace ActorHa.Simulation;
 public static class DirectedStore
 {
     private const string Op = "operator";
+    private static readonly VmName Vm = new("vm0");
 
     /// <summary>In the order in which they are played.</summary>
     public static readonly ImmutableArray<Base> All =
@@ -17,6 +18,18 @@ public static class DirectedStore
             var end = StoreFaults.StorageLate(w, TimeSpan.FromSeconds(5));
             In(w, 65, end);
         }, 70) { Unattended = true },
+        // Its disk is there all the time, so nothing is seen to come back: only the end of a pause tries it again.
+        new("a VM hangs at its start on every host", HangsEverywhere, 100) { Unattended = true },
+        new("a VM hangs at its start on every host, and who has mended that starts it", w =>
+        {
+            HangsEverywhere(w);
+            WhenItWaits(w, () =>
+            {
+                foreach (var m in w.Members) m.Machine.HangsAtStart.Clear();
+                w.Members[2].Command(new WantVm(Vm, true, Op));
+                MustRun(w, 3, "a person has started it");
+            });
+        }, 100) { Unattended = true },
         new("a host is lost while the journal is full", w =>
         {
             w.Journal.Room.Fill(w.Members[2], 1);
@@ -27,7 +40,7 @@ public static class DirectedStore
         new("a host is lost while the journal is nearly full, and people work", w =>
         {
             w.Journal.Room.Fill(w.Members[1], 0.9);
-            for (var s = 3; s < 40; s += 5) In(w, s, () => w.Members[2].Command(new MoveVm(new("vm0"), null, Op)));
+            for (var s = 3; s < 40; s += 5) In(w, s, () => w.Members[2].Command(new MoveVm(Vm, null, Op)));
             In(w, 20, () => w.Members[0].Machine.PowerOff(fence: false));
         }, 45, Fate: Fate.Off) { Unattended = true },
         new("a host is lost while the witness's disk takes a second for each write", w =>
@@ -35,7 +48,34 @@ public static class DirectedStore
             w.Journal.SlowDisk(w.Members[2], TimeSpan.FromSeconds(1));
             In(w, 10, () => w.Members[0].Machine.PowerOff(fence: false));
         }, 45, Fate: Fate.Off) { Unattended = true },
+        new("a host is lost while the answer to each write comes too late", w =>
+        {
+            w.Journal.WritesUnanswered = true;
+            w.Members[0].Machine.PowerOff(fence: false);
+            MustRun(w, 30, "its host was lost");
+        }, 45, Fate: Fate.Off) { Unattended = true },
     ];
+
+    /// <summary>Before anything is healed.</summary>
+    private static void MustRun(WorldModel w, double within, string after) => In(w, within, () =>
+    {
+        if (w.Members.Any(m => m.Machine.Processes.Exists(p => p.Vm == Vm))) return;
+        w.Audit.Breach("I6", FormattableString.Invariant($"{Vm} does not run {within} s after {after}"));
+    });
+
+    private static void HangsEverywhere(WorldModel w)
+    {
+        foreach (var m in w.Members) m.Machine.HangsAtStart.Add(Vm);
+        var host = w.Members[0];
+        WorldModel.EndVm(host, host.Machine.Processes.Single(p => p.Vm == Vm), byGuest: false);
+    }
+
+    /// <summary>Once, when it has failed on both hosts and that is recorded.</summary>
+    private static void WhenItWaits(WorldModel w, Action action) => In(w, 1, () =>
+    {
+        if (w.Journal.State.Vm(Vm) is { GaveUpOn.Count: 2, Waiting: not null }) action();
+        else WhenItWaits(w, action);
+    });
 
     private static void In(WorldModel w, double seconds, Action action) => w.Time.After(TimeSpan.FromSeconds(seconds), action);
 }

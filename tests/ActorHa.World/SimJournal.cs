@@ -25,6 +25,7 @@ public sealed class SimJournal(WorldModel world)
     private readonly List<Pending> _late = [];
     private readonly TimeSpan[] _disks = new TimeSpan[world.Size];
     private readonly int[] _behind = new int[world.Size];
+    private readonly bool[] _losesWrites = new bool[world.Size];
     private readonly int?[] _strange = new int?[world.Size];
     private ImmutableDictionary<MemberName, string> _pulses = ImmutableDictionary<MemberName, string>.Empty;
     private SimMember? _leader;
@@ -39,6 +40,9 @@ public sealed class SimJournal(WorldModel world)
 
     /// <summary>Chance that an append's outcome stays unknown: it was committed, was lost, or lands later.</summary>
     public double UnknownRate { get; set; }
+
+    /// <summary>The answer to each append that writes its entry comes too late; one that finds it written is answered.</summary>
+    public bool WritesUnanswered { get; set; }
 
     /// <summary>The state that the committed entries lead to: the world's own copy, for the checks.</summary>
     public ClusterState State { get; private set; } = ClusterState.Empty;
@@ -59,6 +63,9 @@ public sealed class SimJournal(WorldModel world)
 
     /// <summary>The member that this client asks answers from a past so many entries ago; 0 = the truth.</summary>
     public void Behind(SimMember client, int entries) => _behind[client.Number] = entries;
+
+    /// <summary>What this client writes is lost on its way; it reads as before.</summary>
+    public void LoseWrites(SimMember client) => _losesWrites[client.Number] = true;
 
     /// <summary>This client is of an older version: what others write from now on holds events that it does not know.</summary>
     public void Outdate(SimMember client) => _strange[client.Number] = _entries.Count;
@@ -123,7 +130,9 @@ public sealed class SimJournal(WorldModel world)
         && !Room.IsFull
         && _strange[client.Number] is null
         && UnknownRate == 0
+        && !WritesUnanswered
         && _behind[client.Number] == 0
+        && !_losesWrites[client.Number]
         && Array.TrueForAll(_disks, d => d == TimeSpan.Zero)
         && Serves(client);
 
@@ -133,8 +142,10 @@ public sealed class SimJournal(WorldModel world)
         PutForward();
         Room.Heal();
         UnknownRate = 0;
+        WritesUnanswered = false;
         Array.Clear(_disks);
         Array.Clear(_behind);
+        Array.Clear(_losesWrites);
         Faults.Clear();
     }
 
@@ -142,6 +153,7 @@ public sealed class SimJournal(WorldModel world)
     internal void Append(SimMember member, SendAppend a)
     {
         var fault = Faults.Remove(member.Name, out var f) ? f : UnknownRate > 0 && world.Chance(UnknownRate) ? world.Pick(AppendFault.Unknown, AppendFault.Lost, AppendFault.Late) : AppendFault.None;
+        if (_losesWrites[member.Number]) fault = AppendFault.Lost;
         world.Audit.Sent(member, a.Next.Index);
         var sent = new Pending(member, member.Life, a.Expected, a.Next, a.Bytes.ToArray());
         Call(member, life =>
@@ -204,7 +216,7 @@ public sealed class SimJournal(WorldModel world)
     /// <summary>Writes the pulse key.</summary>
     internal void Pulse(SimMember member, SendPulse pulse) => Call(member, life =>
     {
-        var (sync, serves) = (Sync(), Serves(member));
+        var (sync, serves) = (Sync(), Serves(member) && !_losesWrites[member.Number]);
         var isRefused = serves && Room.IsFull;
         var ok = serves && !isRefused && sync <= Patience;
         if (ok) _pulses = _pulses.SetItem(pulse.As, $"{pulse.Sent.Ticks}");
@@ -219,8 +231,10 @@ public sealed class SimJournal(WorldModel world)
 
     private void Finish(Pending sent, AppendFault fault)
     {
+        var before = Count;
         var fate = Commit(sent);
         if (fault == AppendFault.Unknown) fate = AppendFate.Unknown;
+        if (WritesUnanswered && Count > before) fate = AppendFate.Unknown;
         var life = sent.Life;
         world.Time.After(fate == AppendFate.Unknown ? NoAnswer : world.Latency(), () =>
         {
