@@ -57,13 +57,15 @@ boot() {
 
 # start NAME DELAY OUTPUT: the process id written is that of the program itself, which replaces this subshell.
 # A hold (actorha-lab stop) delays the start until it is lifted.
+# In a session of its own, as under systemd. A kernel with autogroups shares the processors among sessions, and each VM has one: else
+# the agents and etcds of all hosts together get as much as one guest that boots.
 start() {
   (
     trap - TERM
     while [ -e "/run/lab/hold.$1" ]; do sleep 0.1; done
     sleep "$2"
     echo "$BASHPID" >"/run/lab/$1.pid"
-    exec bash "$LAB_HOME/etc/start-$1" >&"$3" 2>&1 8>&- 9>&-
+    exec setsid bash "$LAB_HOME/etc/start-$1" >&"$3" 2>&1 8>&- 9>&-
   ) &
 }
 
