@@ -9,6 +9,8 @@ namespace ActorHa.Site.Tests;
 /// <summary>A whole site for the tests of one class: brought up once, each test leaves it as it found it.</summary>
 public abstract class SiteUnderTest : IAsyncLifetime
 {
+    private const int MostMoves = 3;
+
     private RunningSite? _running;
 
     /// <summary>The same directory in every run from one place: what a killed run left behind is cleared away by the next.</summary>
@@ -102,12 +104,23 @@ public abstract class SiteUnderTest : IAsyncLifetime
     /// <summary>Gives a host its power back.</summary>
     public virtual Task PowerOnAsync(string host) => Running.Lab.PowerOnAsync(host);
 
-    /// <summary>Moves a VM, if it is not there already, and waits until it runs there.</summary>
+    /// <summary>
+    /// Moves a VM, if it is not there already, and waits until it runs there. On a busy machine that host may be silent just as the VM has
+    /// stopped: then it rightly starts where it was, and is moved once more.
+    /// </summary>
     public async Task MoveAsync(string vm, string host)
     {
-        if ((await VmAsync(vm)) is { State: VmState.Active } now && now.Host == host) return;
-        await CommandAsync(ApiContract.Vm, new VmCommand(vm, VmAction.Move, host, "test"));
-        await Running.AwaitAsync($"{vm} to run on {host}", async () => await VmAsync(vm) is { State: VmState.Active } v && v.Host == host, TimeSpan.FromSeconds(90));
+        for (var moves = 0; ; moves++)
+        {
+            var before = (await VmAsync(vm))!;
+            if (before.State == VmState.Active && before.Host == host) return;
+            Assert.True(moves < MostMoves, $"{vm} was moved to {host} {moves} times, and is on {before.Host}");
+            // A guest that still boots does not hear its power button.
+            if (moves > 0) await Running.AwaitAsync("the guests to speak", Running.IsReadyAsync, TimeSpan.FromSeconds(90));
+            await CommandAsync(ApiContract.Vm, new VmCommand(vm, VmAction.Move, host, "test"));
+            async Task<bool> RunsAnewAsync() => await VmAsync(vm) is { State: VmState.Active } now && now.Epoch > before.Epoch;
+            await Running.AwaitAsync($"{vm} to run on {host}", RunsAnewAsync, TimeSpan.FromSeconds(90));
+        }
     }
 
     /// <summary>Gives the witness a command, which must be accepted.</summary>
