@@ -4,7 +4,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
-/// <summary>Stories of disks that are full, slow or late. They pass, and nobody has to do anything about the VMs.</summary>
+/// <summary>Stories of faults that pass: disks that are full, slow or late, starts that hang. No caretaker helps the VMs.</summary>
 public static class DirectedStore
 {
     private const string Op = "operator";
