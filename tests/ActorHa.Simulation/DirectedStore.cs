@@ -23,7 +23,7 @@ public static class DirectedStore
         new("a VM hangs at its start on every host, and who has mended that starts it", w =>
         {
             HangsEverywhere(w);
-            WhenItWaits(w, () =>
+            WhenItWaits(w, within: 90, () =>
             {
                 foreach (var m in w.Members) m.Machine.HangsAtStart.Clear();
                 w.Members[2].Command(new WantVm(Vm, true, Op));
@@ -71,10 +71,11 @@ public static class DirectedStore
     }
 
     /// <summary>Once, when it has failed on both hosts and that is recorded.</summary>
-    private static void WhenItWaits(WorldModel w, Action action) => In(w, 1, () =>
+    private static void WhenItWaits(WorldModel w, int within, Action action) => In(w, 1, () =>
     {
         if (w.Journal.State.Vm(Vm) is { GaveUpOn.Count: 2, Waiting: not null }) action();
-        else WhenItWaits(w, action);
+        else if (within > 1) WhenItWaits(w, within - 1, action);
+        else w.Audit.Breach("I6", $"{Vm} hangs at each start, and is not said to wait");
     });
 
     private static void In(WorldModel w, double seconds, Action action) => w.Time.After(TimeSpan.FromSeconds(seconds), action);
