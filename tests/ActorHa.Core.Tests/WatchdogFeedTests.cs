@@ -196,6 +196,32 @@ public sealed class WatchdogFeedTests
         Assert.Equal((WatchdogMode.Feed, bench.Now + Sec(6)), (Order(bench).Mode, Order(bench).Until));
     }
 
+    /// <summary>The thread may switch the timer off, or give it minutes, at any moment after a release; its word of that comes later.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Nothing_is_promised_on_a_word_from_before_the_last_release(bool wordWasOnItsWay)
+    {
+        var live = new WatchdogReport(WatchdogCondition.Live, Sec(10), "iTCO_wdt");
+        var bench = AtRest();
+        var absent = new VmObservation(VmCondition.Absent, null, 0, 0, "", bench.Now);
+        foreach (var vm in bench.Mind.State.Config.Vms.Keys)
+        {
+            bench.Journal.Add(A, new VmWanted(vm, false, "operator"));
+            Calm(Note(bench.Reads()));
+            Calm(Note(bench.Hear(new VmSaid(vm, absent))));
+        }
+        Assert.Equal(WatchdogMode.Release, Order(bench).Mode);
+        if (wordWasOnItsWay) bench.Hear(new WatchdogSaid(live));
+
+        Calm(Note(bench.Hear(new VmSaid(Mail, absent with { Condition = VmCondition.Unknown }))));
+        Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
+        Assert.Null(bench.Mind.State.Host(B).Watchdog);
+
+        Calm(Note(bench.Hear(new WatchdogSaid(live with { Releases = Order(bench).Releases }))));
+        Assert.NotNull(bench.Mind.State.Host(B).Watchdog);
+    }
+
     [Fact]
     public void A_reader_of_a_journal_that_it_cannot_trust_stops_feeding_in_time()
     {

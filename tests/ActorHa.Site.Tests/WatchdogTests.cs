@@ -37,11 +37,18 @@ public sealed class WatchdogTests(WatchdogSite site, ITestOutputHelper output) :
     {
         await Site.MoveAsync("mail", "rainbowdash");
         await Site.MoveAsync("mail", "applejack");
-        await UntilAsync("rainbowdash to take its promise back", async () => (await EventsAsync("witness")).Any(e => e is { Name: "WatchdogDisarmed", Host: "rainbowdash" }));
+        await UntilAsync("rainbowdash to take its promise back", async () =>
+            (await EventsAsync("rainbowdash")).Any(e => e is { Name: "WatchdogDisarmed", Host: "rainbowdash" }));
         var life = (await Lab.StatusAsync())["rainbowdash"].BootId;
+        async Task<bool> IsAsItWasAsync() => (await Lab.StatusAsync())["rainbowdash"].BootId == life;
+        // It dies without a last act, and the next one is late: by more than the 10 s of a timer that cannot be switched off.
+        await Lab.PauseAsync("rainbowdash", "agent");
+        await Lab.StopAsync("rainbowdash", "agent");
         Say((await Lab.KillAsync("rainbowdash", "agent")).Text);
-        // More than two time-outs of 10 s: the timer cannot be switched off, so that somebody must feed it.
-        await HoldsForAsync(TimeSpan.FromSeconds(25), "rainbowdash is as it was", async () => (await Lab.StatusAsync())["rainbowdash"].BootId == life);
+        await HoldsForAsync(TimeSpan.FromSeconds(13), "rainbowdash is as it was", IsAsItWasAsync);
+        await Lab.StartAsync("rainbowdash", "agent");
+        await UntilAsync("all to be protected and running", Running.IsReadyAsync);
+        Assert.True(await IsAsItWasAsync());
         await NobodyFencedAsync();
         await EndAsync();
     }

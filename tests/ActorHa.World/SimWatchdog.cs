@@ -13,11 +13,12 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     public static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan LookToAct = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
     private WatchdogOrder _order = WatchdogOrder.Nothing;
     private WatchdogReport _said = WatchdogReport.Closed;
     private Instant? _due;
     private TimeSpan _timeout;
-    private bool _isDue;
+    private Instant? _awaited;
     private bool _open;
     private bool _acting;
     private int _turning;
@@ -86,20 +87,20 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     {
         switch (_order)
         {
-            case { Mode: WatchdogMode.Hold or WatchdogMode.Feed } o when (!_open || _said.Condition != WatchdogCondition.Live) && o.MayFeed(member.Machine.Now):
+            case { Mode: WatchdogMode.Hold or WatchdogMode.Feed } o when !IsSetFor(o) && o.MayFeed(member.Machine.Now):
                 Act(life, () =>
                 {
                     if (Refuses) { Say(new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, "the driver refuses")); return; }
                     (_open, _timeout) = (true, o.Timeout);
                     Feed();
-                    Say(new WatchdogReport(WatchdogCondition.Live, _timeout, $"{o.Config?.Device}, {_timeout.TotalSeconds:0} s"));
+                    Say(new(WatchdogCondition.Live, _timeout, $"{o.Config?.Device}, {_timeout.TotalSeconds:0} s") { Releases = o.Releases });
                 });
                 break;
             case { Mode: WatchdogMode.Hold or WatchdogMode.Feed } o when _open && o.MayFeed(member.Machine.Now):
                 Act(life, FeedOrFail);
                 break;
             case { Mode: WatchdogMode.Release } o when _open:
-                if (o.Config is { NeedsNowayout: true }) { Act(life, FeedOrFail); break; }
+                if (o.Config is { NeedsNowayout: true }) { Act(life, KeepIdle); break; }
                 (_due, _open) = (null, false);
                 Say(WatchdogReport.Closed);
                 break;
@@ -108,6 +109,18 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
                 Act(life, () => { if (!Refuses) _open = true; FeedOrFail(); });
                 break;
         }
+    }
+
+    private bool IsSetFor(WatchdogOrder order) => _open && order.Believe(_said).Condition == WatchdogCondition.Live;
+
+    private void KeepIdle()
+    {
+        if (!Refuses)
+        {
+            _timeout = Longest;
+            Say(WatchdogReport.Closed);
+        }
+        FeedOrFail();
     }
 
     private void Act(int life, Action act)
@@ -133,15 +146,17 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     private void Feed()
     {
         _due = world.Time.Now + (_timeout / ChipRate);
-        if (!_isDue) Await();
+        if (_awaited is null || _due < _awaited) Await();
     }
 
     private void Await()
     {
-        _isDue = true;
-        world.Time.After(_due!.Value - world.Time.Now, () =>
+        var at = _awaited = _due!.Value;
+        world.Time.After(at.Value - world.Time.Now, () =>
         {
-            _isDue = false;
+            // The time-out was made shorter meanwhile.
+            if (_awaited != at) return;
+            _awaited = null;
             if (_due is not { } due) return;
             if (world.Time.Now < due) { Await(); return; }
             _due = null;

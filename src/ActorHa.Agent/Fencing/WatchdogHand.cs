@@ -16,9 +16,11 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
     private static readonly TimeSpan[] Farewells = [TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(1)];
 
     private IWatchdogDevice? _device;
+    private string? _path;
     private WatchdogFacts? _facts;
     private bool _vetted;
     private bool _set;
+    private bool _stretched;
     private string? _fault;
     private Instant? _retryAt;
     private Instant? _lookAt;
@@ -50,7 +52,7 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
                     break;
                 case WatchdogMode.Release when _device is { } device:
                     if (device.Release()) Forget();
-                    else device.Feed();
+                    else KeepIdle(device);
                     break;
                 case WatchdogMode.Release when o.Config is { } config:
                     TakeUp(config);
@@ -63,7 +65,8 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
             Forget();
             Fault(e.Message);
         }
-        return _fault is { } fault ? new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, fault) : _set ? _live : WatchdogReport.Closed;
+        if (_fault is { } fault) return new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, fault);
+        return _set ? _live with { Releases = o.Releases } : WatchdogReport.Closed;
     }
 
     /// <summary>
@@ -87,12 +90,12 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
     private void Open(WatchdogOrder o, WatchdogConfig config)
     {
         if (_device is null && (now() < _retryAt || !Begin(config, looked => Refusal(config, looked) is { } refused ? throw new WatchdogException(refused) : order().MayFeed(now())))) return;
-        (_vetted, _fault) = (true, null);
+        (_vetted, _stretched, _fault) = (true, false, null);
         if (Refusal(config, _facts!) is { } why) { Fault(why); return; }
         var (set, runs) = (DeviceTime(o), Runs(_facts!));
         string[] parts =
         [
-            $"{config.Device} ({_facts!.Identity})",
+            $"{_path} ({_facts!.Identity})",
             runs == 1 ? $"{set.TotalSeconds:0} s" : $"{set.TotalSeconds:0} s, which must run out {runs} times",
             .. _facts.Nowayout ? Array.Empty<string>() : ["can be switched off"],
         ];
@@ -116,6 +119,18 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
         Begin(config, looked => looked.Running && order().Mode == WatchdogMode.Release);
     }
 
+    /// <summary>
+    /// Nobody relies on a timer that cannot be switched off. Should this agent die, the next one must have time to come up and to record
+    /// its start, also on a busy host. Who needs the timer again checks and sets it anew.
+    /// </summary>
+    private void KeepIdle(IWatchdogDevice device)
+    {
+        (_vetted, _set) = (false, false);
+        if (_stretched) device.Feed();
+        else Stretch(device);
+        _stretched = true;
+    }
+
     private bool Begin(WatchdogConfig config, Func<WatchdogFacts, bool> shall)
     {
         var device = make(config);
@@ -123,7 +138,7 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
         try
         {
             if (!shall(device.Look())) return false;
-            _facts = device.Open();
+            (_facts, _path) = (device.Open(), config.Device);
             return ours = true;
         }
         finally
@@ -172,7 +187,7 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
 
     private static void Stretch(IWatchdogDevice device)
     {
-        foreach (var farewell in Farewells)
+        foreach (var farewell in Farewells.TakeWhile(f => f > device.ReadTimeout()))
         {
             try
             {
@@ -186,7 +201,7 @@ public sealed class WatchdogHand(Func<WatchdogConfig, IWatchdogDevice> make, Fun
         }
     }
 
-    private void Close() => (_device, _facts, _vetted, _set) = (null, null, false, false);
+    private void Close() => (_device, _facts, _vetted, _set, _stretched) = (null, null, false, false, false);
 
     private void Forget()
     {

@@ -15,7 +15,7 @@ public enum WatchdogMode
     /// <summary>Never feed again.</summary>
     Starve,
 
-    /// <summary>Switch it off where the device lets us, else feed it without a condition.</summary>
+    /// <summary>Switch it off where the device lets us, else give it its longest time-out and feed it without a condition.</summary>
     Release,
 }
 
@@ -29,6 +29,23 @@ public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, Ti
 {
     /// <summary>Nothing is known yet.</summary>
     public static readonly WatchdogOrder Nothing = new(WatchdogMode.Leave, null, TimeSpan.Zero, default, "the journal is not read yet");
+
+    /// <summary>How often the timer was released up to and with this order. Reports say it back.</summary>
+    public long Releases { get; init; }
+
+    /// <summary>This order, given after that one.</summary>
+    public WatchdogOrder After(WatchdogOrder before)
+    {
+        var releases = Mode == WatchdogMode.Release && before.Mode != WatchdogMode.Release;
+        return this with { Releases = before.Releases + (releases ? 1 : 0) };
+    }
+
+    /// <summary>
+    /// What a report is worth under this order. A timer that was live before its last release may be off by now, or have its longest
+    /// time-out: nothing is promised on that word.
+    /// </summary>
+    public WatchdogReport Believe(WatchdogReport report) =>
+        report.Condition == WatchdogCondition.Live && report.Releases != Releases ? WatchdogReport.Closed : report;
 
     /// <summary>Whether the timer may be restarted at this moment: by opening the device, setting its time-out, or feeding it.</summary>
     public bool MayFeed(Instant now) => Mode switch
@@ -51,14 +68,17 @@ public sealed record WatchdogReport(WatchdogCondition Condition, TimeSpan Timeou
     /// <summary>The kernel switches it off at a reboot.</summary>
     public bool StopsAtReboot { get; init; }
 
-    /// <summary>Not opened.</summary>
+    /// <summary>Of a live one: <see cref="WatchdogOrder.Releases"/> of the order under which it was found so.</summary>
+    public long Releases { get; init; }
+
+    /// <summary>Not opened, or released.</summary>
     public static readonly WatchdogReport Closed = new(WatchdogCondition.Closed, TimeSpan.Zero, "not open");
 }
 
 /// <summary>Conditions of the timer's device.</summary>
 public enum WatchdogCondition
 {
-    /// <summary>Not open.</summary>
+    /// <summary>Not open, or released.</summary>
     Closed,
 
     /// <summary>Open, checked, and its last feeding was taken.</summary>

@@ -166,7 +166,7 @@ public sealed partial class QuorumMind
                 break;
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
             case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;
-            case WatchdogSaid w: _view = _view with { Watchdog = w.Report }; break;
+            case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
             case StopBegun: _view = _view with { Stopping = true }; break;
             case Commanded { Command: AcceptJournal } c:
                 Take(c, todo);
@@ -346,9 +346,10 @@ public sealed partial class QuorumMind
     {
         // Before the journal is read nothing is known; a timer that an earlier agent left running runs on.
         if (!_loaded || !_view.IsHost) return;
-        var order = _feed.Order(_state, _view, _pending?.Entry.Events.OfType<WatchdogArmed>().FirstOrDefault());
+        var order = _feed.Order(_state, _view, _pending?.Entry.Events.OfType<WatchdogArmed>().FirstOrDefault()).After(_watchdog);
         if (order == _watchdog) return;
         _watchdog = order;
+        _view = _view with { Watchdog = order.Believe(_view.Watchdog) };
         todo.Insert(0, new HoldWatchdog(order));
     }
 

@@ -131,16 +131,48 @@ public sealed class WatchdogHandTests : IDisposable
     }
 
     [Fact]
-    public void Released_it_is_switched_off_where_that_is_possible_else_fed()
+    public void Released_it_is_switched_off_where_that_is_possible_else_fed_with_its_longest_time_out()
     {
         Turn(WatchdogMode.Feed);
+        Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
         Turn(WatchdogMode.Release);
-        Assert.Equal(["open", "set 10", "feed"], _device.Acts);
+        Assert.Equal(["open", "set 10", "set 600", "feed"], _device.Acts);
         _device.CanRelease = true;
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
         Assert.Equal("released", _device.Acts[^1]);
         Turn(WatchdogMode.Release);
-        Assert.Equal(4, _device.Acts.Count);
+        Assert.Equal(5, _device.Acts.Count);
+    }
+
+    [Fact]
+    public void Needed_again_it_is_live_only_with_the_time_out_that_is_configured_now()
+    {
+        Turn(WatchdogMode.Feed);
+        Turn(WatchdogMode.Release);
+        _order = _order with { Mode = WatchdogMode.Hold, Timeout = Sec(15), Releases = 1 };
+        var report = _hand.Turn();
+        Assert.Equal((WatchdogCondition.Live, Sec(15), 1), (report.Condition, report.Timeout, report.Releases));
+        Turn(WatchdogMode.Release);
+        Assert.Equal(["open", "set 10", "set 600", "set 15", "set 600"], _device.Acts);
+    }
+
+    [Fact]
+    public void A_release_that_was_over_before_it_was_seen_is_answered_all_the_same()
+    {
+        var before = Turn(WatchdogMode.Feed);
+        _order = _order with { Mode = WatchdogMode.Hold, Releases = 1 };
+        Assert.Equal(before with { Releases = 1 }, _hand.Turn());
+    }
+
+    [Fact]
+    public void A_release_never_shortens_the_time_out()
+    {
+        _device.Most = Sec(100);
+        _order = new(WatchdogMode.Hold, Config, Sec(90), default, "a test says so");
+        _hand.Turn();
+        Turn(WatchdogMode.Release);
+        Turn(WatchdogMode.Release);
+        Assert.Equal(["open", "set 90", "feed"], _device.Acts);
     }
 
     [Fact]
@@ -149,9 +181,10 @@ public sealed class WatchdogHandTests : IDisposable
         _device.Facts = _device.Facts with { Running = true };
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
         Turn(WatchdogMode.Release);
-        Assert.Equal(["open", "feed"], _device.Acts);
+        Turn(WatchdogMode.Release);
+        Assert.Equal(["open", "set 600", "feed"], _device.Acts);
         Assert.Equal(WatchdogCondition.Live, Turn(WatchdogMode.Hold).Condition);
-        Assert.Equal(["open", "feed", "set 10"], _device.Acts);
+        Assert.Equal(["open", "set 600", "feed", "set 10"], _device.Acts);
     }
 
     [Fact]
