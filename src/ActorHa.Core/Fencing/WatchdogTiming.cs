@@ -21,7 +21,7 @@ public static class WatchdogTiming
     /// <summary>Pause before the init system starts a new agent: RestartSec of ops/systemd/actorha-agent.service.</summary>
     public static readonly TimeSpan RestartPause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A new agent's way to its first feeding: runtime, journal read, one write accepted. Longer where it gets little processor.</summary>
+    /// <summary>A new agent's way to its first feeding: runtime, journal read, one write accepted. A busy host takes longer.</summary>
     public static readonly TimeSpan AgentStart = TimeSpan.FromSeconds(5);
 
     /// <summary>A mind that stands still for this long ends its agent (<c>AgentHost.StuckAfter</c>).</summary>
