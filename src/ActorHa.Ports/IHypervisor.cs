@@ -40,6 +40,25 @@ public interface IKnowsVms
 {
     /// <summary>The VMs that the cluster manages: at the start, before any search, and with each change.</summary>
     void Know(IReadOnlyDictionary<VmName, VmDefinition> managed);
+
+    /// <summary>
+    /// Whether the VMs last told are current: this member is quorate and has read the journal to its end. False at first. Until it is
+    /// true, a VM that is missing from the list may still be managed, and nothing is given back to a hypervisor.
+    /// </summary>
+    void Confirm(bool isCurrent)
+    {
+    }
+}
+
+/// <summary>A hypervisor whose running VMs can get other disks: by snapshots, block copies and hot-plugging.</summary>
+public interface IFollowsDisks
+{
+    /// <summary>
+    /// The disks of the VM's newest process on this host, kept after its end until the next start; null where nothing is known. Answers at
+    /// once, from memory. It is up to date before an end is noticed or a stop is answered, and each change is announced by a notice
+    /// <see cref="VmNoticeKind.DisksChanged"/>.
+    /// </summary>
+    LiveDisks? DisksOf(VmName vm);
 }
 
 /// <summary>A hypervisor whose hosts share something: it stands still, or refuses, when one of them dies.</summary>
@@ -75,16 +94,43 @@ public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
 {
     /// <summary>Which hypervisor makes it.</summary>
     public string Driver { get; init; } = "qemu";
+
+    /// <summary>What <see cref="LiveDisks.Records"/> last said of this VM, on whichever host: to be restored after the start.</summary>
+    public string Records { get; init; } = "";
+
+    /// <summary>
+    /// Other living hosts that are known not to run the VM: they have released it, or have searched for it. The hypervisor's configuration
+    /// may be taken only from these, or from a host that is proven off. Null = any host: a member of an earlier version cannot search.
+    /// </summary>
+    public IReadOnlySet<MemberName>? ClearHosts { get; init; }
 }
 
 /// <summary>Answer to a start.</summary>
-public sealed record StartAnswer(VmName Vm, Epoch Epoch, bool Started, int Pid, string Detail);
+public sealed record StartAnswer(VmName Vm, Epoch Epoch, bool Started, int Pid, string Detail)
+{
+    /// <summary>
+    /// It did not start because something holds it that passes without our doing: an image lock, a running task of the hypervisor, a
+    /// missing quorum. That is no failure: it is tried again, and <see cref="Detail"/> says what holds it, in the same words each time.
+    /// </summary>
+    public bool IsBlocked { get; init; }
+
+    /// <summary>It was not started because it may run on another host: all hosts search for it before the next try.</summary>
+    public bool MayHaveMoved { get; init; }
+}
 
 /// <summary>Answer to a stop. <see cref="Drained"/>: the process is gone and no start order can still take effect.</summary>
-public sealed record StopAnswer(VmName Vm, bool Drained, string Detail);
+public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
+{
+    /// <summary>Its process may have ended by a migration: all hosts search for it before it is started again.</summary>
+    public bool MayHaveMoved { get; init; }
+}
 
 /// <summary>Something happened to a VM process.</summary>
-public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kind, string Detail);
+public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kind, string Detail)
+{
+    /// <summary>Of an end: it may be that of a migration. All hosts search for the VM before it is started again.</summary>
+    public bool MayHaveMoved { get; init; }
+}
 
 /// <summary>Kinds of notices.</summary>
 public enum VmNoticeKind
@@ -106,4 +152,7 @@ public enum VmNoticeKind
 
     /// <summary>A guest that stood still goes on.</summary>
     Resumed,
+
+    /// <summary>What <see cref="IFollowsDisks.DisksOf"/> answers has changed.</summary>
+    DisksChanged,
 }

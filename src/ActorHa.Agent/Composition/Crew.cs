@@ -81,6 +81,9 @@ public sealed class Crew(
     }
 
     /// <inheritdoc/>
+    public void Confirm(bool isCurrent) => (hypervisor as IKnowsVms)?.Confirm(isCurrent);
+
+    /// <inheritdoc/>
     public void Obey(Orders orders)
     {
         foreach (var (host, fencer) in _fencers) fencer.Tell(new Walk(new FenceOrdered(orders.Fences.GetValueOrDefault(host))));

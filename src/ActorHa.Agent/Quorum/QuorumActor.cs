@@ -18,6 +18,7 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
     private static readonly TimeSpan JournalPatience = TimeSpan.FromSeconds(5);
 
     private bool _begins = true;
+    private bool _isCurrent;
     private int _old;
 
     /// <inheritdoc/>
@@ -40,6 +41,7 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
         foreach (var effect in effects)
             if (effect is not StateChanged || ReferenceEquals(effect, newest)) Perform(effect);
         Begin();
+        Confirm(mind.View.Quorate && mind.ReadOnly is null && mind.State.ConfigNumber > 0);
         parts.Ledger.Show(new Snapshot(mind.State, mind.Head, mind.Newest, mind.View, mind.Refusals, mind.ReadOnly));
         parts.Turned(Now);
     }
@@ -52,6 +54,11 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
         if (!_begins || !(mind.HasRead || mind.ReadOnly is not null)) return;
         _begins = false;
         if (_old > 0) QuorumLog.HasRead(log, _old, mind.Head.Index);
+    }
+
+    private void Confirm(bool isCurrent)
+    {
+        if (isCurrent != _isCurrent) parts.Crew.Confirm(_isCurrent = isCurrent);
     }
 
     private void Perform(QuorumEffect effect)
@@ -153,6 +160,11 @@ public interface ICrew
 {
     /// <summary>The state has changed: lives, timers, VMs, plugs.</summary>
     void Know(ClusterState state);
+
+    /// <summary>Whether the state last told is the newest, as a majority has confirmed; false at first.</summary>
+    void Confirm(bool isCurrent)
+    {
+    }
 
     /// <summary>Orders have changed.</summary>
     void Obey(Orders orders);

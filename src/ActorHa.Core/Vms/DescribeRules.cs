@@ -11,6 +11,21 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 {
     /// <summary>The trouble is this host's alone: it is said here, whoever runs the VM.</summary>
     public bool IsOfThisHost { get; init; }
+
+    /// <summary>
+    /// The disks that it writes to and has not declared shared, where only the hypervisor's own configuration names them (Proxmox VE's
+    /// volume ids); null = not known.
+    /// </summary>
+    public DiskSet? Disks { get; init; }
+
+    /// <summary>
+    /// Why it cannot leave <see cref="Home"/>: names an attached, writable disk on storage that is not shared. Empty = all of them are
+    /// shared; null = not known.
+    /// </summary>
+    public string? LocalDisk { get; init; }
+
+    /// <summary>The hypervisor starts nothing here for lack of its own quorum, and could once the other hosts are proven off.</summary>
+    public bool NeedsOthersOff { get; init; }
 }
 
 /// <summary>A VM's memory, and the host where its configuration stands, as its hypervisor says: all members plan with one number.</summary>

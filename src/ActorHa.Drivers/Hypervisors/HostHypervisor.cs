@@ -17,7 +17,7 @@ namespace ActorHa.Drivers.Hypervisors;
 /// One driver per host and process namespace; that no second agent works beside it is the agent's business (its lock).
 /// Orders for one VM are carried out one after the other; a stop voids every start that was asked before it.
 /// </remarks>
-public sealed class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IEyes
+public sealed class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IEyes
 {
     private readonly HypervisorOptions _options;
     private readonly ImmutableArray<IHands> _hands;
@@ -65,6 +65,15 @@ public sealed class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescr
         foreach (var one in _hands)
             one.Know(managed.Where(vm => vm.Value.Driver == one.Driver).ToDictionary(vm => vm.Key, vm => vm.Value.Text));
     }
+
+    /// <inheritdoc/>
+    public void Confirm(bool isCurrent)
+    {
+        foreach (var one in _hands) one.Confirm(isCurrent);
+    }
+
+    /// <inheritdoc/>
+    public LiveDisks? DisksOf(VmName vm) => _hands.Select(one => one.DisksOf(vm)).FirstOrDefault(disks => disks is not null);
 
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<MemberName, bool> hosts)

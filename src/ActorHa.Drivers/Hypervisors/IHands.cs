@@ -29,6 +29,11 @@ internal interface IHands : IAsyncDisposable
     {
     }
 
+    /// <summary>See <see cref="IKnowsVms.Confirm"/>.</summary>
+    void Confirm(bool isCurrent)
+    {
+    }
+
     /// <summary>The cluster's hosts, and whether the life of each is proven over: before any order, and with each change.</summary>
     void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts)
     {
@@ -52,6 +57,15 @@ internal interface IHands : IAsyncDisposable
 
     /// <summary>Why a process has ended, in QEMU's words (<c>guest-shutdown</c>), where the hypervisor was told; soon, or null.</summary>
     Task<string?> WhyEndedAsync(VmProcess process) => Task.FromResult<string?>(null);
+
+    /// <summary>
+    /// Whether a process that has just ended may have done so because its VM was migrated; true where that cannot be told. A restart
+    /// waits for the answer: it comes within milliseconds.
+    /// </summary>
+    Task<bool> MayHaveMovedAsync(VmProcess process) => Task.FromResult(false);
+
+    /// <summary>See <see cref="IFollowsDisks.DisksOf"/>.</summary>
+    LiveDisks? DisksOf(VmName vm) => null;
 
     /// <summary>
     /// Clears away what the hypervisor holds of a VM whose process is gone. Null when that is done and no earlier start can take effect any
