@@ -64,6 +64,14 @@ internal interface IHands : IAsyncDisposable
     /// </summary>
     Task<bool> MayHaveMovedAsync(VmProcess process) => Task.FromResult(false);
 
+    /// <summary>
+    /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most: a
+    /// kill waits for it.
+    /// </summary>
+    void Refresh(VmProcess process)
+    {
+    }
+
     /// <summary>See <see cref="IFollowsDisks.DisksOf"/>.</summary>
     LiveDisks? DisksOf(VmName vm) => null;
 

@@ -41,7 +41,8 @@ public sealed class HandsContractTests
         var second = world.Agent();
         Assert.Contains(new FoundVm(world.Vm, new Epoch(7), started.Pid), await second.FindAsync(None));
         var stopped = await second.StopAsync(world.Vm, TimeSpan.Zero, None);
-        Assert.Equal(new StopAnswer(world.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
+        // Killed before its new agent has heard from it, it may count as moved.
+        Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
         Assert.False(Bench.Runs(started.Pid));
         Assert.DoesNotContain(await second.FindAsync(None), f => f.Vm == world.Vm);
     });
@@ -80,6 +81,7 @@ public sealed class HandsContractTests
         Bench.Kill(started.Pid);
         var notice = await world.NoticeAsync(agent);
         Assert.Equal((new Epoch(5), started.Pid, VmNoticeKind.Exited), (notice.Epoch, notice.Pid, notice.Kind));
+        Assert.False(notice.MayHaveMoved);
 
         var again = await agent.StartAsync(world.Order(5), None);
         Assert.True(again.Started, again.Detail);
@@ -117,7 +119,7 @@ public sealed class HandsContractTests
         await world.SpeaksAsync(epoch: 9);
         await agent.PressPowerButtonAsync(world.Vm, None);
         var notice = await world.NoticeAsync(agent);
-        Assert.Equal((started.Pid, VmNoticeKind.GuestShutdown), (notice.Pid, notice.Kind));
+        Assert.Equal((started.Pid, VmNoticeKind.GuestShutdown, false), (notice.Pid, notice.Kind, notice.MayHaveMoved));
     });
 
     [NeedsFact(Programs, root: true)]

@@ -66,6 +66,21 @@ internal sealed class LibvirtBench : IAsyncDisposable
             if (await agent.Notices.ReadAsync(patience.Token) is var notice && notice.Vm == Vm) return notice;
     }
 
+    /// <summary>The next notice of that kind.</summary>
+    public async Task<VmNotice> NoticeAsync(HostHypervisor agent, VmNoticeKind kind)
+    {
+        while (true)
+            if (await NoticeAsync(agent) is var notice && notice.Kind == kind) return notice;
+    }
+
+    /// <summary>A start that must succeed; its pid.</summary>
+    public async Task<int> StartAsync(HostHypervisor agent, long epoch, string? definition = null, string records = "")
+    {
+        var started = await agent.StartAsync(Order(epoch, definition) with { Records = records }, CancellationToken.None);
+        Assert.True(started.Started, started.Detail);
+        return started.Pid;
+    }
+
     public async Task<int> PidAsync(HostHypervisor agent) =>
         (await agent.FindAsync(CancellationToken.None)).SingleOrDefault(f => f.Vm == Vm)?.Pid ?? 0;
 

@@ -81,7 +81,8 @@ public class StuckTests
         // A start is refused before any search by the clock.
         Assert.Equal($"{bench.Vm} runs already: pid {started.Pid}, {(withoutMemory ? "not ours" : "e7")}", (await second.StartAsync(bench.Order(8), None)).Detail);
         Assert.Contains(new FoundVm(bench.Vm, withoutMemory ? null : new Epoch(7), started.Pid), await second.FindAsync(None));
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await second.StopAsync(bench.Vm, TimeSpan.Zero, None));
+        var stopped = await second.StopAsync(bench.Vm, TimeSpan.Zero, None);
+        Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
         Assert.True(gone, "called gone while a thread of it was left");
     }
 
@@ -232,7 +233,8 @@ public class StuckTests
         Bench.Kill(started.Pid);
         await bench.NoticeAsync(second);
 
-        Assert.Equal(new StopAnswer(bench.Vm, true, "it does not run"), await second.StopAsync(bench.Vm, TimeSpan.Zero, None));
+        var stopped = await second.StopAsync(bench.Vm, TimeSpan.Zero, None);
+        Assert.Equal((true, "it does not run"), (stopped.Drained, stopped.Detail));
         Assert.Contains(image, flushed);
     }
 
@@ -370,7 +372,7 @@ public class StuckTests
         var driver = bench.Driver();
         var since = Stopwatch.GetTimestamp();
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(0.5), None);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {mute.Id} killed; flushed"), stopped);
+        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {mute.Id} killed; flushed") with { MayHaveMoved = true }, stopped);
         Assert.InRange(Stopwatch.GetElapsedTime(since), TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(20));
     }
 

@@ -20,6 +20,7 @@ internal sealed class Desk
     private CancellationTokenSource? _starting;
     private CancellationTokenSource? _waiting;
     private int _kills;
+    private Task<bool>[] _ends = [];
 
     internal Desk(Func<IEnumerable<string>, string?> flush) => _flush = new StickyWork<string?>(() => flush(Images));
 
@@ -37,6 +38,25 @@ internal sealed class Desk
     {
         lock (_learning) Images = new HashSet<string>([.. Images, .. images]);
     }
+
+    /// <summary>A process of the VM has ended; <paramref name="mayHaveMoved"/> says whether by a migration.</summary>
+    internal void NoteEnd(Task<bool> mayHaveMoved)
+    {
+        lock (_learning)
+        {
+            if (Array.Exists(_ends, end => end is { IsCompletedSuccessfully: true, Result: true })) return;
+            _ends = [.. _ends.Where(end => !end.IsCompleted), mayHaveMoved];
+        }
+    }
+
+    /// <summary>A start begins: whoever ordered it has dealt with the earlier ends.</summary>
+    internal void ForgetEnds()
+    {
+        lock (_learning) _ends = [];
+    }
+
+    /// <summary>Whether a process has ended by a possible migration since the last start. Every stop repeats it.</summary>
+    internal async Task<bool> MayHaveMovedAsync() => (await Task.WhenAll(Volatile.Read(ref _ends))).Contains(true);
 
     /// <summary>Flushes all images, beginning after this call. A flush may be stuck for ever, and stops are given again each second.</summary>
     internal Task<string?> FlushAsync() => _flush.Ask();

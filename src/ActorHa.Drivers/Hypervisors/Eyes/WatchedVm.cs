@@ -19,7 +19,9 @@ internal sealed class WatchedVm : IDisposable
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Qmp?> _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _over = new();
+    private readonly MigrationSigns _signs = new();
     private Task _listening = Task.CompletedTask;
     private volatile Qmp? _line;
     private string? _shutdown;
@@ -52,6 +54,9 @@ internal sealed class WatchedVm : IDisposable
 
     /// <summary>Done when the process has ended and its files are given up; how it ended, where that could be learnt.</summary>
     internal Task<string?> Ended => _ended.Task;
+
+    /// <summary>Done soon after the end: whether the VM may have been migrated. True where that cannot be told.</summary>
+    internal Task<bool> MayHaveMoved => _moved.Task;
 
     /// <summary>Done with QEMU's first answer to a command, or with null when it ended without one.</summary>
     internal Task<Qmp?> Greeted => _greeted.Task;
@@ -86,24 +91,35 @@ internal sealed class WatchedVm : IDisposable
         // What QEMU said last is in the socket still: it explains the end. The line ends with the process, unless a child of
         // QEMU's holds it.
         await Task.WhenAny(_listening, Task.Delay(LastWords));
+        var reason = Process.QmpSocket is null && Hands is not null ? AskAsync(() => Hands.WhyEndedAsync(Process), null) : null;
+        var moved = await AskWhetherMovedAsync(young);
+        _moved.TrySetResult(moved);
         // The end of a start that failed is that start's answer and no news.
         if ((young && !await _answered.Task) || _ordered) return;
-        if (Process.QmpSocket is null && Hands is not null) _shutdown = await AskWhyAsync(Hands);
+        if (reason is not null) _shutdown = await reason;
         var (kind, why) = _shutdown switch
         {
             "guest-shutdown" => (VmNoticeKind.GuestShutdown, "the guest shut itself down"),
             null => (VmNoticeKind.Exited, how ?? "the process has ended"),
             var s => (VmNoticeKind.Exited, $"QEMU ended: {s}"),
         };
-        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why));
+        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why) { MayHaveMoved = moved });
     }
 
-    /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs.</summary>
-    private async Task<string?> AskWhyAsync(IHands hands)
+    private Task<bool> AskWhetherMovedAsync(bool young)
     {
-        var why = hands.WhyEndedAsync(Process);
-        await Task.WhenAny(why, Task.Delay(LastWords));
-        return why.IsCompletedSuccessfully ? why.Result : null;
+        // Our own child that never answered had no guest to migrate.
+        if (young && Greeted.Result is null) return Task.FromResult(false);
+        if (Process.QmpSocket is not null) return Task.FromResult(_signs.MayHaveMoved);
+        return Hands is null ? Task.FromResult(true) : AskAsync(() => Hands.MayHaveMovedAsync(Process), true);
+    }
+
+    /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs or fails.</summary>
+    private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown)
+    {
+        var answer = Task.Run(ask);
+        await Task.WhenAny(answer, Task.Delay(LastWords));
+        return answer.IsCompletedSuccessfully ? answer.Result : unknown;
     }
 
     private async Task GreetAsync(string path, bool young)
@@ -114,6 +130,7 @@ internal sealed class WatchedVm : IDisposable
             {
                 var qmp = await Qmp.ConnectAsync(path, _over.Token);
                 _line = qmp;
+                if (young) _signs.HearFromStart();
                 _listening = ListenAsync(qmp);
                 // The greeting comes from QEMU's monitor thread while its disks are still being opened. The first command
                 // is carried out by the main loop: only its reply says that the machine is there.
@@ -149,6 +166,8 @@ internal sealed class WatchedVm : IDisposable
         }
 
         await listening;
+        // A line that ends long before its process has not told everything.
+        if (await Task.WhenAny(Ended, Task.Delay(LastWords)) != Ended) _signs.LoseLine();
     }
 
     /// <summary>What became of the guest. QEMU stops it for many reasons, of which some are told by nothing but the stop.</summary>
@@ -156,6 +175,7 @@ internal sealed class WatchedVm : IDisposable
     {
         var before = _resumed;
         if (await qmp.AskAsync("query-status", _over.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
+        _signs.HearStatus(status.GetString());
         switch (status.GetString())
         {
             case "guest-panicked":
@@ -217,6 +237,7 @@ internal sealed class WatchedVm : IDisposable
 
     private void Hear(string name, JsonElement data)
     {
+        _signs.HearEvent(name, data);
         switch (name)
         {
             case "SHUTDOWN" when data.ValueKind == JsonValueKind.Object:

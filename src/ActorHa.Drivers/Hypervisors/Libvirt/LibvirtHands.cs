@@ -168,6 +168,15 @@ internal sealed class LibvirtHands : IHands
     public Task<string?> WhyEndedAsync(VmProcess process) => _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
 
     /// <inheritdoc/>
+    public Task<bool> MayHaveMovedAsync(VmProcess process)
+    {
+        // libvirt notes a migration there before it begins one, and removes the file only when it has dealt with the end.
+        var status = DomainStatus.Read(_options.RuntimeDirectory, process.Id ?? process.Vm.Value);
+        if (status?.Pid == process.Pid) return Task.FromResult(status.MayBeMoving);
+        return _line.Hears ? _ends.MayHaveMovedAsync(process.Vm) : Task.FromResult(true);
+    }
+
+    /// <inheritdoc/>
     public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
         // Each driver's VM is settled with all hands: libvirt must not delay those of others.

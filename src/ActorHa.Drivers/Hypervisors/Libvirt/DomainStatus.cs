@@ -1,0 +1,39 @@
+using System.Xml;
+using System.Xml.Linq;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>
+/// libvirt's status file of a running domain. The daemon replaces it with every change, so that it can go on from there after a restart.
+/// It can be read while the daemon hangs or is away.
+/// </summary>
+/// <param name="Pid">The domain's process.</param>
+/// <param name="State">As <c>virsh domstate</c> names it: <c>running</c>, <c>paused</c>, …</param>
+/// <param name="Reason">Why it is in that state: <c>user</c>, <c>ioerror</c>, …</param>
+/// <param name="Job">The long job that is at work: <c>migration out</c>, <c>snapshot</c>, …; empty = none.</param>
+/// <param name="Domain">The domain as it runs.</param>
+internal sealed record DomainStatus(int Pid, string State, string Reason, string Job, XElement Domain)
+{
+    /// <summary>Whether another host may have the guest, or be about to get it.</summary>
+    internal bool MayBeMoving => Job == "migration out" || (State == "paused" && Reason != "shutdown");
+
+    /// <summary>The file of a domain.</summary>
+    internal static string FileOf(string directory, string domain) => Path.Combine(directory, $"{domain}.xml");
+
+    /// <summary>Reads it; null where there is none, or none that can be understood.</summary>
+    internal static DomainStatus? Read(string directory, string domain)
+    {
+        try
+        {
+            var root = XElement.Parse(File.ReadAllText(FileOf(directory, domain)));
+            if (root.Element("domain") is not { } running) return null;
+            var job = (string?)root.Element("job")?.Attribute("async") is { } name and not "none" ? name : "";
+            var (state, reason) = ((string?)root.Attribute("state") ?? "", (string?)root.Attribute("reason") ?? "");
+            return new DomainStatus((int?)root.Attribute("pid") ?? 0, state, reason, job, running);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or XmlException or FormatException)
+        {
+            return null;
+        }
+    }
+}
