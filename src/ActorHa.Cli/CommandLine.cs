@@ -187,14 +187,15 @@ public sealed class CommandLine
         var check = File();
         var diff = File();
         var apply = File();
+        var old = new Option<string[]>("--allow-old-disks") { Description = "Give it the file's disks even if it has newer ones", HelpName = "VM" };
         var checkCommand = new Command("check", "Checks a file; needs no agent") { check };
         var diffCommand = new Command("diff", "What a file would change") { diff };
-        var applyCommand = new Command("apply", "Checks a file, prints the difference, asks, puts it in force") { apply, yes };
+        var applyCommand = new Command("apply", "Checks a file, prints the difference, asks, puts it in force") { apply, yes, old };
         var showCommand = new Command("show", "The configuration in force");
         Act(checkCommand, (call, parsed) => Task.FromResult(ConfigCommands.Check(call, FileWords.PathOf(parsed.GetRequiredValue(check)))));
         Act(diffCommand, (call, parsed) => ConfigCommands.DiffAsync(call, FileWords.PathOf(parsed.GetRequiredValue(diff))));
         Act(applyCommand, (call, parsed) =>
-            ConfigCommands.ApplyAsync(call, FileWords.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes)));
+            ConfigCommands.ApplyAsync(call, FileWords.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes), parsed.GetValue(old) ?? []));
         Act(showCommand, (call, _) => ConfigCommands.ShowAsync(call));
         return new("config", "The one configuration of the cluster") { checkCommand, diffCommand, applyCommand, showCommand };
     }

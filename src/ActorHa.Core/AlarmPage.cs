@@ -41,6 +41,9 @@ public enum AlarmPage
     /// <summary>Two members hear each other by others only.</summary>
     LinkBroken,
 
+    /// <summary>A VM has a disk that only its host has: it cannot fail over.</summary>
+    LocalDisk,
+
     /// <summary>Hands off.</summary>
     Maintenance,
 
@@ -86,11 +89,17 @@ public enum AlarmPage
     /// <summary>The second of two proofs is missing.</summary>
     TwoProofs,
 
+    /// <summary>It is not certain which disks a VM has, or two VMs have the same.</summary>
+    VmDisks,
+
     /// <summary>A VM was killed, and is still there.</summary>
     VmDoesNotEnd,
 
     /// <summary>A VM failed on each host that may run it.</summary>
     VmFailed,
+
+    /// <summary>A VM may have gone to another host, which does not say whether it has.</summary>
+    VmSearch,
 
     /// <summary>A VM runs nowhere, and waits.</summary>
     VmWaits,

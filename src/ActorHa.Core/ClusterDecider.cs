@@ -31,7 +31,11 @@ public static class ClusterDecider
         FenceRules.Arm,
         WatchdogRules.Arm,
         VmRules.Stray,
+        DiskRules.Follow,
         VmRules.Observe,
+        SearchRules.Search,
+        SearchRules.Adopt,
+        DiskRules.Pin,
         VmRules.Release,
         RetryRules.TryAgain,
         FreezeRules.Thaw,
@@ -44,6 +48,7 @@ public static class ClusterDecider
         MemberRules.Forget,
         MemberRules.Tolerance,
         FailureWarnings.Say,
+        DiskRules.Warn,
         MemberRules.Names,
     ];
 

@@ -50,6 +50,10 @@ public sealed record ClusterState
     /// <summary>VMs, also those no longer configured while they still have an owner.</summary>
     public ImmutableSortedDictionary<VmName, VmState> Vms { get; init; } = ImmutableSortedDictionary<VmName, VmState>.Empty;
 
+    /// <summary>Disks that running VMs have left for newer ones, oldest first: no VM is started on one unasked.</summary>
+    [Since("0.3.0")]
+    public ImmutableArray<ReplacedDisk> ReplacedDisks { get; init; } = [];
+
     /// <summary>Hands off, when set.</summary>
     public Maintenance? Maintenance { get; init; }
 
@@ -90,6 +94,13 @@ public sealed record ClusterState
     /// <summary>Time for the guest's own shutdown: as configured, or as it was until the VM was taken out.</summary>
     public TimeSpan StopGraceOf(VmName vm) =>
         Config.Vms.GetValueOrDefault(vm)?.StopGrace ?? Vm(vm).StopGrace ?? VmConfig.UsualStopGrace;
+
+    /// <summary>Whether a configured VM may leave its host: it is marked for failover, and has no disk that ties it there.</summary>
+    public bool MayMove(VmName vm) => Config.Vms[vm].Failover && Vm(vm).Pin is null;
+
+    /// <summary>What the open search for a VM waits for, for people; null where none is open.</summary>
+    public string? WhySearched(VmName vm) =>
+        Vm(vm).Search is null ? null : SearchRules.WhyIncomplete(this, vm) ?? "waits for the end of the search for it on all hosts";
 
     /// <summary>True while a process without permission may still run in a life that is not over.</summary>
     public bool HasStray(VmName vm) => Vm(vm).Stray is { } t && !IsOver(t.Host, t.Incarnation);

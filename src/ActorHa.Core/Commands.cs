@@ -31,6 +31,9 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
 {
     /// <summary>New keys that the text sets, to whatever: the file, too, is read on every member.</summary>
     public IReadOnlyList<NewWord> NewKeys { get; init; } = [];
+
+    /// <summary>VMs that get the disks which the file names, also where they have written to newer ones.</summary>
+    public IReadOnlyList<VmName> AllowOldDisks { get; init; } = [];
 }
 
 /// <summary>The agent will stop and be back.</summary>
@@ -73,7 +76,7 @@ public static class CommandDecider
     {
         // Also its stop: it would be announced in the name of the other.
         _ when MemberRules.OtherMachine(s, v) is { } other => No(other),
-        ApplyConfig c => Apply(s, c),
+        ApplyConfig c => Apply(s, v, c),
         _ when s.ConfigNumber == 0 => No("no configuration is applied yet: actorha config apply FILE"),
         _ when !v.Quorate => NotHere("not quorate: nothing can be recorded"),
         WantVm c => Want(s, c),
@@ -98,10 +101,12 @@ public static class CommandDecider
 
     private static Decision Done(string because) => Decision.Nothing(Already, because);
 
-    private static Decision Apply(ClusterState s, ApplyConfig c)
+    private static Decision Apply(ClusterState s, View v, ApplyConfig c)
     {
         if (c.Expected is { } expected && expected != s.ConfigNumber) return No($"configuration {expected} was to be replaced, but {s.ConfigNumber} is applied now: look at the difference again");
-        if (c.Sha256 == s.ConfigSha256) return Done($"configuration {s.ConfigNumber} is the same already");
+        foreach (var vm in c.AllowOldDisks)
+            if (!c.Config.Vms.ContainsKey(vm)) return No($"there is no VM {vm} in the file");
+        if (c.Sha256 == s.ConfigSha256 && c.AllowOldDisks.Count == 0) return Done($"configuration {s.ConfigNumber} is the same already");
         if (s.ConfigNumber > 0 && c.Config.Name != s.Config.Name) return No($"this is cluster {s.Config.Name}, not {c.Config.Name}");
         // What it runs by the line that was lost nobody here knows: without it nobody would wait for its word (rule 16).
         var unheard = s.Derived.Configured.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h.Host) && RestoreRules.IsAwaited(s, h.State)).Host;
@@ -109,14 +114,19 @@ public static class CommandDecider
         var gone = s.Hosts.Keys.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h) && s.Vms.Keys.Any(vm => s.Owns(h, vm)));
         if (gone.Value is not null) return No($"{gone} is missing in it and still owns VMs: move them first");
         if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed) return No($"{closed.Key} is being fenced: wait");
+        var disks = new DiskChanges(s, v, c);
+        if (disks.Refusal is { } old) return No(old);
         var number = s.ConfigNumber + 1;
-        var applied = new ConfigurationApplied(number, c.Sha256, c.Text, c.Config, c.Operator);
+        var applied = new ConfigurationApplied(number, c.Sha256, c.Text, disks.Config, c.Operator);
         var noting = applied with { NotesOlder = true };
-        var isNoted = OlderDefinitions.Change(s, c.Config) && s.AllRead(noting);
+        var isNoted = OlderDefinitions.Change(s, disks.Config) && s.AllRead(noting);
         var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key))
             .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb))
             .Where(vm => s.AllRead(vm));
-        return Decision.Record("config apply", $"{c.Operator} applied configuration {number}", [isNoted ? noting : applied, .. takenOut]);
+        return Decision.Record(
+            "config apply",
+            $"{c.Operator} applied configuration {number}{disks.Notes}",
+            [isNoted ? noting : applied, .. takenOut, .. disks.Events]);
     }
 
     private static Decision Want(ClusterState s, WantVm c)
@@ -124,8 +134,14 @@ public static class CommandDecider
         if (!s.Config.Vms.ContainsKey(c.Vm)) return No($"there is no VM {c.Vm}");
         if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
         var state = s.Vm(c.Vm);
+        var isDown = s.PhaseOf(c.Vm) is VmPhase.Waiting or VmPhase.Stopped or VmPhase.Assigned;
+        if (c.Running && isDown && state.Unsettled is not null)
+            return Decision.Record(
+                "vm start",
+                $"{c.Operator} wants {c.Vm} running on the disks of its definition, though {state.Unsettled}",
+                new VmWanted(c.Vm, true, c.Operator), new VmDisksUnsettled(c.Vm, null));
         var isDone = state.Wanted == c.Running && (!c.Running || s.IsOwned(c.Vm) && state.GaveUpOn.IsEmpty && state.Failures == 0);
-        if (isDone) return Done($"{c.Vm} is {(c.Running ? "wanted running" : "stopped by an operator")} already");
+        if (isDone && !state.StartedByHand) return Done($"{c.Vm} is {(c.Running ? "wanted running" : "stopped by an operator")} already");
         return Decision.Record(c.Running ? "vm start" : "vm stop", $"{c.Operator} wants {c.Vm} {(c.Running ? "running" : "stopped")}", new VmWanted(c.Vm, c.Running, c.Operator));
     }
 
@@ -137,6 +153,8 @@ public static class CommandDecider
         var allowed = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
         bool Fits(MemberName h) => s.Host(h) is { IsFit: true, Leaving: false, Standby: null } && s.Config.Hosts[h].MemoryMb - Placer.MemoryUsed(s, h) >= vm.MemoryMb;
         if (!vm.Failover) return No($"{c.Vm} is not marked for failover: it stays with its host");
+        if (s.Vm(c.Vm).Pin is { } pin) return No($"{c.Vm} cannot leave {pin.Host}: {pin.Reason}");
+        if (!s.Vm(c.Vm).Wanted && s.Vm(c.Vm).StartedByHand) return No($"{c.Vm} was started outside ActorHa: first actorha vm start {c.Vm}");
         if (c.Target is { } t)
         {
             if (s.Config.Witnesses.Contains(t)) return No($"{t} is a witness: it runs no VMs");
@@ -157,7 +175,7 @@ public static class CommandDecider
     {
         if (!c.On) return s.Maintenance is null
             ? Done("there is no maintenance")
-            : Decision.Record("maintenance off", $"{c.Operator} ends maintenance", new MaintenanceEnded(c.Operator));
+            : Decision.Record("maintenance off", $"{c.Operator} ends maintenance", SearchRules.EndMaintenance(s, c.Operator));
         if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed) return No($"{closed.Key} is being fenced: wait until that is over");
         var length = c.For is { } t ? $" for {Spans.Of(t)}" : "";
         return Decision.Record(

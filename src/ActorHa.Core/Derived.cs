@@ -18,6 +18,8 @@ internal sealed class Derived(ClusterState state)
     private ConfiguredHost[]? _configured;
     private MemberName[]? _witnesses;
     private VmName[]? _leaving;
+    private VmName[]? _searched;
+    private DiskUsers? _disks;
     private Refusal[]? _failureWarnings;
     private OthersOf? _others;
     private SeenBy? _seen;
@@ -55,12 +57,20 @@ internal sealed class Derived(ClusterState state)
     /// <summary>VMs that were taken out of the configuration, and whose host has not given them up yet.</summary>
     public VmName[] Leaving => _leaving ??= [.. state.Vms.Keys.Where(vm => !state.Config.Vms.ContainsKey(vm) && state.IsOwned(vm))];
 
+    /// <summary>VMs for which a search is open.</summary>
+    public VmName[] Searched => _searched ??= [.. state.Vms.Where(vm => vm.Value.Search is not null).Select(vm => vm.Key)];
+
+    /// <summary>Which VMs may be writing to which disk.</summary>
+    public DiskUsers Disks(View v) =>
+        _disks is { } known && known.Reader == v.DisksOf && ReferenceEquals(known.Described, v.Described) ? known : _disks = new(state, v);
+
     /// <summary>See <see cref="Core.FailureWarnings"/>.</summary>
     public Refusal[] FailureWarnings => _failureWarnings ??= [.. Core.FailureWarnings.Work(state)];
 
-    /// <summary>VMs that run nowhere for a reason that was recorded.</summary>
+    /// <summary>VMs that run nowhere for a reason that was recorded: without a host, or with one whose start is blocked.</summary>
     public Refusal[] Waiting =>
-        _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Owner: null, Wanted: true })
+        _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true })
+            .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting)
             .Select(vm => Placer.Tell(vm.Key, vm.Value.Waiting!))];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>
@@ -101,11 +111,11 @@ internal sealed class Derived(ClusterState state)
     }
 
     /// <summary>
-    /// A process that was taken over as it ran carries no epoch: its owner knows it by its number, which the journal has. Another host may
-    /// have a process of that number, too.
+    /// An adopted process carries no epoch, or the one that it had before it was migrated: its owner knows it by its number, which the
+    /// journal has. Another host may have a process of that number, too.
     /// </summary>
     private static VmObservation AsKnown(VmState vm, VmObservation seen) =>
-        seen.Epoch is null && seen.Pid > 0 && seen.Pid == vm.Adopted ? seen with { Epoch = vm.Epoch } : seen;
+        seen.Pid > 0 && seen.Pid == vm.Adopted ? seen with { Epoch = vm.Epoch } : seen;
 
     private sealed record OthersOf(MemberName Self, ConfiguredHost[] Hosts);
 

@@ -31,6 +31,11 @@ public static class Invariants
         VmAssigned or VmStarting when RestoreRules.Awaited(s) is { } awaited => $"I2: a VM is given away, and {awaited} has not reported since the journal was put back",
         VmAssigned a when RestoreRules.Unlooked(s, a.Vm) is { } unlooked =>
             $"I2: {a.Vm} is given away, and {unlooked} has not looked for it",
+        // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
+        VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is given away while it is searched for",
+        VmStarting t when s.Vm(t.Vm).Search is not null => $"I2: {t.Vm} is started while it is searched for",
+        VmSearchEnded x when SearchRules.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
+        VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",
         HostReported r when r.Running.Any(vm => vm.Adopted && s.IsOwned(vm.Vm) && !s.Owns(r.Host, vm.Vm)) =>
             $"I2: {r.Host} takes over a VM that another owns",
         HostAdmitted a when s.Host(a.Host).Reported < s.Restored => $"I2: {a.Host} is admitted, and has not reported since the journal was put back",

@@ -35,7 +35,8 @@ public sealed record Orders(
     {
         var orders = ImmutableSortedDictionary.CreateBuilder<VmName, VmOrder>();
         if (!v.IsHost) return orders.ToImmutable();
-        foreach (var (vm, state) in s.Vms) orders[vm] = OrderFor(s, v, vm, state) with { Added = state.Added };
+        foreach (var (vm, state) in s.Vms)
+            orders[vm] = OrderFor(s, v, vm, state) with { Added = state.Added, Search = state.Search?.Index ?? 0 };
         return orders.ToImmutable();
     }
 
@@ -50,9 +51,13 @@ public sealed record Orders(
             return new(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm));
         // A closed host starts nothing.
         if (s.Config.Vms.GetValueOrDefault(vm) is not { } config || s.Host(v.Self).IsClosed) return watch;
-        return state.Start is { } start && Mine(v, start.Run, start.Index)
-            ? new(VmMode.Start, state.Epoch, start.Index, config.Definition, config.StopGrace) { Driver = config.Driver }
-            : watch;
+        if (state.Start is not { } start || !Mine(v, start.Run, start.Index)) return watch;
+        var order = new VmOrder(VmMode.Start, state.Epoch, start.Index, config.Definition, config.StopGrace) { Driver = config.Driver };
+        if (state.Active) return order;
+        // A configuration that came after the permission may have given it another VM's disk.
+        if (s.Derived.Disks(v).WhyWait(vm) is not null) return watch;
+        var clear = config.HasOtherStarters && SearchRules.CanSearch(s) ? v.ClearHosts.Of(vm) : null;
+        return order with { Records = state.Records ?? "", ClearHosts = clear };
     }
 
     private static ImmutableSortedDictionary<MemberName, FenceOrder> FenceOrders(ClusterState s, View v)
@@ -130,6 +135,15 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
 
     /// <summary>See <see cref="VmState.Added"/>: what was seen before that entry says nothing of who has started the VM since.</summary>
     public long Added { get; init; }
+
+    /// <summary>The entry that began the open search for the VM: this host searches anew. 0 = none is open.</summary>
+    public long Search { get; init; }
+
+    /// <summary>See <see cref="VmState.Records"/>; empty = none.</summary>
+    public string Records { get; init; } = "";
+
+    /// <summary>See <see cref="Core.ClearHosts"/>; null = any host counts as clear.</summary>
+    public ImmutableSortedSet<MemberName>? ClearHosts { get; init; }
 
     /// <summary>Look, report, touch nothing.</summary>
     public static VmOrder Watch(Epoch epoch) => new(VmMode.Watch, epoch, 0, "", TimeSpan.Zero);

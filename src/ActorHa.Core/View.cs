@@ -60,6 +60,12 @@ public sealed record View
     public ImmutableSortedDictionary<VmName, VmDescription> Described { get; init; } =
         ImmutableSortedDictionary<VmName, VmDescription>.Empty;
 
+    /// <summary>Reads the disks out of a VM's definition.</summary>
+    public DiskReader DisksOf { get; init; } = static (_, _) => DiskSet.Empty;
+
+    /// <summary>Hosts that are known not to run a VM, by the entries that this process has read.</summary>
+    public ClearHosts ClearHosts { get; init; } = ClearHosts.None;
+
     /// <summary>What VMs that failed here lack.</summary>
     public VmLacks Lacks { get; init; } = VmLacks.Unlooked;
 
@@ -137,7 +143,7 @@ public sealed record View
         var ended = RequestEnded;
         foreach (var (host, h) in before.Hosts)
             if (h.IsClosed && !after.Host(host).IsClosed) ended = ended.SetItem(host, after.Index);
-        return this with { Learned = Learned.Add(after.Index, now), RequestEnded = ended };
+        return this with { Learned = Learned.Add(after.Index, now), RequestEnded = ended, ClearHosts = ClearHosts.Learn(before, after) };
     }
 
     /// <summary>Time since this process learned of the entry (at least; a restart begins anew).</summary>
@@ -265,50 +271,6 @@ public enum Verdict
 
     /// <summary>Another process of the host answers while its power reads off: the device is not believed.</summary>
     Contradiction,
-}
-
-/// <summary>What the supervisor of a VM sees on this host.</summary>
-/// <param name="Condition">What is there.</param>
-/// <param name="Epoch">Epoch of the process, or of the order reported on.</param>
-/// <param name="Order">
-/// The order (entry index of its permission) that this reports on, or, of a process that was found, the newest stop that was carried out
-/// before it came; 0 = none of this run.
-/// </param>
-/// <param name="Pid">Process, where there is one.</param>
-/// <param name="Detail">For people: exit reason, fault.</param>
-/// <param name="Since">Since when.</param>
-public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Order, int Pid, string Detail, Instant Since)
-{
-    /// <summary>The newest entry that brought the VM (<see cref="VmState.Added"/>) and was followed by a search of this host.</summary>
-    public long LookedSince { get; init; }
-}
-
-/// <summary>Conditions of a VM on this host.</summary>
-public enum VmCondition
-{
-    /// <summary>Not looked yet, or the hypervisor does not answer.</summary>
-    Unknown,
-
-    /// <summary>No process, and no earlier start order can still take effect.</summary>
-    Absent,
-
-    /// <summary>Ordered to start, not answered yet.</summary>
-    Starting,
-
-    /// <summary>A process runs.</summary>
-    Running,
-
-    /// <summary>Being stopped.</summary>
-    Stopping,
-
-    /// <summary>The start ordered did not succeed, and nothing of it is left.</summary>
-    StartFailed,
-
-    /// <summary>The process ended by itself, reaped, and nothing of it is left.</summary>
-    Ended,
-
-    /// <summary>The guest shut itself down, reaped.</summary>
-    GuestShutdown,
 }
 
 /// <summary>What the own fencer of a host reports about the switching it was ordered to carry out.</summary>

@@ -22,6 +22,10 @@ public sealed class JournalLeaves
         new VmTakenOut(Mail, Sec(90), 4096),
         new VmMoveOrdered(Mail, B, "operator"), new VmMoveDropped(Mail, "closed"),
         new VmStrayFound(Mail, B, I(1), RunOf(B), 7), new VmStrayStopped(Mail, B),
+        new VmSearchBegan(Mail, true), new VmSearched(Mail, B, I(1), 7), new VmSearchEnded(Mail), new VmAdopted(Mail, B, I(1), E(9), 7),
+        new VmDisksKept(Mail, new(["a", "b"])), new VmDisksConfigured(Mail, new(["a"])), new VmDisksUnsettled(Mail, "a block copy is running"),
+        new VmDisksChanged(Mail, E(1), "@b", new(["b"]), new("digest", new(["a"])), [new("a", Mail, true)]),
+        new VmSnapshotsRecorded(Mail, "records"), new VmPinned(Mail, new(A, "scsi0 is on local-zfs")),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

@@ -5,8 +5,8 @@ namespace ActorHa.Core.Tests;
 
 /// <summary>
 /// What earlier versions have written is read as they meant it: an upgrade turns no member read-only. The journals and beats are
-/// theirs, written by the members of a played story: Journals/4426986.jsonl, and those of 0.1.0 in Journals/ec627ae, where any-order
-/// holds every kind of event several times, on states that rules would never reach.
+/// theirs, written by the members of a played story: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae and of 0.2.0 in
+/// Journals/6682365, where any-order holds every kind of event several times, on states that rules would never reach.
 /// </summary>
 public sealed class OlderJournalTests
 {
@@ -34,14 +34,14 @@ public sealed class OlderJournalTests
             if (rules) Assert.Null(Invariants.Breach(state, entry, next));
             state = next;
         }
-        Assert.Null(state.Needs);
+        Assert.Equal(journal.StartsWith("6682365", StringComparison.Ordinal) ? new Version(0, 2, 0) : null, state.Needs);
     }
 
     [Fact]
     public void They_hold_every_kind_of_event_that_there_was()
     {
         var kinds = Files.SelectMany(Lines).SelectMany(l => JournalCodec.Decode(l).Events).Select(e => e.GetType()).Distinct();
-        var were = JournalCodec.EventTypes.Values.Where(t => NewWordsTests.VersionOf(t) is null);
+        var were = JournalCodec.EventTypes.Values.Where(t => NewWordsTests.VersionOf(t) != Readers.Today);
         Assert.Equal(were.OrderBy(t => t.Name), kinds.OrderBy(t => t.Name));
     }
 

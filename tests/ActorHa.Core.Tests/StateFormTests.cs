@@ -36,6 +36,7 @@ public sealed class StateFormTests
         if (type == typeof(int)) return _number;
         if (type == typeof(long)) return (long)_number << 33;
         if (type == typeof(TimeSpan)) return TimeSpan.FromTicks(10_000_001L * _number);
+        if (type == typeof(DiskSet)) return new DiskSet([$"disk {_number}", "another"]);
         if (type.IsEnum) return Enum.GetValues(type).Cast<object>().Last();
         if (type.IsGenericType) return Many(type, type.GetGenericArguments());
         var makers = type.GetConstructors().Where(c => c.GetParameters() is not [var only] || only.ParameterType != type);

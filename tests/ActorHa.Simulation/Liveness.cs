@@ -124,12 +124,27 @@ public sealed class Liveness(WorldModel world, Plan plan)
                 _core.Command(new ConfirmFence(host, host.Value, Caretaker));
             }
         }
+        FollowTheAlarms(s);
         // Whose disk was missing starts by itself once that is there.
         bool StartsByItself(VmName vm) =>
             s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm);
         foreach (var vm in s.Config.Vms.Keys.Where(vm => !StartsByItself(vm)))
             if (s.Vm(vm) is var v && (!v.Wanted || v.Waiting is { } why && (!why.StartsWith("waits for memory", StringComparison.Ordinal) || why.Contains("actorha vm start", StringComparison.Ordinal))) && !s.IsOwned(vm)) _witness.Command(new WantVm(vm, true, Caretaker));
             else if (!v.Wanted) _witness.Command(new WantVm(vm, true, Caretaker));
+    }
+
+    /// <summary>Alarms about searches and disks, each with the way out that it names.</summary>
+    private void FollowTheAlarms(ClusterState s)
+    {
+        bool Says(string words) => _core.Mind?.Refusals.Any(r => r.Alarm && r.Because.Contains(words, StringComparison.Ordinal)) == true;
+        if (plan.Fate != Fate.Healed && Says($"{_other.Name}, which was shut down")) _core.Command(new PowerHost(_other.Name, false, true, Caretaker));
+        if (plan.Fate != Fate.Healed && Says("or switch the host off")) _other.Machine.PowerOff(fence: false);
+        foreach (var vm in s.Config.Vms.Keys)
+        {
+            if (Says($": {vm} may write to it")) _witness.Command(new WantVm(vm, false, Caretaker));
+            if (Says($"then actorha vm start {vm})")) _witness.Command(new WantVm(vm, true, Caretaker));
+            if (Says($"--allow-old-disks {vm})")) _witness.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
+        }
     }
 
     private bool AsksForAPerson(MemberName host) =>
@@ -163,6 +178,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!h.IsFit || h.Boot != m.Machine.Boot) return $"{m.Name} is not admitted";
             if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.IsDeclaredOver(m.Machine)) is { } stray)
                 return $"{stray.Vm} runs on {m.Name} without permission";
+            foreach (var vm in s.Vms.Keys)
+                if (!s.Config.Vms.ContainsKey(vm) && s.Owns(m.Name, vm)) return $"{vm} was removed, and {m.Name} has not released it";
         }
         foreach (var (vm, config) in s.Config.Vms)
         {
@@ -204,7 +221,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
 
     /// <summary>Whether a process is the VM's under its ownership: marked with it, or taken over as it ran.</summary>
     private static bool IsIts(SimProcess p, VmName vm, VmState v) =>
-        p.Vm == vm && (p.Epoch == v.Epoch || (p.Epoch is null && p.Pid == v.Adopted));
+        p.Vm == vm && (p.Epoch == v.Epoch || p.Pid == v.Adopted);
 
     /// <summary>Memory of those on a host that must make room for one of this priority.</summary>
     private static long Preemptible(ClusterState s, MemberName host, int priority) =>

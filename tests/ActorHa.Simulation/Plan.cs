@@ -37,6 +37,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         if (new Random(seed ^ 0x4d91b).Next(5) == 0) variant = variant with { PowerOn = PowerOnPolicy.On };
         if (new Random(seed ^ 0x2e6b1).Next(2) == 0) variant = variant with { Copies = seed };
         if (new Random(seed ^ 0x3f0a5).Next(4) == 0) variant = variant with { People = seed };
+        if (new Random(seed ^ 0x7b3a9) is var locks && locks.Next(5) == 0) variant = variant with { Lease = locks.Next(2) == 0 ? 30 : 90 };
         variant = variant with { Timers = SiteTimers.Draw(new Random(seed ^ 0x29d47), variant.Watchdogs is not null) };
         faults.AddRange(WatchdogFaults.Draw(own, variant.Watchdogs?.Level ?? WatchdogLevel.None, within));
         faults.AddRange(VmFaults.Draw(new Random(seed ^ 0x6b21), within));
@@ -45,6 +46,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         faults.AddRange(OperatorFaults.Draw(new Random(seed ^ 0x7e2d3), within));
         faults.AddRange(StoreFaults.Draw(new Random(seed ^ 0x60d3b), within));
         if (variant.People is not null) faults.AddRange(PeopleFaults.Draw(new Random(seed ^ 0x18e4f), within));
+        faults.AddRange(DiskFaults.Draw(new Random(seed ^ 0x44c1d), within));
         if (new Random(seed ^ 0x51717) is var network && network.Next(8) == 0) faults.Add(NetworkFaults.DrawRestart(network, within));
         return new Plan(seed, variant, safety, core, fate, [.. faults.OrderBy(f => f.At)]);
     }

@@ -37,6 +37,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// </summary>
     public int? People { get; init; }
 
+    /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
+    public int Lease { get; init; }
+
     /// <summary>Its durations; null = those that ship.</summary>
     public Timers? Timers { get; init; }
 
@@ -74,6 +77,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
                 StopGrace = TimeSpan.FromSeconds(3),
                 SteadyAfter = TimeSpan.FromMinutes(2),
                 Driver = People is null ? "qemu" : "libvirt",
+                Definition = SimStorage.Definition([$"disk{i}"]),
             };
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = Roomy ? 64 * Vms : Math.Max(2, Vms * 6 / 10) * 64 };
         b.Policies = b.Policies with { MaxFences = MaxFences, FenceWhenAgentLost = FenceWhenAgentLost, Shutdown = Shutdown, StartsAtOnce = StartsAtOnce, PowerOnAfterFence = PowerOn };
@@ -88,6 +92,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         if (Protected == Protected.CanSleep)
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         world.Chassis.Swapped = Protected == Protected.Swapped;
+        world.Storage.Lease = TimeSpan.FromSeconds(Lease);
         Watchdogs?.Prepare(world);
         if (Copies is { } dice) world.Copies = new Random(dice);
         if (People is { } people) world.Time.After(BeforeTheCluster, () => PeopleFaults.StartSome(world, new Random(people), Vms));

@@ -77,6 +77,7 @@ public sealed partial class Audit(WorldModel world)
         _permissions.Clear();
         _declaredOver.Clear();
         _fences.Clear();
+        ForgetDisks();
     }
 
     /// <summary>
@@ -93,6 +94,7 @@ public sealed partial class Audit(WorldModel world)
     internal void Spawned(SimMachine machine, SimProcess process)
     {
         Checks++;
+        CheckDisks(machine, process);
         if (process.ByHand) return;
         if (!IsDeclaredOver(machine) && Running(process.Vm, process) is { } other)
             Breach("I1", $"{process.Vm} runs on {machine.Name} ({process.Epoch}) and on {other.Name}");
@@ -163,6 +165,7 @@ public sealed partial class Audit(WorldModel world)
     /// <summary>An operator's command: for the story.</summary>
     internal void Ordered(SimMember at, Command command)
     {
+        if (command is ApplyConfig applied) Allowed(applied);
         if (world.Cadence != Cadence.Steady) world.Say("operator", $"at {at.Name}: {command}"[..Math.Min(140, $"at {at.Name}: {command}".Length)]);
     }
 
@@ -192,6 +195,7 @@ public sealed partial class Audit(WorldModel world)
             var kind = e.GetType().Name;
             Events[kind] = Events.GetValueOrDefault(kind) + 1;
             Look(s, sender, entry, e);
+            LookAtDisks(s, sender, entry, e);
             s = e.Apply(s, entry.Index);
         }
     }
@@ -253,8 +257,12 @@ public sealed partial class Audit(WorldModel world)
                 break;
             case VmAssigned a:
                 _failed.Remove(a.Vm);
+                TookTheRoom(s, a.Apply(s, entry.Index), a);
                 if (Running(a.Vm, null, except: a.Host) is { } other) Breach("I2", $"{a.Vm} is assigned to {a.Host} while it runs on {other.Name}");
                 if (Used(a.Apply(s, entry.Index), a.Host) > s.Config.Hosts[a.Host].MemoryMb) Breach("I2", $"{a.Host} is given more than its memory holds");
+                break;
+            case VmWaiting waits:
+                NotTried(s, sender, waits);
                 break;
             case HostJoined j when j.Host != entry.Who:
                 Breach("I2", $"{entry.Who} declares a new life of {j.Host}");

@@ -38,31 +38,39 @@ public static class HandMigration
     /// <param name="marked">The mark of its ownership goes along.</param>
     public static void Begin(WorldModel world, SimMember source, SimMember destination, VmName vm, TimeSpan takes, MigrationEnd end, bool marked)
     {
+        if (source.Machine.Processes.Exists(p => p.Vm == vm && p.Guest.BlockJob.Length > 0)) return;
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;
-        var to = destination.Machine.Spawn(vm, marked ? from.Epoch : null, byHand: true);
+        var to = destination.Machine.Spawn(vm, marked ? from.Epoch : null, byHand: true, disks: from.Guest.Disks);
         if (end == MigrationEnd.Hangs) return;
         world.Time.After(takes, () => source.Machine.OnRunning(() => destination.Machine.OnRunning(() =>
         {
             // Killed meanwhile: the source goes on.
-            if (!destination.Machine.Processes.Contains(to)) return;
+            if (!destination.Machine.Has(to)) return;
             // Its source is gone, or it fails: what waits has nothing to go on with.
-            if (end == MigrationEnd.Fails || !source.Machine.Processes.Contains(from)) { Vanish(world, destination, to); return; }
+            if (end == MigrationEnd.Fails || !source.Machine.Has(from)) { Vanish(world, destination, to); return; }
             world.Say("hand", $"{vm} has been migrated from {source.Name} to {destination.Name}");
+            from.Guest.HasMoved = true;
+            world.Audit.Migrated(source, from, destination, to);
             if (end == MigrationEnd.Succeeds) Leave(world, source, from);
             else world.Time.After(Lingers, () => source.Machine.OnRunning(() => Leave(world, source, from)));
         })));
     }
 
-    /// <summary>An agent that has adopted it, as a restored journal was told that it runs there, notices.</summary>
+    /// <summary>An agent that has adopted it, after a search or a restore, notices.</summary>
     private static void Vanish(WorldModel world, SimMember host, SimProcess process)
     {
-        if (world.Journal.State.Owns(host.Name, process.Vm) && world.Journal.State.Vm(process.Vm).Epoch == process.Epoch) WorldModel.EndVm(host, process, byGuest: false);
-        else host.Machine.End(process.Vm);
+        if (!Audit.IsTheOwners(world.Journal.State, host.Name, process))
+        {
+            host.Machine.End(process.Vm);
+            return;
+        }
+        world.Audit.Left++;
+        WorldModel.EndVm(host, process, byGuest: false);
     }
 
     private static void Leave(WorldModel world, SimMember source, SimProcess process)
     {
-        if (!source.Machine.Processes.Contains(process)) return;
+        if (!source.Machine.Has(process)) return;
         world.Audit.Left++;
         WorldModel.EndVm(source, process, byGuest: false);
     }

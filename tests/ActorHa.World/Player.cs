@@ -101,7 +101,7 @@ public sealed class Player
             case "disk": _world.Journal.SlowDisk(w.Member, w.Seconds(2)); break;
             case "quota": _world.Journal.Room.Fill(w.Member, w.Number(2) / 100); break;
             case "older-version": _world.Journal.Outdate(w.Member); break;
-            case "config": _world["witness"].Command(new ApplyConfig("text", "other", Site.Config(b => Configure(b, w)), _world.Journal.State.ConfigNumber, "operator")); break;
+            case "config": Apply(w); break;
             case "put-back": _world.Journal.StandIn((int)w.Number(1)); break;
             case "accept": _world["witness"].Command(new AcceptJournal(_world.Journal.State.Config.Name, "operator")); break;
             case "append-lands": _world.Journal.LandLate(); break;
@@ -112,6 +112,11 @@ public sealed class Player
             case "storage": w.Member.Machine.StorageStalls = w.Is(2, "stalls", "answers"); break;
             case "hand-start": w.Member.Machine.Spawn(new VmName(w[2]), null); break;
             case "hand-migrate": HandMigration.Begin(_world, w.Member, w.MemberAt(2), new VmName(w[3]), w.Seconds(4), w.OneOf<MigrationEnd>(5), marked: true); break;
+            case "snapshot": _world.Storage.Replace(w.Member, new VmName(w[2]), w[3]); break;
+            case "block-copy": _world.Storage.BeginCopy(w.Member, new VmName(w[2]), w[3]); break;
+            case "locks": _world.Storage.Lease = w.Seconds(1); break;
+            case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
+            case "two-votes": _world.TwoVotes = true; break;
             case "cannot-start": w.Member.Machine.CannotStart.Add(new VmName(w[2])); break;
             case "can-start": w.Member.Machine.CannotStart.Remove(new VmName(w[2])); break;
             case "cannot-kill": w.Member.Machine.Unkillable.Add(new VmName(w[2])); break;
@@ -146,6 +151,16 @@ public sealed class Player
         var boot = new BootId("99999999-0000-4000-8000-000000000000");
         var joined = new HostJoined(called.Name, life, boot, ["02:00:00:00:09:01"], "");
         _world.Journal.Plant(called, $"{called.Name} joined as {life}", joined, started);
+    }
+
+    private void Apply(Words w)
+    {
+        const string Allow = "allow-old-disks=";
+        var config = Site.Config(b => Configure(b, w));
+        _world["witness"].Command(new ApplyConfig("text", w.Line, config, _world.Journal.State.ConfigNumber, "operator")
+        {
+            AllowOldDisks = [.. w.Rest.Where(s => s.StartsWith(Allow, StringComparison.Ordinal)).Select(s => new VmName(s[Allow.Length..]))],
+        });
     }
 
     private void Vm(Words w) => _world["witness"].Command(w[1] switch
@@ -200,6 +215,11 @@ public sealed class Player
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;
+                case "driver": foreach (var name in b.Vms.Keys.ToList()) b.Vms[name] = b.Vms[name] with { Driver = value }; break;
+                case "rename" when value.Split(':') is [var from, var to] && b.Vms.Remove(new(from), out var renamed):
+                    b.Vms[new(to)] = renamed with { Hosts = [.. renamed.Hosts.Reverse()] };
+                    break;
+                case "allow-old-disks": break;
                 case "without": b.Remove(new(value)); break;
                 case "without-vm": b.Vms.Remove(new(value)); break;
                 case "starts-at-once": b.Policies = b.Policies with { StartsAtOnce = (int)w.Number(value) }; break;

@@ -120,6 +120,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         if (!Powered) return;
         (Powered, Frozen, CutByFence, Booted, DarkAt) = (false, false, fence, false, world.Time.Now);
         foreach (var process in Processes) world.Outages.Gone(process.Vm, withHost: true);
+        Processes.ForEach(world.Storage.Abandon);
         Processes.Clear();
         _onWake.Clear();
         world.Member(name).Watchdog.PowerLost();
@@ -154,9 +155,10 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     }
 
     /// <summary>A VM process appears.</summary>
-    public SimProcess Spawn(VmName vm, Epoch? epoch, bool byHand = false, string definition = "")
+    public SimProcess Spawn(VmName vm, Epoch? epoch, bool byHand = false, string definition = "", DiskSet? disks = null)
     {
         var process = new SimProcess(vm, epoch, ++_pids, byHand || epoch is null, definition);
+        process.Guest.Disks = disks ?? (definition.Length > 0 ? world.Storage.DisksOf(definition) : world.Storage.Configured(vm));
         Appears(process);
         return process;
     }
@@ -181,6 +183,15 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
             if (so(Processes[i])) Processes[i] = Processes[i] with { ByHand = true };
     }
 
+    /// <summary>The cluster has adopted a process: it answers for it from now on.</summary>
+    public void Own(int pid)
+    {
+        if (Processes.FindIndex(p => p.Pid == pid) is >= 0 and var at) Processes[at] = Processes[at] with { ByHand = false };
+    }
+
+    /// <summary>Whether that process is still there.</summary>
+    public bool Has(SimProcess process) => Processes.Exists(p => p.Pid == process.Pid);
+
     /// <summary>The process of a VM is gone: it ended, or was killed.</summary>
     public void End(VmName vm)
     {
@@ -204,6 +215,9 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
 /// <param name="Definition">What it was started from; empty where somebody else did.</param>
 public sealed record SimProcess(VmName Vm, Epoch? Epoch, int Pid, bool ByHand, string Definition)
 {
+    /// <summary>What changes while it runs.</summary>
+    public SimGuest Guest { get; } = new();
+
     /// <summary>People started it before the cluster had its VM.</summary>
     public bool ByRight => Epoch is null && !ByHand;
 }

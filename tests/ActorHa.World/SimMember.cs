@@ -151,6 +151,7 @@ public sealed class SimMember : ILetterBox
             Boot = Machine.Boot,
             Macs = IsHost ? [_world.Chassis.Mac(Machine)] : [],
             CanSleep = _world.CanSleep.Contains(Name) ? "sleep targets are not masked" : "",
+            DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
             Started = now,
             Now = now,
         }, _seen);

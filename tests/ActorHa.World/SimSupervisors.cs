@@ -58,7 +58,32 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     {
         world.Audit.Failed(process.Vm);
         member.Machine.WaitForDisk.Remove(process.Vm);
-        if (_boxes.TryGetValue(process.Vm, out var box)) member.Post(box, new VmEnded(process.Pid, byGuest, byGuest ? "the guest shut itself down" : "killed by signal 9"));
+        if (!_boxes.TryGetValue(process.Vm, out var box)) return;
+        var how = byGuest ? "the guest shut itself down" : "killed by signal 9";
+        var moved = process.Guest.HasMoved;
+        member.Post(box, new VmEnded(process.Pid, byGuest, moved ? "its process has ended" : how) { MayHaveMoved = moved });
+    }
+
+    /// <summary>The hypervisor says that a VM's disks have changed.</summary>
+    public void DisksChanged(VmName vm)
+    {
+        if (_boxes.TryGetValue(vm, out var box)) member.Post(box, new VmTick());
+    }
+
+    /// <summary>Whether the hypervisor lacks its own quorum here; it does without a host that is proven off.</summary>
+    public bool LacksVotes()
+    {
+        var other = world.Members[1 - member.Number];
+        return world.TwoVotes && other.Machine is not { Runs: true, Booted: true } && member.Mind?.State.Host(other.Name).IsLiving == true;
+    }
+
+    /// <summary>What Proxmox VE's own configuration would say.</summary>
+    private void Describe()
+    {
+        if (!world.TwoVotes && world.Storage.Local.Count == 0) return;
+        member.Tell(new VmsDescribed([.. _boxes.Keys.Select(vm => world.Storage.Local.TryGetValue(vm, out var home)
+            ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared" }
+            : new VmDescription(vm, 0, null, "") { LocalDisk = "", NeedsOthersOff = LacksVotes() })]));
     }
 
     /// <summary>Whether the disks of VMs that failed here are there again.</summary>
@@ -70,7 +95,8 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (missing.Count + known.Missing.Count > 0) member.Tell(new LacksSaid(missing));
     }
 
-    private void Look()
+    /// <summary>Searches for VM processes.</summary>
+    public void Look()
     {
         var asked = member.Machine.Now;
         if (member.Machine.StorageStalls)
@@ -86,6 +112,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         }
         if (member.Mind is { View.Well: false }) member.Tell(new WellSaid(true, ""));
         LookForWhatWasMissing();
+        Describe();
         if (_killAll) member.Machine.EndAll();
         foreach (var (vm, box) in _boxes.ToArray())
         {
@@ -105,15 +132,17 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWat
     private long _order;
     private long _asked;
     private long _voidUpTo;
+    private SimProcess? _newest;
 
     public void Take(object message)
     {
         if (message is VmOrdered o) _order = o.Order.Index;
-        foreach (var effect in watch.Receive((VmMessage)message, _machine.Now))
+        foreach (var effect in watch.Receive((VmMessage)message, _machine.Now, Disks()))
         {
             switch (effect)
             {
                 case SayVm s: member.Tell(new VmSaid(vm, s.Seen)); break;
+                case LookForVm: LookSoon(); break;
                 case WakeVm w: member.PostLater(w.After, this, Tick); break;
                 case StartVm s: Start(s); break;
                 case StopVm s: Stop(s.Grace); break;
@@ -124,8 +153,28 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWat
     /// <summary>No start asked before this can take effect any more.</summary>
     public void Void() => _voidUpTo = _asked;
 
+    /// <summary>What libvirt's driver knows of the disks of the newest process, also after its end.</summary>
+    private LiveDisks? Disks()
+    {
+        _newest = _machine.Processes.Find(p => p.Vm == vm) ?? _newest;
+        if (_newest?.Guest.Disks is not { } disks) return null;
+        if (member.Mind?.State.Config.Vms.GetValueOrDefault(vm) is not { Driver: "libvirt", Definition: var known }) return null;
+        var now = disks.Equals(world.Storage.DisksOf(known)) ? known : SimStorage.Definition(disks.Names);
+        return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
+    }
+
+    private void LookSoon()
+    {
+        var life = member.Life;
+        Later(TimeSpan.FromMilliseconds(1), () =>
+        {
+            if (life == member.Life) member.Supervisors.Look();
+        });
+    }
+
     private void Start(StartVm start)
     {
+        _newest = null;
         var number = ++_asked;
         var life = member.Life;
         world.Audit.StartOrdered(member, vm, start.Epoch, _order);
@@ -151,6 +200,11 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWat
                 return;
             }
             if (_machine.StorageStalls) { Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer"))); return; }
+            if (Blocked(start) is { } blocked)
+            {
+                Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
+                return;
+            }
             var process = _machine.Spawn(vm, epoch, definition: start.Definition);
             if (!_machine.HangsAtStart.Contains(vm)) { Answer(life, new VmStarted(epoch, true, process.Pid, "started")); return; }
             Later(SimSupervisors.Patience, () =>
@@ -159,6 +213,12 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWat
                 Answer(life, new VmStarted(epoch, false, 0, "no answer by QMP: killed"));
             });
         });
+    }
+
+    private string? Blocked(StartVm start)
+    {
+        if (member.Supervisors.LacksVotes()) return "its hypervisor has no quorum";
+        return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
     }
 
     private void Stop(TimeSpan grace)
@@ -180,8 +240,9 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWat
             }
             if (life != member.Life) return;
             world.Audit.Stopped(_machine, vm);
+            var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
-            Answer(life, new VmStopped(true, "stopped"));
+            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved });
         });
     }
 

@@ -26,6 +26,7 @@ public sealed class WorldModel
         Network = new Network(this, _random);
         Audit = new Audit(this);
         Outages = new Outages(this);
+        Storage = new SimStorage(this);
         Journal = new SimJournal(this);
         Chassis = new SimChassis(this);
         Members = [.. new[] { ("applejack", 1), ("rainbowdash", 2), ("witness", 0) }.Select((m, i) => new SimMember(this, new MemberName(m.Item1), m.Item2, i))];
@@ -53,6 +54,12 @@ public sealed class WorldModel
 
     /// <summary>The chassis.</summary>
     public SimChassis Chassis { get; }
+
+    /// <summary>The shared storage.</summary>
+    public SimStorage Storage { get; }
+
+    /// <summary>The hypervisor has a quorum of its own with two votes: it starts nothing while the other host is down and not proven off.</summary>
+    public bool TwoVotes { get; set; }
 
     /// <summary>The checks.</summary>
     public Audit Audit { get; }

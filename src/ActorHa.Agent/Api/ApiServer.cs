@@ -107,7 +107,11 @@ public sealed class ApiServer : IAsyncDisposable
         if (read.Config is not { } config || read.Doubts.Faults.Count > 0)
             throw new BadCommandException(string.Join("\n", read.Errors.Concat(read.Doubts.Faults)));
         var hash = JournalCodec.Hash(System.Text.Encoding.UTF8.GetBytes(read.Text));
-        return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator) { NewKeys = read.NewKeys };
+        return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator)
+        {
+            NewKeys = read.NewKeys,
+            AllowOldDisks = [.. (c.AllowOldDisks ?? []).Select(vm => new VmName(vm ?? ""))],
+        };
     }
 
     /// <summary>Where orders go that may be for another member; without it each is decided here.</summary>

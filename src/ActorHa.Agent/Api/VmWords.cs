@@ -22,7 +22,8 @@ internal sealed class VmWords(ClusterState s, View v, Ledger ledger)
         var vm = s.Vm(name);
         var owner = s.IsOwned(name) ? vm.Owner : null;
         var isLost = owner is not null && owner.Host != v.Self && v.Peer(owner.Host).Verdict is Verdict.Silent or Verdict.PoweredOff;
-        var state = isLost ? VmStateDto.Waiting : Say(s.PhaseOf(name), vm.Failures);
+        var isBlocked = vm is { Wanted: true, Active: false } and ({ Search: not null } or { Waiting: not null, Start: not null });
+        var state = isLost || isBlocked ? VmStateDto.Waiting : Say(s.PhaseOf(name), vm.Failures);
         return new VmDto(
             Name: name.Value,
             Priority: config.Priority,
@@ -31,9 +32,9 @@ internal sealed class VmWords(ClusterState s, View v, Ledger ledger)
             Host: owner?.Host.Value,
             Epoch: vm.Epoch.Number,
             Since: ledger.When(vm.Since),
-            Reason: isLost ? WhyLost(config, owner!.Host) : Reason(name, vm, state),
+            Reason: isLost ? WhyLost(name, owner!.Host) : Reason(name, vm, state),
             MemoryMb: config.MemoryMb,
-            Failover: config.Failover);
+            Failover: s.MayMove(name));
     }
 
     private static VmStateDto Say(VmPhase phase, int failures) => phase switch
@@ -51,17 +52,18 @@ internal sealed class VmWords(ClusterState s, View v, Ledger ledger)
     private string Reason(VmName name, VmState vm, VmStateDto state) => state switch
     {
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
+        VmStateDto.Waiting when s.WhySearched(name) is { } searched => searched,
         VmStateDto.Waiting => vm.Waiting ?? "waits for proof about its last host",
         VmStateDto.Stopped => "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
         _ => Running(vm, vm.Owner!.Host, _ifLost.GetValueOrDefault(name)),
     };
 
-    private string WhyLost(VmConfig config, MemberName host) => $"{host} is {Heard(host)}: {WayOut(config, host)}";
+    private string WhyLost(VmName name, MemberName host) => $"{host} is {Heard(host)}: {WayOut(name, host)}";
 
-    private string WayOut(VmConfig config, MemberName host)
+    private string WayOut(VmName name, MemberName host)
     {
-        if (!config.Failover) return "it waits for that host";
+        if (!s.MayMove(name)) return "it waits for that host";
         return s.Maintenance is not null ? "maintenance" : $"it starts elsewhere when {host} is proven off";
     }
 
@@ -71,6 +73,8 @@ internal sealed class VmWords(ClusterState s, View v, Ledger ledger)
         string[] parts =
         [
             vm.StartedWith is null ? "" : "runs with an older definition: the new one counts from its next start",
+            vm.StartedByHand ? "was started outside ActorHa while stopped: not restarted or failed over before actorha vm start" : "",
+            vm.File is null ? "" : "has other disks than the applied file names",
             ifLost is null ? "" : $"if {host} is lost it {ifLost}",
         ];
         return string.Join("; ", parts.Where(p => p.Length > 0));

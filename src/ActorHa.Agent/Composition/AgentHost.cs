@@ -86,6 +86,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
             Boot = who.Boot,
             Macs = who.Macs,
             CanSleep = who.CanSleep,
+            DisksOf = VmDisks.Of,
             Started = clock.Now,
             Now = clock.Now,
         };

@@ -26,13 +26,16 @@ public sealed class VmSupervisorActor(
     /// <inheritdoc/>
     protected override void Take(VmMessage message)
     {
-        foreach (var effect in watch.Receive(message, Now))
+        foreach (var effect in watch.Receive(message, Now, (hypervisor as IFollowsDisks)?.DisksOf(vm)))
         {
             switch (effect)
             {
                 case SayVm s:
                     VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
                     quorum.Tell(new VmSaid(vm, s.Seen));
+                    break;
+                case LookForVm:
+                    searcher.Tell(new LookNow());
                     break;
                 case WakeVm w:
                     After(w.After, new VmTick());
@@ -50,14 +53,19 @@ public sealed class VmSupervisorActor(
 
     private async Task<VmMessage> StartAsync(StartVm s)
     {
-        var answer = await hypervisor.StartAsync(new StartOrder(vm, s.Epoch, s.Definition) { Driver = s.Driver }, CancellationToken.None);
-        return new VmStarted(answer.Epoch, answer.Started, answer.Pid, answer.Detail);
+        var order = new StartOrder(vm, s.Epoch, s.Definition) { Driver = s.Driver, Records = s.Records, ClearHosts = s.ClearHosts };
+        var answer = await hypervisor.StartAsync(order, CancellationToken.None);
+        return new VmStarted(answer.Epoch, answer.Started, answer.Pid, answer.Detail)
+        {
+            IsBlocked = answer.IsBlocked,
+            MayHaveMoved = answer.MayHaveMoved,
+        };
     }
 
     private async Task<VmMessage> StopAsync(StopVm s)
     {
         var answer = await hypervisor.StopAsync(vm, s.Grace, CancellationToken.None);
-        return new VmStopped(answer.Drained, answer.Detail);
+        return new VmStopped(answer.Drained, answer.Detail) { MayHaveMoved = answer.MayHaveMoved };
     }
 }
 

@@ -59,13 +59,17 @@ internal static class ConfigCommands
     public static async Task<int> DiffAsync(Call call, string file) =>
         await DifferenceAsync(call, file, toApply: false) is { } difference && Print(call, difference) >= 0 ? ExitCodes.Ok : ExitCodes.Bad;
 
-    public static async Task<int> ApplyAsync(Call call, string file, bool yes)
+    public static async Task<int> ApplyAsync(Call call, string file, bool yes, string[] allowOldDisks)
     {
         if (await DifferenceAsync(call, file, toApply: true) is not { } difference) return ExitCodes.Bad;
-        if (Print(call, difference) == 0) return ExitCodes.Ok;
+        // The same file again may be meant to undo what has followed a running VM.
+        if (Print(call, difference) == 0 && allowOldDisks.Length == 0) return ExitCodes.Ok;
+        foreach (var vm in allowOldDisks)
+            call.Terminal.Out.WriteLine($"{Terminal.Plain(vm)} gets the disks of this file at its next start, even if it has newer ones");
         var stops = difference.Running.Stopped.Count == 0 ? "Apply" : $"Stop {string.Join(", ", difference.Running.Stopped)}, and apply";
         if (!yes && !call.Terminal.Confirm($"{stops} as configuration {difference.Number + 1}?")) return ExitCodes.Bad;
-        return await call.SendAsync(ApiContract.ConfigApply, new ApplyConfigCommand(difference.Text, difference.Number, call.Terminal.Operator));
+        var command = new ApplyConfigCommand(difference.Text, difference.Number, call.Terminal.Operator);
+        return await call.SendAsync(ApiContract.ConfigApply, command with { AllowOldDisks = allowOldDisks is [] ? null : allowOldDisks });
     }
 
     public static async Task<int> ShowAsync(Call call)

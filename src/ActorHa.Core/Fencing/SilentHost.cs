@@ -15,11 +15,36 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     private Refusal? WhyLeftAlone()
     {
-        if (!IsNeededOff) return Alarm(AlarmPage.NothingToRecover, $"{host} is {_seems}; it owns nothing that may move: left alone");
+        if (!IsNeededOff && WhyNotForOthers() is { } alone) return alone;
         if (s.Maintenance is not null) return Alarm(AlarmPage.Maintenance, $"{host} is {_seems}: it would be fenced, but for maintenance");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
         return FenceRules.Brake(s, host) is { } brake ? Alarm(AlarmPage.Brake, brake) : null;
+    }
+
+    /// <summary>It holds no VM. It is still proven off where a start elsewhere waits for its search, or for its vote at the hypervisor.</summary>
+    private Refusal? WhyNotForOthers()
+    {
+        if (WaitingVm is not { } vm) return Alarm(AlarmPage.NothingToRecover, $"{host} is {_seems}; it owns nothing that may move: left alone");
+        if (h.Leaving && !_readsOff)
+            return Alarm(
+                AlarmPage.VmWaits,
+                $"{vm} waits for {host}, which was shut down and may be rebooting: left alone (or actorha power off {host})");
+        return null;
+    }
+
+    private VmName? WaitingVm
+    {
+        get
+        {
+            foreach (var (vm, _) in s.Config.Vms)
+            {
+                if (SearchRules.WaitsFor(s, vm, host)) return vm;
+                var waitsHere = s.Owns(v.Self, vm) && s.Vm(vm) is { Wanted: true, Active: false };
+                if (waitsHere && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true) return vm;
+            }
+            return null;
+        }
     }
 
     private Refusal? WhyNotByUs()
@@ -82,11 +107,19 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             foreach (var (vm, _) in s.Config.Vms)
             {
                 if (Placer.IsHeld(s, vm, host)) return true;
+                if (Placer.IsHomeless(s, vm) && IsWrittenHere(vm)) return true;
                 // One that runs elsewhere waits for nobody to look for it.
                 if (!s.IsOwned(vm) && RestoreRules.IsToLook(s, h, vm)) return true;
             }
             return false;
         }
+    }
+
+    /// <summary>Whether the VM waits for a disk that another one may write to on this host, perhaps after it has been searched for.</summary>
+    private bool IsWrittenHere(VmName vm)
+    {
+        if (s.Derived.Disks(v).Conflict(vm) is not { } conflict) return false;
+        return conflict.Host == host || s.Vm(conflict.Other).Search?.Results.ContainsKey(host) == false;
     }
 
     /// <summary>Its agent was stopped on purpose, for a time that is not over.</summary>

@@ -172,7 +172,10 @@ internal static class RestoreRules
             var seen = v.Vms[vm];
             if (IsToAdopt(s, vm, seen)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
             // A copy by hand is known with the same entry: nobody starts another beside it.
-            else if (IsCopy(s, v.Self, vm, seen)) strays.Add(new(vm, v.Self, me.Joined, v.Run, seen.Pid));
+            else if (IsCopy(s, v.Self, vm, seen))
+            {
+                if (!IsLeftToTheSearch(s, vm)) strays.Add(new(vm, v.Self, me.Joined, v.Run, seen.Pid));
+            }
             // What runs under the ownership that it has is no news where the journal was never put back.
             // One that was taken over before carries none: it stays known by its process.
             else if (s.Restored > 0) running.Add(new(vm, seen.Epoch ?? s.Vm(vm).Epoch, seen.Pid) { Adopted = seen.Epoch is null });
@@ -181,6 +184,10 @@ internal static class RestoreRules
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
         return Decision.Record("report", $"{v.Self} reports what it runs: {names}", [reported, .. strays]);
     }
+
+    /// <summary>A search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.</summary>
+    private static bool IsLeftToTheSearch(ClusterState s, VmName vm) =>
+        s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && SearchRules.CanSearch(s)));
 
     /// <summary>Whether a host that has reported in this line has something to add: a VM is new, or was started by others.</summary>
     private static bool IsNews(ClusterState s, View v, HostState me, VmName vm)

@@ -12,7 +12,7 @@ public static class Foresight
         if (!usable.Remove(host) || usable.Count == 0) return ImmutableSortedDictionary<VmName, string>.Empty;
         var plan = Placer.Work(s.With(host, h => h with { Over = h.Joined }), usable);
         return plan.Placed
-            .Where(p => p.Host is null && s.Owns(host, p.Vm) && s.Config.Vms[p.Vm].Failover)
+            .Where(p => p.Host is null && s.Owns(host, p.Vm) && s.MayMove(p.Vm))
             // For whom others make room does not wait for long.
             .Where(p => !plan.Displaced.ContainsValue(p.Vm))
             .ToImmutableSortedDictionary(p => p.Vm, p => p.Reason);

@@ -10,6 +10,7 @@ public static class Placer
 {
     // How a reason begins or ends that has a page of its own.
     private const string FailedTooOften = "failed too often on ";
+    private const string NoMemory = "waits for memory: needs ";
     private const string PutBack = "have been started there before the journal was put back";
 
     /// <summary>Places all VMs that are wanted and have no owner.</summary>
@@ -28,14 +29,16 @@ public static class Placer
         var free = s.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - MemoryUsed(s, h.Key));
         var placed = ImmutableArray.CreateBuilder<Placed>();
         var displaced = ImmutableSortedDictionary.CreateBuilder<VmName, VmName>();
+        var keptFor = new List<(MemberName Host, VmName Vm)>();
         foreach (var (name, vm) in s.Config.Vms.OrderByDescending(v => v.Value.Priority).ThenBy(v => v.Key))
         {
             var state = s.Vm(name);
             if (!IsHomeless(s, name))
             {
                 // On its way out of a host that is being shut down: its room is kept from those that matter less.
-                var leaves = state.Wanted && !s.HasStray(name) && s.Host(state.Owner!.Host).Leaving && vm.Failover;
+                var leaves = state.Wanted && !s.HasStray(name) && s.Host(state.Owner!.Host).Leaving && s.MayMove(name);
                 if (leaves && Choose(s, name, vm, state, usable, free, out _) is { } kept) free[kept] -= vm.MemoryMb;
+                if (state.Wanted && !s.IsOwned(name)) KeepRoom(name, vm, state);
                 continue;
             }
             var to = Choose(s, name, vm, state, usable, free, out var reason);
@@ -49,9 +52,29 @@ public static class Placer
                 var make = made.Stopped.Length == 1 ? "makes" : "make";
                 reason = $"waits for memory: {string.Join(", ", made.Stopped)} {make} room on {made.Host}";
             }
+            else if (!KeepRoom(name, vm, state) && reason.StartsWith(NoMemory, StringComparison.Ordinal)) reason += KeptFor(s, vm, state, keptFor);
             placed.Add(new Placed(name, to, reason));
         }
         return new(placed.ToImmutable(), displaced.ToImmutable());
+
+        // What keeps it from starting passes. A VM that matters less would take its memory meanwhile, and keep it for good.
+        bool KeepRoom(VmName name, VmConfig vm, VmState state)
+        {
+            if (IsFrozen(s, vm, state)) return false;
+            foreach (var host in Allowed(s, vm, state).Where(h => usable.Contains(h) && free[h] >= vm.MemoryMb))
+            {
+                free[host] -= vm.MemoryMb;
+                keptFor.Add((host, name));
+                return true;
+            }
+            return false;
+        }
+    }
+
+    private static string KeptFor(ClusterState s, VmConfig vm, VmState state, List<(MemberName Host, VmName Vm)> kept)
+    {
+        var others = string.Join(", ", kept.Where(room => Allowed(s, vm, state).Contains(room.Host)).Select(room => room.Vm));
+        return others.Length == 0 ? "" : $"; room is kept for {others} (actorha vm stop frees it)";
     }
 
     /// <summary>Whether a VM is to be placed: wanted, and nowhere.</summary>
@@ -97,6 +120,7 @@ public static class Placer
     /// <summary>Hosts a VM may run on, best first.</summary>
     public static IEnumerable<MemberName> Allowed(ClusterState s, VmConfig vm, VmState state)
     {
+        if (state.Pin is { } pin) return [pin.Host];
         var all = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
         // Not marked for failover: it waits for its home, the first host of its list, or the host that owned it last.
         return vm.Failover ? all : [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
@@ -115,7 +139,7 @@ public static class Placer
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
         var another = state.Stray?.Host == host && s.HasStray(vm);
         if (state.Epoch == Epoch.None) another |= Array.Exists(s.Derived.Leaving, left => s.Owns(host, left));
-        return config.Failover ? another || s.Owns(host, vm) : another && !Allowed(s, config, state).Contains(host);
+        return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !Allowed(s, config, state).Contains(host);
     }
 
     /// <summary>An orderly shutdown under the policy "freeze": its VMs wait until it is admitted again, or is proven lost.</summary>
@@ -130,7 +154,9 @@ public static class Placer
             var may = s.Restored > 0 ? PutBack : "run there already";
             return $"waits for {unlooked} to look for it: it may {may}";
         }
-        // Two would write to its disks.
+        if (s.WhySearched(vm) is { } searched) return searched;
+        if (DiskRules.WhyUnsettled(vm, state) is { } unsettled) return unsettled;
+        // Two would write to its disks: also to one that the two definitions call by different paths.
         if (state.Epoch == Epoch.None && s.Derived.Leaving is [var leaving, ..])
         {
             var host = s.Vm(leaving).Owner!.Host;
@@ -167,6 +193,9 @@ public static class Placer
         var willing = here.Where(h => !state.GaveUpOn.Contains(h)).ToList();
         var fitting = willing.Where(h => free[h] >= vm.MemoryMb).ToList();
         if (fitting.Count > 0) return fitting[0];
+        // It ran well until it lost its host: an older failure on the last host that is left is no reason to wait.
+        var hasJustFailed = state.Owner is null && state.LastHost is { } last && state.GaveUpOn.Contains(last);
+        if (!hasJustFailed && here.FindIndex(h => free[h] >= vm.MemoryMb) is >= 0 and var left) return here[left];
         if (here.Count == 0) reason = WhyNoHost(vm, state, allowed);
         else if (willing.Count == 0)
             reason = $"{FailedTooOften}{string.Join(", ", here)}: it is tried again in ever longer pauses (actorha vm start tries at once)";
@@ -176,6 +205,7 @@ public static class Placer
 
     private static string WhyNoHost(VmConfig vm, VmState state, List<MemberName> allowed)
     {
+        if (state.Pin is { } pin) return $"waits for its host {pin.Host}, which alone has one of its disks";
         if (vm.Failover) return "waits for a host that may run it";
         if (allowed.Count > 0) return $"waits for its host {allowed[0]}: not marked for failover";
         return $"waits for its host {state.LastHost}, which the configuration does not name any more: not marked for failover";
@@ -186,7 +216,7 @@ public static class Placer
     {
         var room = string.Join(", ", willing.Select(h => $"{h} has {Math.Max(0, free[h])}"));
         var failed = string.Join(", ", gaveUp);
-        var reason = $"waits for memory: needs {vm.MemoryMb} MiB, {room}";
+        var reason = $"{NoMemory}{vm.MemoryMb} MiB, {room}";
         return failed.Length == 0 ? reason : $"{reason}; it failed too often on {failed} (actorha vm start tries again)";
     }
 

@@ -59,14 +59,14 @@ internal static class StandbyRules
     private static bool IsOnItsWay(VmState vm, VmConfig config)
     {
         if (!vm.Wanted || vm.Waiting is not null) return false;
-        if (!config.Failover && vm.Failures > 0) return false;
+        if ((!config.Failover || vm.Pin is not null) && vm.Failures > 0) return false;
         return vm.Phase != VmPhase.Active || vm.MoveTo is not null;
     }
 
     private static MemberName? Target(ClusterState s, View v, VmName vm, VmConfig config)
     {
         var state = s.Vm(vm);
-        if (!config.Failover || !state.Wanted) return null;
+        if (!s.MayMove(vm) || !state.Wanted) return null;
         foreach (var host in Placer.Allowed(s, config, state))
             if (host != v.Self && s.Host(host) is { IsFit: true, Leaving: false, Standby: null } && v.Peer(host).Verdict == Verdict.Alive && !state.GaveUpOn.Contains(host)
                 && s.Config.Hosts[host].MemoryMb - Placer.MemoryUsed(s, host) >= config.MemoryMb) return host;

@@ -24,9 +24,9 @@ internal static class Outside
     /// <summary>The message, or where one of its texts is not as it should be, the same with that mended.</summary>
     public static QuorumMessage Plain(QuorumMessage message) => message switch
     {
-        VmSaid m when IsOther(m.Seen.Detail, out var text) => m with { Seen = m.Seen with { Detail = text } },
-        VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _)) =>
-            new VmsDescribed([.. m.Vms.Select(vm => vm with { Trouble = PlainText.Short(vm.Trouble) })]),
+        VmSaid m => Plain(m),
+        VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
+            new VmsDescribed([.. m.Vms.Select(Plain)]),
         LacksSaid m => new LacksSaid(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
         WellSaid m when IsOther(m.Detail, out var text) => m with { Detail = text },
         WatchdogSaid m when IsOther(m.Report.Detail, out var text) => m with { Report = m.Report with { Detail = text } },
@@ -37,6 +37,17 @@ internal static class Outside
         Commanded m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
         _ => message,
     };
+
+    private static VmSaid Plain(VmSaid m)
+    {
+        var seen = m.Seen;
+        if (IsOther(seen.Detail, out var text)) seen = seen with { Detail = text };
+        if (seen.Disks is { } disks && IsOther(disks.Unsettled, out text)) seen = seen with { Disks = disks with { Unsettled = text } };
+        return ReferenceEquals(seen, m.Seen) ? m : m with { Seen = seen };
+    }
+
+    private static VmDescription Plain(VmDescription vm) =>
+        vm with { Trouble = PlainText.Short(vm.Trouble), LocalDisk = vm.LocalDisk is { } local ? PlainText.Short(local) : null };
 
     private static FencerSaid Plain(FencerSaid m)
     {

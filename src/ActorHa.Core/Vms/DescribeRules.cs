@@ -71,7 +71,7 @@ internal static class DescribeRules
     }
 
     /// <summary>Who runs it says it; of what runs nowhere, the first host that is well.</summary>
-    private static bool IsMine(ClusterState s, View v, VmName vm)
+    internal static bool IsMine(ClusterState s, View v, VmName vm)
     {
         if (!v.IsHost) return false;
         return s.IsOwned(vm) ? s.Owns(v.Self, vm) : VmRules.Usable(s, v).DefaultIfEmpty(v.Self).Min() == v.Self;

@@ -33,5 +33,6 @@ internal static class OlderDefinitions
     private static string? After(string startedWith, ClusterConfig next, VmName vm) =>
         next.Vms.TryGetValue(vm, out var config) && DigestOf(config) != startedWith ? startedWith : null;
 
-    private static string DigestOf(VmConfig config) => JournalCodec.Hash(Encoding.UTF8.GetBytes(config.Definition));
+    /// <summary>Digest of a VM's definition.</summary>
+    public static string DigestOf(VmConfig config) => JournalCodec.Hash(Encoding.UTF8.GetBytes(config.Definition));
 }

@@ -17,6 +17,9 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
             Waiting = null,
             MoveTo = null,
             Adopted = 0,
+            StartedByHand = false,
+            // A host that reports or adopts a process keeps what was known of its disks.
+            Writes = v.Owner == new Owner(Host, Incarnation) || v.Search is not null ? v.Writes : null,
             Since = index,
         });
 
@@ -36,6 +39,7 @@ public sealed record VmStarting(VmName Vm, Epoch Epoch, Incarnation Incarnation,
             Active = false,
             Adopted = 0,
             StartedWith = null,
+            Writes = null,
             Since = index,
         });
 }
@@ -106,6 +110,8 @@ public sealed record VmReleased(VmName Vm, Epoch Epoch, bool GaveUp) : Event
             Stop = null,
             Active = false,
             Failures = 0,
+            // A copy that is being searched for has the same disks.
+            Writes = v.Search is null ? null : v.Writes,
             GaveUpOn = GaveUp ? v.GaveUpOn.Add(owner.Host) : v.GaveUpOn,
             Since = index,
         });
@@ -130,6 +136,7 @@ public sealed record VmWanted(VmName Vm, bool Running, string Operator) : Event
     public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with
     {
         Wanted = Running,
+        StartedByHand = false,
         Failures = Running ? 0 : v.Failures,
         GaveUpOn = Running ? [] : v.GaveUpOn,
         Tries = Running ? 0 : v.Tries,

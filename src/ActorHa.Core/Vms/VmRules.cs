@@ -8,13 +8,17 @@ internal static class VmRules
     /// <summary>A killed process is usually reaped in much less, however large its memory was.</summary>
     private static readonly TimeSpan KillTakes = TimeSpan.FromSeconds(10);
 
+    /// <summary>Blocked starts are tried every few seconds so often: longer than an NFSv4 server keeps a dead client's locks (90 s).</summary>
+    private const int QuickTries = 40;
+
     /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
     public static Decision? Stray(ClusterState s, View v, Refusals no)
     {
         // What a host runs that has not reported yet may be rightly there.
         if (!v.IsHost || s.Host(v.Self).Reported < s.Restored) return null;
-        foreach (var (vm, state, seen, owned) in s.Derived.Seen(v))
+        foreach (var found in s.Derived.Seen(v))
         {
+            var (vm, state, seen, owned) = found;
             // It is taken over as it runs, with this host's report.
             if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
@@ -26,6 +30,7 @@ internal static class VmRules
                 no.Alarm(AlarmPage.Maintenance, vm.Value, $"{vm} runs on {v.Self} without permission: left alone, maintenance");
                 continue;
             }
+            if (SearchRules.MayKeep(s, v, found)) continue;
             no.Alarm(AlarmPage.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: it is stopped");
             // A further copy that came after that one was stopped is another one (found by the simulation).
             if (state.Stray is { } known && known.Host == v.Self && known.Run == v.Run && v.OwnEntries.Contains(known.Index) && seen.Order != known.Index) continue;
@@ -60,13 +65,51 @@ internal static class VmRules
                 no.Alarm(AlarmPage.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): nothing is done, maintenance");
                 continue;
             }
+            if (seen.Blocked > 0)
+            {
+                if (Retry(s, v, own) is { } retry) return retry;
+                continue;
+            }
             var failed = new VmFailed(vm, state.Epoch, seen.Detail);
+            if (Vanished(s, v, own, failed) is { } search) return search;
             var after = s.Evolve([failed], s.Index + 1);
-            return WhyNotStart(after, v, vm, after.Vm(vm), seen, 0) is null
+            return WhyNotStart(after, v, own with { State = after.Vm(vm) }, 0) is null
                 ? Decision.Record("restart", $"{vm} has ended ({seen.Detail}): started again on {v.Self}", failed, new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run))
                 : Decision.Record("failed", $"{vm} has ended ({seen.Detail})", failed);
         }
         return null;
+    }
+
+    /// <summary>Rule 20: a VM that is not here for another reason than a crash may be elsewhere. Null where it cannot.</summary>
+    private static Decision? Vanished(ClusterState s, View v, in SeenVm own, VmFailed failed)
+    {
+        var (vm, _, seen, _) = own;
+        // Absent is what ended before this agent began to watch.
+        if (!seen.MayHaveMoved && seen.Condition != VmCondition.Absent) return null;
+        if (SearchRules.Begin(s, v, vm) is not [var search]) return null;
+        if (seen.Condition != VmCondition.StartFailed)
+        {
+            var how = seen.Detail.Length > 0 ? $" ({seen.Detail})" : "";
+            return Decision.Record("search", $"{vm} has ended on {v.Self}{how} and may have been migrated: all hosts search", failed, search);
+        }
+        // Refused again after a search, it has really failed.
+        var clear = v.ClearHosts.Of(vm);
+        return s.Derived.Others(v.Self).All(other => !other.State.IsLiving || clear.Contains(other.Host))
+            ? null
+            : Decision.Record("search", $"{vm} is not started on {v.Self} yet ({seen.Detail}): all hosts search", search);
+    }
+
+    /// <summary>A start that was blocked is no failure: its reason is recorded, and it is tried again for as long as that lasts.</summary>
+    private static Decision? Retry(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, seen, _) = own;
+        var reason = $"waits on {v.Self}, and is tried again: {seen.Detail}";
+        if (state.Waiting != reason) return Decision.Record("blocked", $"{vm} {reason}", new VmWaiting(vm, reason));
+        var pause = seen.Blocked > QuickTries ? s.Config.Timers.RetryMost : s.Config.Timers.RetryFirst * Math.Min(seen.Blocked, 3);
+        if (v.Now - seen.Since < pause || WhyLeave(s, v, own) is not null) return null;
+        if (WhyNotStart(s, v, own, 0) is not null) return null;
+        return Decision.Record(
+            "start", $"{vm} is tried again on {v.Self} ({state.Epoch})", new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run));
     }
 
     /// <summary>Kernel rule 3: a VM is given up only when drained: stopped by an order of our own, reaped, flushed.</summary>
@@ -80,7 +123,11 @@ internal static class VmRules
                 return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {target} may not take it", new VmMoveDropped(vm, $"{target} may not take it"));
             if (WhyLeave(s, v, own) is not { } reason) continue;
             if (s.Maintenance is not null) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
-            if (!Permitted(v, state.Stop)) return Decision.Record("stop", $"{vm} is stopped on {v.Self}: {reason}", new VmStopping(vm, state.Epoch, v.Run, reason));
+            if (!Permitted(v, state.Stop))
+                return Decision.Record(
+                    "stop",
+                    $"{vm} is stopped on {v.Self}: {reason}",
+                    [new VmStopping(vm, state.Epoch, v.Run, reason), .. EndedUnwatched(v, own) ? SearchRules.Begin(s, v, vm) : []]);
             if (seen.Order != state.Stop!.Index || seen.Condition != VmCondition.Absent)
             {
                 // Uninterruptible sleep, most often: it may still write, so it stays owned here (docs/cases.md, 41).
@@ -92,10 +139,16 @@ internal static class VmRules
                 else no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
                 continue;
             }
+            if (DiskRules.IsUnrecorded(s, v, own))
+            {
+                no.Say(vm.Value, $"{vm} is not released by {v.Self} before its new disks are recorded");
+                continue;
+            }
             var gaveUp = state.Failures > Restarts(s, vm);
             // Given up is what failed; what was asked for has gone well.
             var left = gaveUp ? $"is given up by {v.Self}" : $"has stopped on {v.Self}";
-            return Decision.Record("release", $"{vm} {left}: {reason}", new VmReleased(vm, state.Epoch, gaveUp));
+            var search = seen.MayHaveMoved ? SearchRules.Begin(s, v, vm) : [];
+            return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp)]);
         }
         return null;
     }
@@ -135,6 +188,9 @@ internal static class VmRules
         foreach (var placed in Placer.Place(s, usable))
         {
             var (vm, host, reason) = placed;
+            // A search takes milliseconds, and has an alarm of its own where it does not.
+            if (s.Vm(vm).Search is not null) continue;
+            if (WhyNoDisks(s, v, vm, events) is { } inUse) (host, reason) = (null, inUse);
             if (host is null)
             {
                 // Different members may see different reasons: one of them records.
@@ -156,12 +212,23 @@ internal static class VmRules
         return new(events.ToImmutable(), string.Join(", ", words));
     }
 
+    /// <summary>Rule 21 for a VM without an owner, also against those that this very entry takes.</summary>
+    private static string? WhyNoDisks(ClusterState s, View v, VmName vm, IEnumerable<Event> taken)
+    {
+        var disks = s.Derived.Disks(v);
+        if (disks.WhyWait(vm) is { } why) return why;
+        foreach (var other in taken.OfType<VmAssigned>())
+            if (disks.NeededBy(vm).Names.FirstOrDefault(disks.NeededBy(other.Vm).Has) is { } disk)
+                return new DiskConflict(disk, other.Vm, other.Host).Reason;
+        return null;
+    }
+
     /// <summary>Whether this host would take any VM now, if its watchdog were armed.</summary>
     public static bool WouldTake(ClusterState s, View v)
     {
         if (!MayTake(s, v)) return false;
         foreach (var placed in Placer.Place(s, Usable(s, v)))
-            if (IsOurs(s, v, placed)) return true;
+            if (IsOurs(s, v, placed) && WhyNoDisks(s, v, placed.Vm, []) is null) return true;
         return false;
     }
 
@@ -182,6 +249,7 @@ internal static class VmRules
     private static bool IsOurs(ClusterState s, View v, Placed placed)
     {
         if (placed.Host != v.Self || AwaitsItsHost(s, v, placed.Vm, v.Self)) return false;
+        if (SearchRules.IsDue(s, v, placed.Vm)) return false;
         return RestoreRules.UpAndUnlooked(s, v, placed.Vm) is null;
     }
 
@@ -195,15 +263,18 @@ internal static class VmRules
             var (vm, state, seen, _) = own;
             if (WhyLeave(s, v, own) is not null || state.Phase == VmPhase.Active || !IsGone(seen)) continue;
             if (Permitted(v, state.Start)) continue;
-            if (WhyNotStart(s, v, vm, state, seen, under) is { } why) { no.Say(vm.Value, $"{vm} is not started yet: {why}"); continue; }
+            if (WhyNotStart(s, v, own, under) is { } why) { no.Say(vm.Value, $"{vm} is not started yet: {why}"); continue; }
+            if (EndedUnwatched(v, own) && SearchRules.Begin(s, v, vm) is [var search])
+                return Decision.Record("search", $"{vm} may have run and been migrated while no agent was watching: all hosts search", search);
             return Decision.Record("start", $"{vm} is started on {v.Self} ({state.Epoch})", new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run));
         }
         return null;
     }
 
     /// <summary>Why the owner's start must wait; null when it may start now.</summary>
-    private static string? WhyNotStart(ClusterState s, View v, VmName vm, VmState state, VmObservation seen, int underWay)
+    private static string? WhyNotStart(ClusterState s, View v, in SeenVm own, int underWay)
     {
+        var (vm, state, seen, _) = own;
         if (!state.Wanted) return "an operator stopped it";
         if (RestoreRules.Awaited(s) is { } awaited) return $"the journal was put back, and {awaited} has not reported what it runs";
         if (s.Maintenance is not null) return "maintenance";
@@ -212,9 +283,13 @@ internal static class VmRules
         if (WatchdogRules.WhyNotStart(s, v) is { } unarmed) return unarmed;
         if (!s.Config.Vms.ContainsKey(vm)) return "it is no longer configured";
         if (s.HasStray(vm)) return "a process without permission is still there";
+        if (s.WhySearched(vm) is { } searched) return $"it {searched}";
+        if (WhyNotOnItsDisks(s, v, own) is { } disks) return disks;
+        if (DiskRules.WhyUnsettled(vm, state) is { } unsettled) return $"it {unsettled}";
+        if (DiskRules.IsUnrecorded(s, v, own)) return "its new disks are not recorded yet";
         if (underWay >= s.Config.Policies.StartsAtOnce) return $"{underWay} starts are under way";
         // What may move is tried elsewhere; what may not is tried here for ever, ever more slowly: no silent dead end.
-        if (state.Failures > Restarts(s, vm) && s.Config.Vms[vm].Failover) return "it failed too often here";
+        if (state.Failures > Restarts(s, vm) && s.MayMove(vm)) return "it failed too often here";
         var wait = Backoff(s.Config.Timers, state.Failures);
         if (v.Now - seen.Since >= wait) return null;
         var last = seen.Detail.Length > 0 ? $" (last failure: {seen.Detail})" : "";
@@ -224,14 +299,33 @@ internal static class VmRules
     /// <summary>Why the owner must give the VM up; null when it stays.</summary>
     private static string? WhyLeave(ClusterState s, View v, in SeenVm own)
     {
-        var (vm, state, _, _) = own;
+        var (vm, state, seen, _) = own;
         if (own.Config is not { } config) return "it is no longer configured";
-        if (!state.Wanted) return "an operator stopped it";
+        if (!state.Wanted && state is not { StartedByHand: true, Active: true }) return "an operator stopped it";
         if (state.MoveTo is { } target && target != v.Self) return $"it moves to {target}";
         if (s.Host(v.Self).Leaving) return $"{v.Self} is being shut down";
         if (config.Preemptible && Placer.Displaced(s, Usable(s, v)).TryGetValue(vm, out var other)) return $"it makes room for {other}";
-        return state.Failures > Restarts(s, vm) && config.Failover ? $"it failed {state.Failures} times on {v.Self}" : null;
+        // A stop that was begun for one of these reasons finds the VM stopping or absent: the reason must hold until it is released.
+        if (!state.Active && seen.Condition != VmCondition.Running && (IsGone(seen) || state.Stop is not null))
+        {
+            if (SearchRules.CopyElsewhere(s, vm, v.Self) is { } host) return $"it runs on {host}";
+            if (WhyNotOnItsDisks(s, v, own) is { } disks) return disks;
+        }
+        return state.Failures > Restarts(s, vm) && s.MayMove(vm) ? $"it failed {state.Failures} times on {v.Self}" : null;
     }
+
+    /// <summary>Why the owner cannot start it on the disks of its definition. It releases the VM then: others may wait for what it holds.</summary>
+    private static string? WhyNotOnItsDisks(ClusterState s, View v, in SeenVm own)
+    {
+        var disks = s.Derived.Disks(v);
+        if (own.State.Pin is { } pin && pin.Host != v.Self) return $"it has a disk that only {pin.Host} has";
+        if (disks.WhyWait(own.Vm) is { } why) return $"it {why}";
+        return disks.HasFormerDisks(own.Vm) ? "it leaves the disks of its former definition" : null;
+    }
+
+    /// <summary>An earlier agent was starting or stopping it, and this one finds no process: nobody saw how that ended.</summary>
+    private static bool EndedUnwatched(View v, in SeenVm own) =>
+        own.Seen.Condition != VmCondition.Running && (own.State.Stop ?? own.State.Start) is { } last && last.Run != v.Run;
 
     /// <summary>Hosts that may get VMs, as this member sees them.</summary>
     internal static HashSet<MemberName> Usable(ClusterState s, View v)
@@ -256,7 +350,11 @@ internal static class VmRules
     {
         var starts = 0;
         foreach (var own in Own(s, v))
-            if (own.State is { Phase: VmPhase.Starting, Start: { } p } && p.Run == v.Run && v.OwnEntries.Contains(p.Index)) starts++;
+        {
+            if (own.State is not { Phase: VmPhase.Starting, Start: { } p } || !Permitted(v, p)) continue;
+            // One that is blocked only waits, and keeps no other from starting.
+            if (own.Seen.Blocked == 0 || own.Seen.Order != p.Index) starts++;
+        }
         return starts;
     }
 

@@ -77,6 +77,34 @@ public sealed record VmState
     [Since("0.2.0")]
     public MemberName? Home { get; init; }
 
+    /// <summary>The open search for it on all hosts; null = none.</summary>
+    [Since("0.3.0")]
+    public VmSearch? Search { get; init; }
+
+    /// <summary>It is stopped by an operator's wish, and was started under maintenance: that process is left to run until it ends.</summary>
+    [Since("0.3.0")]
+    public bool StartedByHand { get; init; }
+
+    /// <summary>The disks that its process has, where the configuration has named others since its start; null = those configured.</summary>
+    [Since("0.3.0")]
+    public DiskSet? Writes { get; init; }
+
+    /// <summary>What the file says of it, where its definition has followed its running disks; null = the file's is in force.</summary>
+    [Since("0.3.0")]
+    public FileDefinition? File { get; init; }
+
+    /// <summary>Why one of its disks may be exchanged at any moment; null = none may.</summary>
+    [Since("0.3.0")]
+    public string? Unsettled { get; init; }
+
+    /// <summary>Its hypervisor's records of snapshots and checkpoints; null = none.</summary>
+    [Since("0.3.0")]
+    public string? Records { get; init; }
+
+    /// <summary>The host that it cannot leave, because of a disk that is not shared; null = none.</summary>
+    [Since("0.3.0")]
+    public VmPin? Pin { get; init; }
+
     /// <summary>Entry that last changed its state: "since" in the status.</summary>
     public long Since { get; init; }
 

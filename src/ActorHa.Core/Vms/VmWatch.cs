@@ -1,48 +1,5 @@
 namespace ActorHa.Core;
 
-/// <summary>What the VmSupervisor of one VM hears.</summary>
-public abstract record VmMessage;
-
-/// <summary>The order that follows from the journal now.</summary>
-public sealed record VmOrdered(VmOrder Order) : VmMessage;
-
-/// <summary>The hypervisor was searched, beginning at that time: the process found, or none.</summary>
-public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage;
-
-/// <summary>The hypervisor does not answer.</summary>
-public sealed record VmNotSeen(string Why) : VmMessage;
-
-/// <summary>A start has ended.</summary>
-public sealed record VmStarted(Epoch Epoch, bool Started, int Pid, string Detail) : VmMessage;
-
-/// <summary>A stop has ended; drained = process reaped, images flushed, no earlier start order can take effect.</summary>
-public sealed record VmStopped(bool Drained, string Detail) : VmMessage;
-
-/// <summary>The process has ended.</summary>
-public sealed record VmEnded(int Pid, bool ByGuest, string Detail) : VmMessage;
-
-/// <summary>Time has passed.</summary>
-public sealed record VmTick : VmMessage;
-
-/// <summary>What the supervisor's shell is to do.</summary>
-public abstract record VmEffect;
-
-/// <summary>Start the process.</summary>
-public sealed record StartVm(Epoch Epoch, string Definition) : VmEffect
-{
-    /// <summary>Which hypervisor starts it.</summary>
-    public string Driver { get; init; } = "";
-}
-
-/// <summary>Stop the process until drained.</summary>
-public sealed record StopVm(TimeSpan Grace) : VmEffect;
-
-/// <summary>Come back after this time.</summary>
-public sealed record WakeVm(TimeSpan After) : VmEffect;
-
-/// <summary>Tell Quorum what is seen.</summary>
-public sealed record SayVm(VmObservation Seen) : VmEffect;
-
 /// <summary>
 /// The VmSupervisor's logic for one VM on this host. It carries out each order once (a stop again, where what was said
 /// of it is lost), in the order of the journal, one at a time, and says what it sees. A finished job of an earlier order never ends the next one.
@@ -62,22 +19,47 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
     private Instant? _broughtAt;
     private long _lookedSince;
 
+    /// <summary>When the cluster's newest search for the VM was learned of; the newest that was answered; whether a look is asked for.</summary>
+    private Instant? _searchAt;
+    private long _searchedSince;
+    private bool _isLooking;
+
+    /// <summary>The last process ended unobserved, or in a way that a migration ends: true until another one is started or found.</summary>
+    private bool _vanished;
+
+    /// <summary>A process was seen, and its end was not.</summary>
+    private bool _mayRun;
+
+    /// <summary>Starts in a row that were blocked.</summary>
+    private int _blocked;
+
+    /// <summary>The process that was seen running last, since the newest start; and what the hypervisor says of the VM's disks.</summary>
+    private (int Pid, Epoch? Epoch) _process;
+    private LiveDisks? _disks;
+
     /// <summary>What is seen now.</summary>
     public VmObservation Seen => _seen;
 
     /// <summary>Takes a message in; returns what to do.</summary>
-    public IReadOnlyList<VmEffect> Receive(VmMessage message, Instant now)
+    /// <param name="message">What was heard.</param>
+    /// <param name="now">This member's clock.</param>
+    /// <param name="disks">The VM's disks as the hypervisor knows them now: no end is reported without them.</param>
+    public IReadOnlyList<VmEffect> Receive(VmMessage message, Instant now, LiveDisks? disks = null)
     {
         var todo = new List<VmEffect>();
+        _disks = disks ?? _disks;
+        if (message is VmLooked or VmNotSeen) _isLooking = message is VmNotSeen;
         switch (message)
         {
             case VmOrdered o:
                 if (_ordered && o.Order.Added > _order.Added) _broughtAt = now;
+                if (o.Order.Search > _order.Search) (_searchAt, _isLooking) = (now, false);
                 (_order, _ordered) = (o.Order, true);
                 break;
             // A search that began before what is known now, or with it, tells nothing: it may have passed by. Nor does one from before us.
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
                 if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
+                if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
                 Look(l, now, todo);
                 // That it was looked for is news, also where nothing has changed.
                 See(_seen, todo);
@@ -87,24 +69,35 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
                 See(new(VmCondition.Unknown, Started ? _seen.Epoch : null, Started ? _seen.Order : 0, 0, n.Why, now), todo);
                 break;
             case VmStarted a:
+                _blocked = a.IsBlocked ? _blocked + 1 : 0;
                 See(a.Started
                     ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
-                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now), todo);
+                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now) { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
                 _busy = 0;
                 break;
             case VmStopped s:
                 if (s.Drained) _stopped = _busy;
                 else _retryAt = now + retry;
+                _vanished |= s.MayHaveMoved;
+                _mayRun &= !s.Drained;
+                _blocked = 0;
                 See(s.Drained
                     ? new(VmCondition.Absent, null, _busy, 0, s.Detail, now)
                     : new(VmCondition.Unknown, _seen.Epoch, _busy, _seen.Pid, $"could not be stopped: {s.Detail}", now), todo);
                 _busy = 0;
                 break;
             case VmEnded e when _seen.Condition == VmCondition.Running && e.Pid == _seen.Pid:
+                (_vanished, _mayRun) = (e.MayHaveMoved, false);
                 See(new(e.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended, _seen.Epoch, _seen.Order, 0, e.Detail, now), todo);
                 break;
         }
         Work(now, todo);
+        if (disks is not null) See(_seen, todo);
+        if (_order.Search > _searchedSince && _busy == 0 && !_isLooking)
+        {
+            _isLooking = true;
+            todo.Add(new LookForVm());
+        }
         return todo;
     }
 
@@ -130,8 +123,14 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
                 break;
             case VmMode.Start:
                 (_busy, _started) = (_order.Index, _order.Index);
+                (_process, _vanished) = (default, false);
                 See(new(VmCondition.Starting, _order.Epoch, _order.Index, 0, "being started", now), todo);
-                todo.Add(new StartVm(_order.Epoch, _order.Definition) { Driver = _order.Driver });
+                todo.Add(new StartVm(_order.Epoch, _order.Definition)
+                {
+                    Driver = _order.Driver,
+                    Records = _order.Records,
+                    ClearHosts = _order.ClearHosts,
+                });
                 break;
             case VmMode.Stop or VmMode.StopStray when IsStopped:
                 break;
@@ -162,6 +161,9 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
     private void Look(VmLooked l, Instant now, List<VmEffect> todo)
     {
         var running = _seen.Condition == VmCondition.Running;
+        // Nobody has told us how it ended.
+        if (l.Pid is null && _mayRun) _vanished = true;
+        _mayRun &= l.Pid is not null;
         if (l.Pid is { } pid)
         {
             // It has come since the newest stop was carried out: who ordered that knows by its number that this is another one.
@@ -177,7 +179,16 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
 
     private void See(VmObservation seen, List<VmEffect> todo)
     {
-        seen = seen with { LookedSince = _lookedSince };
+        if (seen.Condition == VmCondition.Running) (_process, _vanished, _mayRun) = ((seen.Pid, seen.Epoch), false, true);
+        var disks = _disks?.Pid == _process.Pid ? _disks : null;
+        seen = seen with
+        {
+            LookedSince = _lookedSince,
+            SearchedSince = _searchedSince,
+            MayHaveMoved = seen.MayHaveMoved || _vanished,
+            Disks = disks,
+            DisksEpoch = disks is null ? null : _process.Epoch,
+        };
         if (seen with { Since = _seen.Since } == _seen) return;
         (_seen, _known) = (seen, true);
         todo.Add(new SayVm(seen));

@@ -112,7 +112,7 @@ internal static class MemberRules
     public static Decision? EndMaintenance(ClusterState s, View v, Refusals no) => s.Maintenance switch
     {
         { For: { } time, Index: var at } when v.SinceLearned(at) > time =>
-            Decision.Record("maintenance", "maintenance is over: its time has passed", new MaintenanceEnded("time")),
+            Decision.Record("maintenance", "maintenance is over: its time has passed", SearchRules.EndMaintenance(s, "time")),
         { } m => no.Alarm(
             AlarmPage.Maintenance,
             "cluster",

@@ -6,7 +6,12 @@ namespace ActorHa.Ports.Api;
 /// <param name="Text">HOCON that stands for itself: no includes, nothing from the environment.</param>
 /// <param name="ExpectedNumber">Number that the printed difference was against; refused when another is in force by now.</param>
 /// <param name="Operator">Who.</param>
-public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string Operator);
+public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string Operator)
+{
+    /// <summary>VMs that get the disks which the text names, also where they have written to newer ones; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? AllowOldDisks { get; init; }
+}
 
 /// <summary>What to do with a VM.</summary>
 /// <param name="Vm">Its name.</param>

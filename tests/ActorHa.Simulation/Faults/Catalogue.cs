@@ -17,6 +17,7 @@ public static class Catalogue
         .. WatchdogFaults.All,
         .. StoreFaults.All,
         .. PeopleFaults.All,
+        .. DiskFaults.All,
     ];
 
     /// <summary>Those that the enumeration lets begin at steps: its sites have no watchdogs.</summary>

@@ -40,7 +40,8 @@ internal static class VmFaults
     /// <summary>The VM that a fault's salt chooses.</summary>
     public static VmName Vm(WorldModel w, Fault f) => w.Journal.State.Config.Vms.Keys.ElementAtOrDefault(f.Salt % Math.Max(1, w.Journal.State.Config.Vms.Count));
 
-    private static SimProcess? One(SimMember m, Fault f) => m.Machine.Runs && m.Machine.Processes.Count > 0 ? m.Machine.Processes[f.Salt / 2 % m.Machine.Processes.Count] : null;
+    /// <summary>The process on this host that a fault's salt chooses.</summary>
+    public static SimProcess? One(SimMember m, Fault f) => m.Machine.Runs && m.Machine.Processes.Count > 0 ? m.Machine.Processes[f.Salt / 2 % m.Machine.Processes.Count] : null;
 
     /// <summary>Two of three VMs are struck, or one.</summary>
     private static Action For(WorldModel w, Fault f, HashSet<VmName> set)

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActorHa.Core;
 
 /// <summary>Names of disks, sorted and compared by value. A name is the same text however a definition spells it.</summary>
+[JsonConverter(typeof(AsArray))]
 public sealed class DiskSet : IEquatable<DiskSet>
 {
     /// <summary>No disk.</summary>
@@ -23,13 +26,8 @@ public sealed class DiskSet : IEquatable<DiskSet>
     /// <summary>The disks that the other set lacks.</summary>
     public DiskSet Except(DiskSet other) => new(Names.Except(other.Names));
 
-    /// <summary>The first disk that both sets have; null where they have none in common.</summary>
-    public string? FirstAlsoIn(DiskSet other)
-    {
-        foreach (var name in Names)
-            if (other.Names.BinarySearch(name, StringComparer.Ordinal) >= 0) return name;
-        return null;
-    }
+    /// <summary>Whether it has this disk.</summary>
+    public bool Has(string name) => Names.BinarySearch(name, StringComparer.Ordinal) >= 0;
 
     /// <inheritdoc/>
     public bool Equals(DiskSet? other) => other is not null && Names.SequenceEqual(other.Names);
@@ -42,4 +40,13 @@ public sealed class DiskSet : IEquatable<DiskSet>
 
     /// <inheritdoc/>
     public override string ToString() => string.Join(", ", Names);
+
+    private sealed class AsArray : JsonConverter<DiskSet>
+    {
+        public override DiskSet Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(JsonSerializer.Deserialize<string[]>(ref reader, options) ?? []);
+
+        public override void Write(Utf8JsonWriter writer, DiskSet value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value.Names, options);
+    }
 }

@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a new configuration does to the disks of VMs: what has to be recorded with it, or why it is refused.</summary>
+internal sealed class DiskChanges
+{
+    private readonly ClusterState _s;
+    private readonly View _v;
+    private readonly List<Event> _events = [];
+    private readonly List<string> _notes = [];
+
+    /// <summary>Holds the configuration against the disks that VMs have now.</summary>
+    public DiskChanges(ClusterState s, View v, ApplyConfig c)
+    {
+        (_s, _v, Config) = (s, v, c.Config);
+        foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
+        var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
+        var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
+        if (isRecorded) _events.AddRange(kept);
+        foreach (var holder in kept.Where(holder => Config.Vms.ContainsKey(holder.Vm)))
+            foreach (var vm in Config.Vms.Keys.Where(vm => vm != holder.Vm && After(vm).Names.Any(holder.Disks.Has)))
+                _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
+        Refusal ??= WhyUnknown(isRecorded ? [] : kept);
+        _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
+    }
+
+    /// <summary>The configuration to apply: the file's, with the definitions that have followed running VMs.</summary>
+    public ClusterConfig Config { get; private set; }
+
+    /// <summary>What is recorded after it, in the same entry.</summary>
+    public IReadOnlyList<Event> Events => _events;
+
+    /// <summary>What the person who applies it is told, behind the entry's sentence.</summary>
+    public string Notes => string.Concat(_notes.Select(note => $"; {note}"));
+
+    /// <summary>Why it may not be applied; null where it may.</summary>
+    public string? Refusal { get; }
+
+    private DiskSet Before(VmName vm) => _s.Config.Vms.TryGetValue(vm, out var config) ? _v.DisksOf(vm, config) : DiskSet.Empty;
+
+    private DiskSet After(VmName vm) => Config.Vms.TryGetValue(vm, out var config) ? _v.DisksOf(vm, config) : DiskSet.Empty;
+
+    /// <summary>A file that is older than a snapshot or a block copy does not take the VM back to before it.</summary>
+    private string? WhyOld(VmName vm, VmConfig config, bool isAllowed)
+    {
+        var (now, named) = (Before(vm), _v.DisksOf(vm, config));
+        var file = _s.Config.Vms.ContainsKey(vm) ? _s.Vm(vm).File : null;
+        if (!isAllowed && file?.Digest == OlderDefinitions.DigestOf(config))
+        {
+            Config = Config with { Vms = Config.Vms.SetItem(vm, config with { Definition = _s.Config.Vms[vm].Definition }) };
+            _notes.Add($"{vm} keeps the disks that it has now ({now}), which the file does not name yet");
+            return null;
+        }
+        var wayOut = $"correct the file, or go back on purpose with --allow-old-disks {vm}";
+        var old = _s.ReplacedDisks.Where(disk => named.Has(disk.Name)).ToList();
+        if (!isAllowed && old.Find(disk => !now.Has(disk.Name)) is { } stale)
+            return $"the file gives {vm} the disk {stale.Name}, which {stale.Vm} has left for a newer one: {wayOut}";
+        if (!isAllowed && file is not null && now.Except(file.Disks).Except(named) is { IsEmpty: false } missing)
+            return $"{vm} now writes to {missing}, which the file does not name: {wayOut}";
+        if (_s.Vm(vm).File is not null || (isAllowed && old.Count > 0)) _events.Add(new VmDisksConfigured(vm, named));
+        return null;
+    }
+
+    /// <summary>The disks that the VM's process goes on writing to; null where the new configuration names the same.</summary>
+    private VmDisksKept? Kept(VmName vm)
+    {
+        if (!DiskUsers.MayWrite(_s, vm) || Before(vm).Equals(After(vm))) return null;
+        var state = _s.Vm(vm);
+        // One that is being started may get either definition.
+        if (state is { Active: true, Writes: not null }) return null;
+        return new(vm, Before(vm).Union(state.Writes).Union(_v.Described.GetValueOrDefault(vm)?.Disks));
+    }
+
+    /// <summary>Members of earlier versions cannot record a running VM's disks: no disk changes hands while it might be one of those.</summary>
+    private string? WhyUnknown(List<VmDisksKept> unrecorded)
+    {
+        var losing = unrecorded.FindAll(kept => !kept.Disks.Except(After(kept.Vm)).IsEmpty).ConvertAll(kept => kept.Vm);
+        foreach (var vm in losing)
+            if (Config.Vms.ContainsKey(vm))
+                return $"{vm} is running, and the file takes a disk from it: stop it first, or upgrade all members to version 0.3.0";
+        ImmutableArray<VmName> unknown = [.. losing, .. _s.Derived.Leaving.Where(vm => _s.Vm(vm).Writes is null)];
+        foreach (var vm in Config.Vms.Keys)
+        {
+            // One that never ran waits for all that were removed: see Placer.
+            if (_s.Vm(vm).Epoch == Epoch.None || After(vm).Except(Before(vm)).IsEmpty) continue;
+            foreach (var other in unknown)
+                if (other != vm) return $"the file gives {vm} a disk that {other} may still write to: stop {other} first, and wait for its end";
+        }
+        return null;
+    }
+
+    /// <summary>The hypervisor reports anew whether the VM that is meant now has a local disk.</summary>
+    private bool LosesPin(VmName vm, VmConfig config) =>
+        _s.Vm(vm).Pin is not null && Config.Vms.TryGetValue(vm, out var next) && next.Definition != config.Definition;
+}

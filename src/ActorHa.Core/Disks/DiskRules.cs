@@ -1,0 +1,113 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>Rules that keep the journal in step with the disks that VMs really have: a VM starts on those that it last wrote to.</summary>
+internal static class DiskRules
+{
+    /// <summary>The owner records what people have done to the disks of a running VM. It comes before any restart or release.</summary>
+    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    {
+        if (!v.IsHost || s.Host(v.Self).Boot != v.Boot) return null;
+        foreach (var own in s.Derived.Own(v))
+        {
+            if (LiveOf(own) is not { } live) continue;
+            var change = Change(s, v, own, live);
+            if (change is not null && !s.AllRead(change))
+            {
+                no.Alarm(
+                    AlarmPage.VmDisks,
+                    own.Vm.Value,
+                    $"{own.Vm} now writes to {change.Disks}, which cannot be recorded before all members run version 0.3.0: "
+                    + "a failover would use its former disks");
+                continue;
+            }
+            // Made from an older definition it would undo the rest of a new one. The driver makes it anew at once.
+            if (change is not null && live.BasedOn != own.Config!.Definition && own.Seen.Condition == VmCondition.Running) continue;
+            if (Record(s, own, live, change) is { } decision) return decision;
+        }
+        return null;
+    }
+
+    /// <summary>Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.</summary>
+    public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) => LiveOf(own) is { } live && Change(s, v, own, live) is not null;
+
+    /// <summary>Why a VM that does not run waits for a person; null where its disks are settled.</summary>
+    public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
+        ? $"waits for a person: it may have changed to another disk just before it ended, because {reason} "
+            + $"(check which image is the newest, then actorha vm start {vm})"
+        : null;
+
+    /// <summary>A disk that only one host has ties its VM to that host.</summary>
+    public static Decision? Pin(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (vm, told) in v.Described)
+        {
+            if (told.LocalDisk is not { } local || !s.Config.Vms.TryGetValue(vm, out var config)) continue;
+            var pin = local.Length > 0 && config.Failover && told.Home is { } home ? new VmPin(home, local) : null;
+            if (pin == s.Vm(vm).Pin || !DescribeRules.IsMine(s, v, vm)) continue;
+            var pinned = new VmPinned(vm, pin);
+            if (s.AllRead(pinned)) return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
+            no.Alarm(AlarmPage.LocalDisk, vm.Value, Tied(vm, pin!));
+        }
+        return null;
+    }
+
+    /// <summary>Names, on every member, the VMs that are tied to a host and the disks that two VMs have.</summary>
+    public static Decision? Warn(ClusterState s, View v, Refusals no)
+    {
+        foreach (var alarm in s.Derived.Disks(v).Alarms) no.Add(alarm);
+        foreach (var (vm, state) in s.Derived.Vms)
+        {
+            if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm)) no.Alarm(AlarmPage.LocalDisk, vm.Value, Tied(vm, pin));
+            // One that was released has its alarm from placement.
+            if (state is not { Wanted: true, Owner: not null } || s.PhaseOf(vm) is not (VmPhase.Waiting or VmPhase.Assigned)) continue;
+            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why) no.Alarm(AlarmPage.VmDisks, vm.Value, $"{vm} {why}");
+        }
+        return null;
+    }
+
+    private static string Tied(VmName vm, VmPin pin) => $"{vm} is neither moved from {pin.Host} nor failed over: {pin.Reason}";
+
+    /// <summary>The disks of the process that runs, or ran last, under this very ownership; null where none are known.</summary>
+    private static LiveDisks? LiveOf(in SeenVm own)
+    {
+        var (_, state, seen, _) = own;
+        if (seen.Disks is not { } live || own.Config is null) return null;
+        // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
+        if (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted) return null;
+        return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
+    }
+
+    private static VmDisksChanged? Change(ClusterState s, View v, in SeenVm own, LiveDisks live)
+    {
+        var (vm, state, config) = (own.Vm, own.State, own.Config!);
+        if (state.Writes is null && live.Definition == config.Definition) return null;
+        var configured = v.DisksOf(vm, config);
+        var (before, now) = (state.Writes ?? configured, v.DisksOf(vm, config with { Definition = live.Definition }));
+        if (now.Equals(before)) return null;
+        var file = state.File ?? new FileDefinition(OlderDefinitions.DigestOf(config), configured);
+        // A disk that was only detached is as new as it can be, and free for others.
+        var left = now.Except(before).IsEmpty ? DiskSet.Empty : before.Except(now);
+        ImmutableArray<ReplacedDisk> replaced = [.. left.Names.Select(disk => new ReplacedDisk(disk, vm, state.File?.Disks.Has(disk) != false))];
+        return new(vm, state.Epoch, live.Definition, now, file.Disks.Equals(now) ? null : file, replaced);
+    }
+
+    private static Decision? Record(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged? change)
+    {
+        var (vm, state, seen, _) = own;
+        var unsettled = live.Unsettled.Length > 0 ? live.Unsettled : null;
+        var records = live.Records.Length > 0 ? live.Records : null;
+        // Once the end of the process is recorded, its last report does not take back a person's decision to start it.
+        var isOver = seen.Condition != VmCondition.Running && state.Phase == VmPhase.Assigned;
+        if (isOver && unsettled is not null) unsettled = state.Unsettled;
+        if (change is null && unsettled == state.Unsettled && records == state.Records) return null;
+        var news = new List<(Event Event, string Words)>();
+        if (change is not null) news.Add((change, $"now writes to {change.Disks}: its definition follows"));
+        if (unsettled != state.Unsettled)
+            news.Add((new VmDisksUnsettled(vm, unsettled), unsettled is null ? "has settled disks" : $"may change its disks: {unsettled}"));
+        if (records != state.Records) news.Add((new VmSnapshotsRecorded(vm, records), "has a new list of snapshots and checkpoints"));
+        if (!s.AllRead(news[0].Event)) return null;
+        return Decision.Record("disks", $"{vm} {string.Join("; it ", news.Select(n => n.Words))}", news.Select(n => n.Event));
+    }
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>
+/// Reads the disks that a VM of this definition writes to and has not declared shared. It is a pure function: the formats belong to the
+/// drivers, so the core is given it.
+/// </summary>
+public delegate DiskSet DiskReader(VmName vm, VmConfig config);
+
+/// <summary>Another VM whose process may write to a disk.</summary>
+internal sealed record DiskConflict(string Disk, VmName Other, MemberName? Host)
+{
+    /// <summary>Why the VM that needs the disk waits.</summary>
+    public string Reason => $"waits for its disk {Disk}: {Other} may write to it{(Host is { } host ? $" on {host}" : "")} until it is stopped";
+}
+
+/// <summary>Rule 21: which VMs may be writing to which disk, under whatever name and definition they were started.</summary>
+internal sealed class DiskUsers
+{
+    private readonly ClusterState _state;
+    private readonly Dictionary<VmName, DiskSet> _needs = [];
+    private readonly Dictionary<string, List<VmName>> _users = [];
+
+    /// <summary>Works them out, for one state and one reading of the hypervisors' configurations.</summary>
+    public DiskUsers(ClusterState s, View v)
+    {
+        (_state, Reader, Described) = (s, v.DisksOf, v.Described);
+        foreach (var (vm, config) in s.Config.Vms) _needs[vm] = v.DisksOf(vm, config).Union(v.Described.GetValueOrDefault(vm)?.Disks);
+        foreach (var (vm, state) in s.Derived.Vms)
+        {
+            if (!MayWrite(s, vm)) continue;
+            foreach (var disk in NeededBy(vm).Union(state.Writes).Names)
+                if (!_users.TryAdd(disk, [vm])) _users[disk].Add(vm);
+        }
+        Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value))];
+    }
+
+    /// <summary>The reader that this was worked out with.</summary>
+    public DiskReader Reader { get; }
+
+    /// <summary>The reading that this was worked out for.</summary>
+    public ImmutableSortedDictionary<VmName, VmDescription> Described { get; }
+
+    /// <summary>Disks that two running VMs have, by people's doing at the hypervisor.</summary>
+    public Refusal[] Alarms { get; }
+
+    /// <summary>Whether a process of the VM may live, or may have left unwritten data in a host's page cache.</summary>
+    public static bool MayWrite(ClusterState s, VmName vm) => s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null;
+
+    /// <summary>The disks that the VM's next start would write to.</summary>
+    public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;
+
+    /// <summary>The first of those that another VM may write to; null = all are free.</summary>
+    public DiskConflict? Conflict(VmName vm)
+    {
+        foreach (var disk in NeededBy(vm).Names)
+            foreach (var other in _users.GetValueOrDefault(disk) ?? [])
+                if (other != vm) return new(disk, other, HostOf(other));
+        return null;
+    }
+
+    /// <summary>Why the VM may not start on the disks of its definition; null where it may.</summary>
+    public string? WhyWait(VmName vm)
+    {
+        if (Conflict(vm) is { } conflict) return conflict.Reason;
+        foreach (var old in _state.ReplacedDisks)
+            if (NeededBy(vm).Has(old.Name))
+                return $"waits for a person: {old.Vm} has left the disk {old.Name} for a newer one "
+                    + $"(correct the file, or apply it with --allow-old-disks {vm})";
+        return null;
+    }
+
+    /// <summary>Whether its last process had disks that its next one will not have: those are flushed and released first.</summary>
+    public bool HasFormerDisks(VmName vm) => _state.Vm(vm).Writes is { } writes && !writes.Except(NeededBy(vm)).IsEmpty;
+
+    private MemberName? HostOf(VmName vm)
+    {
+        if (_state.IsOwned(vm)) return _state.Vm(vm).Owner!.Host;
+        return _state.HasStray(vm) ? _state.Vm(vm).Stray!.Host : null;
+    }
+
+    private IEnumerable<Refusal> TwoWriters(string disk, List<VmName> users)
+    {
+        if (users.Count < 2) yield break;
+        var running = users.FindAll(vm => _state.PhaseOf(vm) == VmPhase.Active && _state.Vm(vm).Writes?.Has(disk) != false);
+        if (running.Count > 1)
+            yield return new(
+                running[0].Value,
+                $"{string.Join(" and ", running)} are running with the same disk {disk}, which is not declared shared: stop one of them",
+                AlarmPage.VmDisks);
+    }
+}

@@ -1,0 +1,32 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>
+/// For each VM that does not run, the hosts that have said since its last run that it is not with them: they released it, or searched for
+/// it. A hypervisor's configuration of the VM may be taken from those. An agent that has not read those entries has all hosts search.
+/// </summary>
+public sealed record ClearHosts(ImmutableSortedDictionary<VmName, ImmutableSortedSet<MemberName>> ByVm)
+{
+    /// <summary>Nothing is known.</summary>
+    public static readonly ClearHosts None = new(ImmutableSortedDictionary<VmName, ImmutableSortedSet<MemberName>>.Empty);
+
+    /// <summary>The hosts that are clear of this VM.</summary>
+    public ImmutableSortedSet<MemberName> Of(VmName vm) => ByVm.GetValueOrDefault(vm) ?? [];
+
+    /// <summary>What is known after the entry that leads from one state to the other.</summary>
+    internal ClearHosts Learn(ClusterState before, ClusterState after)
+    {
+        if (ReferenceEquals(before.Vms, after.Vms)) return this;
+        var all = ByVm;
+        foreach (var (vm, now) in after.Vms)
+        {
+            var was = before.Vm(vm);
+            if (ReferenceEquals(was, now)) continue;
+            if (now.Active || now.Search is not null) all = all.Remove(vm);
+            else if (was.Search is not null) all = all.SetItem(vm, [.. after.Hosts.Where(h => h.Value.IsLiving).Select(h => h.Key)]);
+            else if (was.Owner is { } owner && now.Owner is null) all = all.SetItem(vm, Of(vm).Add(owner.Host));
+        }
+        return ReferenceEquals(all, ByVm) ? this : new(all);
+    }
+}

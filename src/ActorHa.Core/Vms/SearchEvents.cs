@@ -1,0 +1,62 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>An open search for a VM that may run on another host. While it is open, nobody starts the VM (rule 20).</summary>
+/// <param name="Index">The entry that began it: only what a host saw after learning of it counts.</param>
+/// <param name="AfterMaintenance">People were free to start the VM: a copy of one that is stopped is left running.</param>
+/// <param name="Results">What each host has found so far.</param>
+public sealed record VmSearch(long Index, bool AfterMaintenance, ImmutableSortedDictionary<MemberName, SearchResult> Results);
+
+/// <summary>What one boot of a host has found.</summary>
+/// <param name="Incarnation">The boot.</param>
+/// <param name="Pid">A process of the VM that has no permission; 0 = none.</param>
+public sealed record SearchResult(Incarnation Incarnation, int Pid);
+
+/// <summary>The VM may have been started on, or migrated to, another host. Earlier results and an unused permission to start are void.</summary>
+[Since("0.3.0")]
+public sealed record VmSearchBegan(VmName Vm, bool AfterMaintenance) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => !s.Vms.ContainsKey(Vm)
+        ? s
+        : s.With(Vm, v => v with
+        {
+            Search = new(index, AfterMaintenance || v.Search?.AfterMaintenance == true, ImmutableSortedDictionary<MemberName, SearchResult>.Empty),
+            Start = v.Active ? v.Start : null,
+        });
+}
+
+/// <summary>A host has searched its processes, or its result has changed. <see cref="Pid"/> is a copy without permission, or 0.</summary>
+[Since("0.3.0")]
+public sealed record VmSearched(VmName Vm, MemberName Host, Incarnation Incarnation, int Pid) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Search is not { } search
+        ? s
+        : s.With(Vm, v => v with { Search = search with { Results = search.Results.SetItem(Host, new(Incarnation, Pid)) } });
+}
+
+/// <summary>Every host has searched or is proven off, and no copy is left.</summary>
+[Since("0.3.0")]
+public sealed record VmSearchEnded(VmName Vm) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Search = null }) : s;
+}
+
+/// <summary>The only copy that a search has found becomes the VM, where it runs. From here on it is known by its process id.</summary>
+[Since("0.3.0")]
+public sealed record VmAdopted(VmName Vm, MemberName Host, Incarnation Incarnation, Epoch Epoch, int Pid) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => new VmAssigned(Vm, Host, Incarnation, Epoch)
+        .Apply(s, index)
+        .With(Vm, v => v with
+        {
+            Active = true,
+            Adopted = Pid,
+            StartedByHand = !v.Wanted && v.Search?.AfterMaintenance == true,
+            Search = null,
+        });
+}

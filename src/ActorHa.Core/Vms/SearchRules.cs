@@ -1,0 +1,198 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// Rule 20: a VM that may have gone to another host is not started before every host has searched for it, or is proven off. A single copy
+/// is adopted where it runs; any other is killed first.
+/// </summary>
+internal static class SearchRules
+{
+    /// <summary>A search takes milliseconds. One that keeps a VM waiting for so long needs a person.</summary>
+    private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>Three readings of a hypervisor's configuration: by then it shows whether a migration was committed.</summary>
+    private static readonly TimeSpan DescribedWithin = TimeSpan.FromSeconds(15);
+
+    /// <summary>What ends maintenance, under which people may have started or migrated any VM.</summary>
+    public static Event[] EndMaintenance(ClusterState s, string by)
+    {
+        Event[] searches = [.. s.Config.Vms.Keys.Select(vm => new VmSearchBegan(vm, AfterMaintenance: true))];
+        return [new MaintenanceEnded(by), .. CanSearch(s) ? searches : []];
+    }
+
+    /// <summary>Members of earlier versions cannot.</summary>
+    public static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
+
+    /// <summary>The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.</summary>
+    public static Event[] Begin(ClusterState s, View v, VmName vm)
+    {
+        // A copy that is known blocks the start already, and beginning again would only delay its adoption.
+        if (Copies(s, vm).Any(host => host != v.Self)) return [];
+        var others = s.Derived.Others(v.Self).Any(other => other.State.IsLiving || v.Peer(other.Host).Power == Power.On);
+        return others && CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
+    }
+
+    /// <summary>
+    /// The VM's host was lost, and another one is up without an agent that watches it: a migration to there would have gone unnoticed on
+    /// both sides.
+    /// </summary>
+    public static bool IsDue(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm) is not { Owner: { } lost, Search: null } || s.IsOwned(vm)) return false;
+        if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return false;
+        foreach (var (host, h) in s.Derived.Others(v.Self))
+        {
+            if (host == lost.Host || !h.IsLiving) continue;
+            if (v.Peer(host).Verdict is Verdict.AgentSilent or Verdict.Degraded) return CanSearch(s);
+        }
+        return false;
+    }
+
+    /// <summary>A host records what it has found, and ends the searches that are complete with that.</summary>
+    public static Decision? Search(ClusterState s, View v, Refusals no)
+    {
+        var isHere = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self).IsLiving;
+        if (s.Maintenance is not null) return null;
+        if (isHere && BeginDue(s, v) is { } due) return due;
+        if (s.Derived.Searched.Length == 0) return null;
+        foreach (var vm in s.Derived.Searched) Warn(s, v, vm, no);
+        if (!isHere) return null;
+        var results = s.Derived.Seen(v).Select(seen => ResultOf(s, v, seen)).OfType<VmSearched>().ToList();
+        var after = s.Evolve(results, s.Index + 1);
+        var complete = s.Derived.Searched.Where(vm => WhyOpen(after, v, vm) is null).ToList();
+        if (results.Count + complete.Count == 0) return null;
+        return Decision.Record("search", Sentence(v, results, complete), [.. results, .. complete.Select(vm => new VmSearchEnded(vm))]);
+    }
+
+    /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
+    public static Decision? Adopt(ClusterState s, View v, Refusals no)
+    {
+        if (s.Derived.Searched.Length == 0 || s.Maintenance is not null) return null;
+        if (!v.IsHost || s.Host(v.Self) is not { IsFit: true } me || me.Boot != v.Boot) return null;
+        foreach (var found in s.Derived.Seen(v))
+        {
+            var (vm, state, seen, owned) = found;
+            if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found)) continue;
+            if (state.Search!.Results.GetValueOrDefault(v.Self) != new SearchResult(me.Joined, seen.Pid)) continue;
+            if (Unsearched(s, vm) is not null || Copies(s, vm).Count() > 1 || s.HasStray(vm)) continue;
+            // Rule 3: its owner first makes sure that nothing of it is left there.
+            if (s.IsOwned(vm) && !owned) continue;
+            if (IsConfiguredElsewhere(v, vm)) continue;
+            var epoch = s.LastEpoch.Next();
+            return Decision.Record(
+                "adopt",
+                $"{vm} was started on or migrated to {v.Self} outside ActorHa: adopted there ({epoch}, pid {seen.Pid})",
+                new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid));
+        }
+        return null;
+    }
+
+    /// <summary>Whether a process without permission may still turn out to be the one to adopt: it is not killed meanwhile.</summary>
+    public static bool MayKeep(ClusterState s, View v, in SeenVm found)
+    {
+        var (vm, state, seen, owned) = found;
+        if (state.Search is not { } search || found.Config is not { } config) return false;
+        if (state.Stray?.Host == v.Self && s.HasStray(vm)) return false;
+        // A QEMU that we did not set up has no monitor of ours: its guest could never be asked to shut down.
+        if (!config.HasOtherStarters && seen.Epoch is null) return false;
+        if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
+        if (IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin) return false;
+        // Of several copies one goes on: that of its last host, or else the first by name.
+        var self = v.Self;
+        return self == state.LastHost || Copies(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
+    }
+
+    /// <summary>Another host on which a copy waits to be adopted; null = none.</summary>
+    public static MemberName? CopyElsewhere(ClusterState s, VmName vm, MemberName self) =>
+        s.HasStray(vm) ? null : Copies(s, vm).Where(host => host != self).Cast<MemberName?>().FirstOrDefault();
+
+    /// <summary>Whether a VM that should run cannot before this host has answered, or is proven off.</summary>
+    public static bool WaitsFor(ClusterState s, VmName vm, MemberName host)
+    {
+        if (s.Vm(vm) is not { Search: { } search, Wanted: true } state) return false;
+        var copies = Copies(s, vm).ToList();
+        if (s.Owns(host, vm)) return copies.Exists(other => other != host);
+        if (s.PhaseOf(vm) == VmPhase.Active) return false;
+        if (search.Results.ContainsKey(host) && !copies.Contains(host)) return false;
+        return Placer.Allowed(s, s.Config.Vms[vm], state).Any(other => other != host);
+    }
+
+    /// <summary>Why the journal does not allow the search to end; null where it does.</summary>
+    public static string? WhyIncomplete(ClusterState s, VmName vm)
+    {
+        if (Unsearched(s, vm) is { } host) return $"waits for {host} to search for it: it may have been started on or migrated to that host";
+        return Copies(s, vm).Select(there => $"waits for its copy on {there} to be adopted or stopped").FirstOrDefault();
+    }
+
+    /// <summary>A host that may be up and has not searched yet; null = none.</summary>
+    private static MemberName? Unsearched(ClusterState s, VmName vm)
+    {
+        foreach (var (host, h) in s.Derived.Configured)
+            if (h.IsLiving && s.Vm(vm).Search?.Results.ContainsKey(host) == false) return host;
+        return null;
+    }
+
+    private static IEnumerable<MemberName> Copies(ClusterState s, VmName vm) => s.Vm(vm).Search is not { } search
+        ? []
+        : search.Results
+            .Where(result => result.Value.Pid > 0 && s.Config.Hosts.ContainsKey(result.Key))
+            .Where(result => !s.IsOver(result.Key, result.Value.Incarnation))
+            .Select(result => result.Key);
+
+    /// <summary>An owner reports only after it has recorded the end of its process: what is active then was seen running.</summary>
+    private static bool RunsAtItsOwner(VmState state, VmSearch search) =>
+        search.Results.GetValueOrDefault(state.Owner!.Host) is { } result && (state.Active || result.Pid > 0);
+
+    /// <summary>Proxmox VE commits a migration by moving the configuration: until then the copy here is incomplete.</summary>
+    private static bool IsConfiguredElsewhere(View v, VmName vm) => v.Described.GetValueOrDefault(vm)?.Home is { } home && home != v.Self;
+
+    private static Decision? BeginDue(ClusterState s, View v)
+    {
+        if (!s.Derived.AnyHomeless) return null;
+        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && IsDue(s, v, vm)).ToList();
+        if (due.Count == 0) return null;
+        return Decision.Record(
+            "search",
+            $"{string.Join(", ", due)} may have been migrated while no agent was watching: all hosts search",
+            due.Select(vm => new VmSearchBegan(vm, AfterMaintenance: false)));
+    }
+
+    /// <summary>This host's result, where it is known and not in the journal yet.</summary>
+    private static VmSearched? ResultOf(ClusterState s, View v, SeenVm found)
+    {
+        var (vm, state, seen, owned) = found;
+        if (state.Search is not { } search || seen.SearchedSince < search.Index) return null;
+        if (seen.Condition is VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping) return null;
+        var isCopy = seen.Condition == VmCondition.Running && !(owned && seen.Epoch == state.Epoch);
+        var result = new SearchResult(s.Host(v.Self).Joined, isCopy ? seen.Pid : 0);
+        return search.Results.GetValueOrDefault(v.Self) == result ? null : new VmSearched(vm, v.Self, result.Incarnation, result.Pid);
+    }
+
+    private static string? WhyOpen(ClusterState s, View v, VmName vm)
+    {
+        if (WhyIncomplete(s, vm) is { } why) return why;
+        if (s.PhaseOf(vm) == VmPhase.Active) return null;
+        // A proof is about one boot. People may have switched the host on since, and used it without its agent.
+        foreach (var (host, h) in s.Derived.Others(v.Self))
+            if (!h.IsLiving && v.Peer(host).Power == Power.On && !s.Vm(vm).Search!.Results.ContainsKey(host))
+                return $"waits for the agent of {host}, which has power: it may run there (start that agent, or switch the host off)";
+        return null;
+    }
+
+    private static void Warn(ClusterState s, View v, VmName vm, Refusals no)
+    {
+        if (s.Vm(vm) is not { Wanted: true, Search: { } search } || !s.Config.Vms.ContainsKey(vm)) return;
+        if (v.SinceLearned(search.Index) <= AlarmAfter || WhyOpen(s, v, vm) is not { } why) return;
+        var after = s.PhaseOf(vm) == VmPhase.Active ? "would not be restarted: it " : "";
+        no.Alarm(AlarmPage.VmSearch, vm.Value, $"{vm} {after}{why}");
+    }
+
+    private static string Sentence(View v, List<VmSearched> results, List<VmName> complete)
+    {
+        var ended = complete.Count == 0 ? "" : $"no other copy of {string.Join(", ", complete)} runs on any host";
+        if (results.Count == 0) return ended;
+        var copies = results.Where(result => result.Pid > 0).Select(result => $"{result.Vm} (pid {result.Pid})").ToList();
+        var found = copies.Count == 0 ? "no VM" : string.Join(", ", copies);
+        var searched = $"{v.Self} has searched and found {found} running without permission";
+        return ended.Length == 0 ? searched : $"{searched}; {ended}";
+    }
+}

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What the VmSupervisor of one VM hears.</summary>
+public abstract record VmMessage;
+
+/// <summary>The order that follows from the journal now.</summary>
+public sealed record VmOrdered(VmOrder Order) : VmMessage;
+
+/// <summary>The hypervisor was searched, beginning at that time: the process found, or none.</summary>
+public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage;
+
+/// <summary>The hypervisor does not answer.</summary>
+public sealed record VmNotSeen(string Why) : VmMessage;
+
+/// <summary>A start has ended.</summary>
+public sealed record VmStarted(Epoch Epoch, bool Started, int Pid, string Detail) : VmMessage
+{
+    /// <summary>Something that passes kept it from starting: that is no failure.</summary>
+    public bool IsBlocked { get; init; }
+
+    /// <summary>It was not started because it may run on another host.</summary>
+    public bool MayHaveMoved { get; init; }
+}
+
+/// <summary>A stop has ended; drained = process reaped, images flushed, no earlier start order can take effect.</summary>
+public sealed record VmStopped(bool Drained, string Detail) : VmMessage
+{
+    /// <summary>The process may have ended by a migration, and not by the stop.</summary>
+    public bool MayHaveMoved { get; init; }
+}
+
+/// <summary>The process has ended.</summary>
+public sealed record VmEnded(int Pid, bool ByGuest, string Detail) : VmMessage
+{
+    /// <summary>It may have ended by a migration.</summary>
+    public bool MayHaveMoved { get; init; }
+}
+
+/// <summary>Time has passed.</summary>
+public sealed record VmTick : VmMessage;
+
+/// <summary>What the supervisor's shell is to do.</summary>
+public abstract record VmEffect;
+
+/// <summary>Start the process.</summary>
+public sealed record StartVm(Epoch Epoch, string Definition) : VmEffect
+{
+    /// <summary>Which hypervisor starts it.</summary>
+    public string Driver { get; init; } = "";
+
+    /// <summary>See <see cref="VmOrder.Records"/>.</summary>
+    public string Records { get; init; } = "";
+
+    /// <summary>See <see cref="VmOrder.ClearHosts"/>.</summary>
+    public ImmutableSortedSet<MemberName>? ClearHosts { get; init; }
+}
+
+/// <summary>Search this host's processes now.</summary>
+public sealed record LookForVm : VmEffect;
+
+/// <summary>Stop the process until drained.</summary>
+public sealed record StopVm(TimeSpan Grace) : VmEffect;
+
+/// <summary>Come back after this time.</summary>
+public sealed record WakeVm(TimeSpan After) : VmEffect;
+
+/// <summary>Tell Quorum what is seen.</summary>
+public sealed record SayVm(VmObservation Seen) : VmEffect;

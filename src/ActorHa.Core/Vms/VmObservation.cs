@@ -1,0 +1,60 @@
+namespace ActorHa.Core;
+
+/// <summary>What the supervisor of a VM sees on this host.</summary>
+/// <param name="Condition">What is there.</param>
+/// <param name="Epoch">Epoch of the process, or of the order reported on.</param>
+/// <param name="Order">
+/// The order (entry index of its permission) that this reports on, or, of a process that was found, the newest stop that was carried out
+/// before it came; 0 = none of this run.
+/// </param>
+/// <param name="Pid">Process, where there is one.</param>
+/// <param name="Detail">For people: exit reason, fault.</param>
+/// <param name="Since">Since when.</param>
+public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Order, int Pid, string Detail, Instant Since)
+{
+    /// <summary>The newest entry that brought the VM (<see cref="VmState.Added"/>) and was followed by a search of this host.</summary>
+    public long LookedSince { get; init; }
+
+    /// <summary>The newest entry that began a search for the VM (<see cref="VmSearch"/>) and was followed by one on this host.</summary>
+    public long SearchedSince { get; init; }
+
+    /// <summary>Its process may have ended by a migration, or its start was refused because it may run elsewhere.</summary>
+    public bool MayHaveMoved { get; init; }
+
+    /// <summary>Of a start that failed: how many in a row were blocked by something that passes; 0 = this one really failed.</summary>
+    public int Blocked { get; init; }
+
+    /// <summary>The disks of its newest process here, also after its end; null = not known.</summary>
+    public LiveDisks? Disks { get; init; }
+
+    /// <summary>The epoch of that process.</summary>
+    public Epoch? DisksEpoch { get; init; }
+}
+
+/// <summary>Conditions of a VM on this host.</summary>
+public enum VmCondition
+{
+    /// <summary>Not looked yet, or the hypervisor does not answer.</summary>
+    Unknown,
+
+    /// <summary>No process, and no earlier start order can still take effect.</summary>
+    Absent,
+
+    /// <summary>Ordered to start, not answered yet.</summary>
+    Starting,
+
+    /// <summary>A process runs.</summary>
+    Running,
+
+    /// <summary>Being stopped.</summary>
+    Stopping,
+
+    /// <summary>The start ordered did not succeed, and nothing of it is left.</summary>
+    StartFailed,
+
+    /// <summary>The process ended by itself, reaped, and nothing of it is left.</summary>
+    Ended,
+
+    /// <summary>The guest shut itself down, reaped.</summary>
+    GuestShutdown,
+}

@@ -1,0 +1,132 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>What is checked of disks: one writer (I1), and the newest data (I8).</summary>
+public sealed partial class Audit
+{
+    private readonly List<Replacement> _replacements = [];
+    private readonly List<Copy> _toFind = [];
+
+    /// <summary>A running VM has left a disk for another one.</summary>
+    internal void Replaced(SimMember host, SimProcess process, string old, string by)
+    {
+        _replacements.RemoveAll(r => r.Old == by);
+        var s = world.Journal.State;
+        var isSeen = host.Mind?.View.Vms.GetValueOrDefault(process.Vm)?.Pid == process.Pid && IsTheOwners(s, host.Name, process);
+        _replacements.Add(new(process.Vm, old, by, host, isSeen ? host.Life : null) { WasAnnounced = s.Vm(process.Vm).Unsettled is not null });
+    }
+
+    /// <summary>A migration by hand has succeeded: while the source's host lives, its owner must learn where the VM is before any start.</summary>
+    internal void Migrated(SimMember source, SimProcess from, SimMember target, SimProcess to)
+    {
+        var s = world.Journal.State;
+        if (IsTheOwners(s, source.Name, from) && CanSearch(s)) _toFind.Add(new(to.Vm, target, to.Pid, s.Vm(to.Vm).Owner));
+    }
+
+    /// <summary>Whether the journal takes this process on this host for the VM.</summary>
+    internal static bool IsTheOwners(ClusterState s, MemberName host, SimProcess process) =>
+        s.Owns(host, process.Vm) && (process.Epoch == s.Vm(process.Vm).Epoch || process.Pid == s.Vm(process.Vm).Adopted);
+
+    private static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
+
+    /// <summary>I1 and I8 at a process that appears.</summary>
+    private void CheckDisks(SimMachine machine, SimProcess process)
+    {
+        var disks = world.Storage.DisksOf(process);
+        if (!process.ByHand && !process.ByRight && !IsDeclaredOver(machine))
+        {
+            foreach (var m in world.Members.Where(m => m.Machine.Powered && !IsDeclaredOver(m.Machine)))
+                foreach (var other in m.Machine.Processes.Where(p => p != process && !p.ByHand && !p.Guest.IsOfLostEntries))
+                    if (world.Storage.DisksOf(other).Names.FirstOrDefault(disks.Has) is { } both)
+                        Breach("I1", $"{process.Vm} on {machine.Name} and {other.Vm} on {m.Name} both write to {both}");
+            if (_replacements.Find(r => disks.Has(r.Old) && (r.IsKnown || r.WasAnnounced)) is { } old)
+                Breach("I8", $"{process.Vm} starts on {old.Old}, though {old.Vm} has written to {old.New} since");
+            if (world.Storage.Local.TryGetValue(process.Vm, out var home) && home != machine.Name)
+                Breach("I8", $"{process.Vm} starts on {machine.Name}, on a replica of the disk that {home} has");
+        }
+        // The host was lost before its agent could record the change, or a person went back: that disk is the VM's again.
+        _replacements.RemoveAll(r => disks.Has(r.Old));
+    }
+
+    /// <summary>What an entry means for the checks above.</summary>
+    private void LookAtDisks(ClusterState s, SimMember sender, JournalEntry entry, Event e)
+    {
+        _toFind.RemoveAll(copy => !copy.Matters(s));
+        switch (e)
+        {
+            case MaintenanceEnded when CanSearch(s):
+                foreach (var m in world.Members)
+                    _toFind.AddRange(m.Machine.Processes.Where(p => p.ByHand && !IsTheOwners(s, m.Name, p)).Select(p => new Copy(p.Vm, m, p.Pid, null)));
+                break;
+            case VmStarting t:
+                if (_toFind.Find(copy => copy.Vm == t.Vm) is { } unfound)
+                    Breach("I1", $"{entry.Who} starts {t.Vm} without having asked {unfound.Host.Name}, where people have put it");
+                Witnessed(s, sender, t.Vm);
+                break;
+            case VmReleased r:
+                Witnessed(s, sender, r.Vm);
+                break;
+            case VmAdopted a:
+                _toFind.RemoveAll(copy => copy.Vm == a.Vm && copy.Pid == a.Pid && copy.Host.Name == a.Host);
+                _copies.RemoveAll(copy => copy.Vm == a.Vm && copy.Pid == a.Pid && copy.Host == a.Host);
+                if (Running(a.Vm, null, except: a.Host) is { } other) Breach("I1", $"{a.Host} adopts {a.Vm} while it runs on {other.Name}");
+                world.Member(a.Host).Machine.Own(a.Pid);
+                break;
+            case HostReported reported:
+                foreach (var process in world.Member(reported.Host).Machine.Processes.Where(p => reported.Running.Any(r => r.Pid == p.Pid)))
+                    process.Guest.Disks ??= world.Storage.Configured(process.Vm);
+                break;
+            case VmDisksChanged c:
+                foreach (var r in _replacements.Where(r => c.Disks.Has(r.New))) r.IsKnown = true;
+                break;
+            case VmDisksUnsettled { Reason: null } u:
+                foreach (var r in _replacements.Where(r => r.Vm == u.Vm)) r.WasAnnounced = false;
+                break;
+        }
+    }
+
+    /// <summary>The agent that saw the change has lived to record something else of that VM: it has no excuse.</summary>
+    private void Witnessed(ClusterState s, SimMember by, VmName vm)
+    {
+        foreach (var r in _replacements.Where(r => r.Vm == vm && r.Host == by && r.Life == by.Life))
+            if (s.Config.Vms.ContainsKey(vm)) r.IsKnown = true;
+            else r.WasAnnounced = false;
+    }
+
+    /// <summary>A person goes back to older disks on purpose.</summary>
+    private void Allowed(ApplyConfig c)
+    {
+        foreach (var vm in c.AllowOldDisks) _replacements.RemoveAll(r => world.Storage.DisksOf(c.Config.Vms[vm].Definition).Has(r.Old));
+    }
+
+    /// <summary>What the lost entries said of disks and copies is lost with them (docs/alarms/journal-put-back.md).</summary>
+    private void ForgetDisks()
+    {
+        _replacements.Clear();
+        _toFind.Clear();
+        foreach (var process in world.Members.SelectMany(m => m.Machine.Processes)) process.Guest.IsOfLostEntries = true;
+    }
+
+    /// <param name="Life">The agent process that saw it; null = none did.</param>
+    private sealed record Replacement(VmName Vm, string Old, string New, SimMember Host, int? Life)
+    {
+        /// <summary>The journal said beforehand that a disk might be exchanged.</summary>
+        public bool WasAnnounced { get; set; }
+
+        public bool IsKnown { get; set; }
+    }
+
+    /// <summary>A process that people have put on a host, at a moment after which the cluster must search for it.</summary>
+    /// <param name="Source">The owner that it was migrated from; null = it was there at the end of a maintenance.</param>
+    private sealed record Copy(VmName Vm, SimMember Host, int Pid, Owner? Source)
+    {
+        public bool Matters(ClusterState s)
+        {
+            if (!s.Config.Vms.ContainsKey(Vm) || !s.Host(Host.Name).IsLiving) return false;
+            // A failover waits for no search.
+            if (Source is not null && s.IsOver(Source.Host, Source.Incarnation)) return false;
+            return Host.Machine.Processes.Exists(p => p.Pid == Pid);
+        }
+    }
+}

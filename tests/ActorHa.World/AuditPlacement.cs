@@ -1,0 +1,36 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>What is checked of the order in which VMs get a host.</summary>
+public sealed partial class Audit
+{
+    /// <summary>I6: the last room that a more important VM could use is not given away while that one is being tried again.</summary>
+    private void TookTheRoom(ClusterState before, ClusterState after, VmAssigned taken)
+    {
+        foreach (var (vm, config) in before.Config.Vms)
+        {
+            var state = before.Vm(vm);
+            if (config.Priority <= before.Config.Vms[taken.Vm].Priority || !config.Failover) continue;
+            if (!state.Wanted || before.IsOwned(vm) || !state.GaveUpOn.Contains(taken.Host)) continue;
+            if (before.Config.Policies.Shutdown == ShutdownPolicy.Freeze) continue;
+            if (Fits(before, taken.Host) && !before.Config.Hosts.Keys.Any(host => Fits(after, host)))
+                Breach("I6", $"{taken.Vm} takes the last room on {taken.Host}, which {vm} needs and matters more");
+
+            bool Fits(ClusterState s, MemberName host) => s.Host(host).IsFit && Used(s, host) + config.MemoryMb <= s.Config.Hosts[host].MemoryMb;
+        }
+    }
+
+    /// <summary>I6: a VM that has just lost its host does not sit out a pause for older failures on the one that is left.</summary>
+    private void NotTried(ClusterState s, SimMember by, VmWaiting waits)
+    {
+        if (s.Vm(waits.Vm).Owner is null || s.IsOwned(waits.Vm)) return;
+        var config = s.Config.Vms[waits.Vm];
+        var free = s.Config.Hosts[by.Name].MemoryMb - Used(s, by.Name);
+        // Others that wait may come first.
+        var needed = s.Config.Vms.Where(vm => vm.Value.Priority >= config.Priority && !s.IsOwned(vm.Key)).Sum(vm => vm.Value.MemoryMb);
+        var isLeaving = s.Config.Hosts.Keys.Any(host => s.Host(host).Leaving);
+        if (waits.Reason.StartsWith("failed too often", StringComparison.Ordinal) && free >= needed && !isLeaving)
+            Breach("I6", $"{waits.Vm} has lost its host, and is not tried on {by.Name} at once");
+    }
+}

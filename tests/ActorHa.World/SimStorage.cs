@@ -1,0 +1,95 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>
+/// The shared storage, and what people do to the disks of running VMs. A definition names its disks as <c>@one@two</c>; any other text
+/// names none.
+/// </summary>
+public sealed class SimStorage(WorldModel world)
+{
+    private readonly Dictionary<string, DiskSet> _parsed = [];
+    private readonly Dictionary<string, Instant> _lockedUntil = [];
+
+    /// <summary>How long the file server keeps the image locks of a host that has lost its power; zero = it has none.</summary>
+    public TimeSpan Lease { get; set; }
+
+    /// <summary>VMs with a disk that only this host has; the others have an older replica of it.</summary>
+    public Dictionary<VmName, MemberName> Local { get; } = [];
+
+    /// <summary>The definition that names these disks.</summary>
+    public static string Definition(IEnumerable<string> disks) => string.Concat(disks.Select(disk => $"@{disk}"));
+
+    /// <summary>The disks that a definition names.</summary>
+    public DiskSet DisksOf(string definition)
+    {
+        if (!definition.StartsWith('@')) return DiskSet.Empty;
+        if (!_parsed.TryGetValue(definition, out var disks)) _parsed[definition] = disks = new(definition[1..].Split('@'));
+        return disks;
+    }
+
+    /// <summary>The disks that a process writes to.</summary>
+    public DiskSet DisksOf(SimProcess process) => process.Guest.Disks ?? DiskSet.Empty;
+
+    /// <summary>The disks that the configuration in force gives a VM; null where it has no such VM.</summary>
+    public DiskSet? Configured(VmName vm) => world.Journal.State.Config.Vms.TryGetValue(vm, out var config) ? DisksOf(config.Definition) : null;
+
+    /// <summary>The first disk of a definition that a dead host's lock is still on; null = none.</summary>
+    public string? Locked(string definition) =>
+        DisksOf(definition).Names.FirstOrDefault(disk => _lockedUntil.TryGetValue(disk, out var until) && world.Time.Now < until);
+
+    /// <summary>
+    /// The running VM's first disk is replaced: by an external snapshot, or at the end of a block job. Returns the disk that it has left;
+    /// null where libvirt would refuse.
+    /// </summary>
+    public string? Replace(SimMember host, VmName vm, string by)
+    {
+        if (Running(host, vm) is not { } process || DisksOf(process).Has(by)) return null;
+        var old = DisksOf(process).Names[0];
+        process.Guest.Disks = new(DisksOf(process).Names.Skip(1).Append(by));
+        process.Guest.BlockJob = "";
+        world.Say("people", $"{vm} on {host.Name} writes to {by} instead of {old}");
+        world.Audit.Replaced(host, process, old, by);
+        host.Supervisors.DisksChanged(vm);
+        return old;
+    }
+
+    /// <summary>A block job begins, which <see cref="Replace"/> ends.</summary>
+    public void BeginCopy(SimMember host, VmName vm, string to)
+    {
+        if (Running(host, vm) is not { } process) return;
+        process.Guest.BlockJob = $"a block copy to {to} is running";
+        host.Supervisors.DisksChanged(vm);
+    }
+
+    /// <summary>A host has lost its power while this process ran.</summary>
+    internal void Abandon(SimProcess process)
+    {
+        if (Lease == TimeSpan.Zero) return;
+        foreach (var disk in DisksOf(process).Names) _lockedUntil[disk] = world.Time.Now + Lease;
+    }
+
+    /// <summary>Only a libvirt domain's disks can be changed, and not in the middle of a migration.</summary>
+    private SimProcess? Running(SimMember host, VmName vm)
+    {
+        if (!host.Machine.Runs || world.Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver != "libvirt") return null;
+        if (world.Members.Sum(m => m.Machine.Processes.Count(p => p.Vm == vm)) != 1) return null;
+        return host.Machine.Processes.Find(p => p.Vm == vm && !DisksOf(p).IsEmpty);
+    }
+}
+
+/// <summary>What changes of a VM process while it runs.</summary>
+public sealed class SimGuest
+{
+    /// <summary>The disks that it writes to; null until the cluster has the VM that people started.</summary>
+    public DiskSet? Disks { get; set; }
+
+    /// <summary>The block job that may exchange a disk; empty = none.</summary>
+    public string BlockJob { get; set; } = "";
+
+    /// <summary>It has handed its guest over to another host, and its hypervisor says so at its end.</summary>
+    public bool HasMoved { get; set; }
+
+    /// <summary>It ran when the journal was restored from a backup, which may know nothing of its name and disks.</summary>
+    public bool IsOfLostEntries { get; set; }
+}
