@@ -1,3 +1,5 @@
+using ActorHa.Configuration.Proxmox;
+
 namespace ActorHa.Hooks;
 
 /// <summary>
@@ -161,7 +163,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>Where our script lies, or is to lie: hosts' own disks before a network's, which may be away when a VM must start.</summary>
     private ProxmoxStorage? Place()
     {
-        var all = Storages().Where(s => s.TakesScripts).ToList();
+        var all = Storages().Where(s => s.Contents.Contains("snippets") && s.Nodes.Count == 0 && !s.IsDisabled).ToList();
         return all.Find(s => File.Exists(FileOn(s))) ?? all.OrderBy(s => s.IsShared).ThenBy(s => s.Id != "local").FirstOrDefault();
     }
 
@@ -172,7 +174,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         return $"no storage that every host has takes scripts: pvesm set local --content {contents}";
     }
 
-    private string FileOn(ProxmoxStorage place) => host.At(Path.Combine(place.Folder, Name));
+    private string FileOn(ProxmoxStorage place) => host.At(Path.Combine(place.FolderOf("snippets"), Name));
 
     private static string VolumeOn(ProxmoxStorage place) => $"{place.Id}:snippets/{Name}";
 
@@ -182,7 +184,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         const string kind = "snippets/";
         if (volume.Split(':', 2) is not [var id, var name] || !name.StartsWith(kind, StringComparison.Ordinal)) return null;
-        return Storages().FirstOrDefault(s => s.Id == id) is { } place ? host.At(Path.Combine(place.Folder, name[kind.Length..])) : null;
+        return Storages().FirstOrDefault(s => s.Id == id)?.FileOf(name) is { } file ? host.At(file) : null;
     }
 
     private IEnumerable<string> VmsHere() => Directory.Exists(_configurations)

@@ -9,6 +9,7 @@ internal static class Cluster
     internal static int Pvecm(StandInNode node, string[] words)
     {
         var ring = new Ring(node);
+        if (File.Exists(node.CorosyncStopped)) throw new PveException("Cannot initialize CMAP service", 1);
         switch (words)
         {
             case ["expected", var votes] when int.TryParse(votes, CultureInfo.InvariantCulture, out var number):

@@ -46,6 +46,7 @@ internal sealed class Ring(StandInNode node)
     {
         get
         {
+            if (File.Exists(node.CorosyncStopped)) return false;
             var votes = node.Nodes.Count(n => Silence(n) < node.StandstillMs) + (node.HasWitness ? 1 : 0);
             return votes * 2 > ExpectedVotes;
         }

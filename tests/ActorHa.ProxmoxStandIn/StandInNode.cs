@@ -54,6 +54,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         Directory.CreateDirectory(folder);
         foreach (var node in Nodes) Directory.CreateDirectory(Path.GetDirectoryName(ConfigurationOf("0", node))!);
         Directory.CreateDirectory(Ring);
+        File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
         foreach (var program in (string[])["qm", "pvecm", "ha-manager", "node"])
@@ -62,6 +63,17 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
             File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(script, (UnixFileMode)0b111_101_101);
         }
+    }
+
+    /// <summary>While this file exists, the node's corosync is stopped.</summary>
+    public string CorosyncStopped => Path.Combine(Ring, $"stopped.{Name}");
+
+    /// <summary>The parts of <c>corosync.conf</c> that say who has a vote.</summary>
+    private string Corosync()
+    {
+        var nodes = Nodes.Select((name, i) => $"  node {{\n    name: {name}\n    nodeid: {i + 1}\n    quorum_votes: 1\n  }}\n");
+        var device = HasWitness ? "  device {\n    model: net\n    votes: 1\n  }\n" : "";
+        return $"nodelist {{\n{string.Concat(nodes)}}}\n\nquorum {{\n{device}  provider: corosync_votequorum\n}}\n";
     }
 
     /// <summary>Notes what the real one is not known to do like that.</summary>

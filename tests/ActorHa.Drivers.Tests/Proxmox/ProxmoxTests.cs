@@ -1,9 +1,8 @@
-using System.Diagnostics;
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Tests.Qemu;
 using ActorHa.Ports;
 using ActorHa.Testing;
+using static ActorHa.Drivers.Tests.Proxmox.ProxmoxCalls;
 using static System.Threading.CancellationToken;
 
 namespace ActorHa.Drivers.Tests.Proxmox;
@@ -54,35 +53,14 @@ public sealed class ProxmoxTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task Without_quorum_one_vote_is_enough_only_when_every_other_host_is_proven_off()
-    {
-        await using var cluster = new StandInCluster(hasWitness: false);
-        var (vm, home) = (cluster.Add("hosta"), cluster.Add("hostb"));
-        cluster.CutPower("hosta");
-        var agent = cluster.Agent("hostb", [vm, home], patience: 4);
-        var early = await agent.StartAsync(Order(vm, 7), None);
-        Assert.Equal((false, $"Proxmox keeps the configuration of VM {vm.Id} on hosta: it has no quorum"), (early.Started, early.Detail));
-        early = await agent.StartAsync(Order(home, 7), None);
-        Assert.Equal((false, "Proxmox starts nothing on hostb: it has no quorum"), (early.Started, early.Detail));
-        Assert.DoesNotContain("expect", cluster.Said, StringComparison.Ordinal);
-
-        cluster.Prove(agent, off: "hosta");
-        await StartAsync(agent, home, 8);
-        await StartAsync(agent, vm, 8);
-        await Bench.UntilAsync(() => cluster.StandsOn("hostb", vm.Id));
-        const string Told = "Proxmox has no quorum, and every other host is proven off: it is told to expect one vote\n";
-        Assert.Contains(Told, cluster.Said, StringComparison.Ordinal);
-    }
-
-    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task From_a_node_that_lives_the_configuration_comes_first_and_no_lock_is_touched()
     {
         await using var cluster = new StandInCluster();
         var (free, held) = (cluster.Add("hosta"), cluster.Add("hosta", "lock: backup"));
         var agent = cluster.Agent("hostb", [free, held]);
         var refused = await agent.StartAsync(Order(held, 7), None);
-        Assert.False(refused.Started);
-        Assert.Equal($"Proxmox has locked VM {held.Id} (backup) on hosta, where somebody may be at work on it", refused.Detail);
+        Assert.Equal((false, true), (refused.Started, refused.IsBlocked));
+        Assert.StartsWith($"Proxmox has locked VM {held.Id} (backup), and a task on hosta", refused.Detail, StringComparison.Ordinal);
         Assert.True(cluster.StandsOn("hosta", held.Id));
 
         var started = await StartAsync(agent, free, 8);
@@ -107,12 +85,11 @@ public sealed class ProxmoxTests
         Assert.Equal($"Proxmox has locked VM {half.Id} (create): when it is whole, qm unlock {half.Id}", refused.Detail);
         Assert.Equal(refused.Detail, (await DescribeAsync(agent, half.Vm)).Trouble);
 
-        using (var work = TaskOf("qmsnapshot", home.Id))
+        using (FakeWork.Task("qmsnapshot", home.Id))
         {
             refused = await agent.StartAsync(Order(home, 9), None);
             Assert.StartsWith($"Proxmox has locked VM {home.Id} (snapshot): task UPID:", refused.Detail, StringComparison.Ordinal);
-            work.Kill();
-            await work.WaitForExitAsync();
+            Assert.True(refused.IsBlocked);
         }
         await StartAsync(agent, home, 10);
     }
@@ -157,6 +134,23 @@ public sealed class ProxmoxTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task Onboot_is_not_changed_while_the_list_of_vms_is_not_confirmed()
+    {
+        await using var cluster = new StandInCluster(true, "hostb");
+        var (managed, former) = (cluster.Add("hostb", "onboot: 1"), cluster.Add("hostb", "onboot: 1"));
+        await cluster.Agent("hostb", [managed]).DescribeAsync(None);
+        string OnBoot(string id) => cluster.Call("hostb", "qm", "config", id).Said.Split('\n').Single(l => l.Contains("onboot"));
+
+        // A restarted agent that has read only the beginning of the journal.
+        var restarted = cluster.Agent("hostb", [former], isCurrent: false);
+        await restarted.DescribeAsync(None);
+        Assert.Equal(("onboot: 0", "onboot: 1"), (OnBoot(managed.Id), OnBoot(former.Id)));
+        restarted.Confirm(true);
+        await restarted.DescribeAsync(None);
+        Assert.Equal(("onboot: 1", "onboot: 0"), (OnBoot(managed.Id), OnBoot(former.Id)));
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_vm_is_known_by_its_number_and_never_by_its_name()
     {
         await using var cluster = new StandInCluster(true, "hostb");
@@ -191,49 +185,10 @@ public sealed class ProxmoxTests
         Assert.Equal(0, cluster.Call("hostb", "qm", "stop", vm.Id).Code);
     }
 
-    [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_start_of_an_earlier_life_keeps_a_vm_from_being_given_up()
-    {
-        await using var cluster = new StandInCluster(true, "hostb");
-        var vm = cluster.Add("hostb");
-        var agent = cluster.Agent("hostb", [vm], patience: 0.5);
-        using var start = TaskOf("qmstart", vm.Id);
-        var stopped = await agent.StopAsync(vm.Vm, TimeSpan.Zero, None);
-        Assert.StartsWith("gone, but an earlier order may still take effect: task UPID:", stopped.Detail, StringComparison.Ordinal);
-        Assert.False(stopped.Drained);
-        start.Kill();
-        await start.WaitForExitAsync();
-        Assert.True((await agent.StopAsync(vm.Vm, TimeSpan.Zero, None)).Drained);
-    }
-
-    private static StartOrder Order((VmName Vm, string Id) vm, long epoch) => new(vm.Vm, new Epoch(epoch), vm.Id) { Driver = "proxmox" };
-
-    private static async Task<StartAnswer> StartAsync(HostHypervisor agent, (VmName Vm, string Id) vm, long epoch)
-    {
-        var started = await agent.StartAsync(Order(vm, epoch), None);
-        Assert.True(started.Started, started.Detail);
-        return started;
-    }
-
-    private static async Task<VmDescription> DescribeAsync(HostHypervisor agent, VmName vm) =>
-        (await agent.DescribeAsync(None)).Single(d => d.Vm == vm);
-
-    private static string SurroundingsOf(int pid) => File.ReadAllText($"/proc/{pid}/environ");
-
     /// <summary>A hook as it refuses every start but ours: those have laid down a permit.</summary>
     private static void Guard(StandInCluster cluster)
     {
         var permit = Path.Combine(cluster.Dir, "hostb", "vms", ".permits", "proxmox");
         cluster.Hook("guard", $"[ \"$2\" != pre-start ] || [ \"$(cat {permit}/$1)\" = \"$ACTORHA_EPOCH\" ]");
-    }
-
-    /// <summary>A task of Proxmox's that does not end.</summary>
-    private static Process TaskOf(string kind, string id)
-    {
-        var title = $"task UPID:hostb:0000ABCD:00123456:67654321:{kind}:{id}:root@pam:";
-        var task = Process.Start("bash", ["-c", "exec -a \"$0\" sleep 600", title]);
-        bool IsCalledSo() => File.ReadAllText($"/proc/{task.Id}/cmdline").StartsWith(title, StringComparison.Ordinal);
-        Assert.True(SpinWait.SpinUntil(IsCalledSo, TimeSpan.FromSeconds(10)));
-        return task;
     }
 }

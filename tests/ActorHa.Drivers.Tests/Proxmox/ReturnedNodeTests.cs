@@ -1,9 +1,7 @@
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Tests.Qemu;
-using ActorHa.Ports;
 using ActorHa.Testing;
+using static ActorHa.Drivers.Tests.Proxmox.ProxmoxCalls;
 using static System.Threading.CancellationToken;
 
 namespace ActorHa.Drivers.Tests.Proxmox;
@@ -38,20 +36,6 @@ public sealed class ReturnedNodeTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_start_waits_until_the_node_has_quorum_again()
-    {
-        await using var cluster = new StandInCluster(hasWitness: false);
-        var vm = cluster.Add("hosta");
-        cluster.CutPower("hostb");
-        await Bench.UntilAsync(() => cluster.Call("hosta", "pvecm", "status").Said.EndsWith("No", StringComparison.Ordinal));
-        var start = cluster.Agent("hosta", [vm]).StartAsync(Order(vm, 7), None);
-        await Task.WhenAny(start, Task.Delay(TimeSpan.FromSeconds(1)));
-        Assert.False(start.IsCompleted);
-        cluster.GivePower("hostb");
-        Assert.Equal((true, ""), ((await start).Started, cluster.Said));
-    }
-
-    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task While_the_clusters_files_are_away_a_start_says_so_and_the_next_succeeds()
     {
         await using var cluster = new StandInCluster();
@@ -66,7 +50,7 @@ public sealed class ReturnedNodeTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task What_the_node_starts_by_itself_beside_us_ends_and_the_next_start_is_ours()
+    public async Task A_start_waits_for_one_that_the_node_has_begun_by_itself()
     {
         await using var cluster = new StandInCluster();
         var (asked, held) = Hold(cluster);
@@ -74,12 +58,12 @@ public sealed class ReturnedNodeTests
         var agent = cluster.Agent("hosta", [vm]);
         var other = Task.Run(() => cluster.Call("hosta", "qm", "start", vm.Id));
         await Bench.UntilAsync(() => File.Exists(asked));
-        var ours = agent.StartAsync(Order(vm, 7), None);
-        // It waits for the other's lock.
-        await Bench.UntilAsync(() => PveWork.Now().Count(w => w.IsOrderFor(vm.Id) && w.IsAbout(vm.Id)) == 2);
+        var ours = await agent.StartAsync(Order(vm, 7), None);
+        Assert.Equal((false, true), (ours.Started, ours.IsBlocked));
         File.Delete(held);
         Assert.Equal(0, (await other).Code);
-        Assert.Equal((false, $"VM {vm.Id} already running: killed"), ((await ours).Started, (await ours).Detail));
+        Assert.Null(Assert.Single(await agent.FindAsync(None), f => f.Vm == vm.Vm).Epoch);
+        Assert.True((await agent.StopAsync(vm.Vm, TimeSpan.Zero, None)).Drained);
         await StartAsync(agent, vm, 8);
     }
 
@@ -110,14 +94,5 @@ public sealed class ReturnedNodeTests
         var says = $"[ ! -e {held} ] || {{ printf %s $1 >{asked}.new; mv {asked}.new {asked}; }}";
         cluster.Hook("wait", $"{says}\nwhile [ -e {held} ]; do sleep 0.1; done");
         return (asked, held);
-    }
-
-    private static StartOrder Order((VmName Vm, string Id) vm, long epoch) => new(vm.Vm, new Epoch(epoch), vm.Id) { Driver = "proxmox" };
-
-    private static async Task<StartAnswer> StartAsync(HostHypervisor agent, (VmName Vm, string Id) vm, long epoch)
-    {
-        var started = await agent.StartAsync(Order(vm, epoch), None);
-        Assert.True(started.Started, started.Detail);
-        return started;
     }
 }

@@ -68,7 +68,8 @@ internal sealed class StandInCluster : IAsyncDisposable
     }
 
     /// <summary>An agent on a node, which knows these VMs, and of these hosts that they are proven off.</summary>
-    public HostHypervisor Agent(string name, IEnumerable<(VmName Vm, string Id)> vms, string? off = null, double patience = 20)
+    public HostHypervisor Agent(
+        string name, IEnumerable<(VmName Vm, string Id)> vms, string? off = null, double patience = 20, bool isCurrent = true)
     {
         var options = new HypervisorOptions
         {
@@ -82,6 +83,7 @@ internal sealed class StandInCluster : IAsyncDisposable
         var agent = new HostHypervisor(options, HandsRegistry.Make(options), Bench.Kernel);
         Prove(agent, off);
         agent.Know(vms.ToDictionary(vm => vm.Vm, vm => new VmDefinition("proxmox", vm.Id)));
+        if (isCurrent) agent.Confirm(true);
         _agents.Add(agent);
         return agent;
     }
@@ -92,7 +94,8 @@ internal sealed class StandInCluster : IAsyncDisposable
         Qm = Path.Combine(BinOf(name), "qm"),
         Pvecm = Path.Combine(BinOf(name), "pvecm"),
         RuntimeDirectory = NodeOf(name).Run,
-        TouchAfter = TimeSpan.Zero,
+        HostRoot = Path.Combine(Dir, name),
+        FirewallCycle = TimeSpan.FromSeconds(2),
     };
 
     public void Prove(HostHypervisor agent, string? off) => agent.Know(Names.ToDictionary(MemberOf, n => n == off));
@@ -121,6 +124,27 @@ internal sealed class StandInCluster : IAsyncDisposable
         File.WriteAllText(file, $"#!/bin/sh\n{text}\n");
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserExecute);
     }
+
+    /// <summary>Writes one of the cluster's files, such as <c>storage.cfg</c>.</summary>
+    public void Write(string name, string text)
+    {
+        var file = Path.Combine(Dir, "store", "tree", name);
+        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        File.WriteAllText(file, text);
+    }
+
+    /// <summary>Sets the lock in a VM's configuration, or removes it.</summary>
+    public void Lock(string node, string id, string? held)
+    {
+        var file = NodeOf(node).ConfigurationOf(id, node);
+        var others = File.ReadAllLines(file).Where(l => !l.StartsWith("lock: ", StringComparison.Ordinal));
+        File.WriteAllLines($"{file}.new", held is null ? others : others.Prepend($"lock: {held}"));
+        File.Move($"{file}.new", file, overwrite: true);
+    }
+
+    /// <summary>Waits until a node has noticed that it has no quorum.</summary>
+    public Task QuorumLostAsync(string node) =>
+        Bench.UntilAsync(() => Call(node, "pvecm", "status").Said.EndsWith("No", StringComparison.Ordinal));
 
     /// <summary>Moves a configuration from one node to another, as people do.</summary>
     public void Move(string id, string from, string to)

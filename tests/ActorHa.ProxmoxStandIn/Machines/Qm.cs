@@ -78,9 +78,12 @@ internal sealed class Qm(StandInNode node)
     private int CleanUp(string id)
     {
         Thread.Sleep(400);
+        if (!File.Exists(node.ConfigurationOf(id, node.Name))) return 0;
         using var held = new Tasks(node).Lock(id);
         var vm = new Machine(node, id);
-        if (vm.Pid is null) vm.CleanUp();
+        // It cannot tell a new process from the one that is just ending.
+        if (!vm.HasEndedWithin(TimeSpan.FromSeconds(30))) throw new PveException("aborting cleanup, VM is still running after 30 seconds");
+        vm.CleanUp();
         return 0;
     }
 

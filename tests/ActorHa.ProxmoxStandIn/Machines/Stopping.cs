@@ -10,19 +10,17 @@ internal sealed class Stopping(StandInNode node, string id)
     private readonly Machine _vm = new(node, id);
 
     /// <summary>
-    /// Asked to quit, after the time-out to terminate, then killed. Of one that does not run the leftovers are cleared, silently.
+    /// Asked to quit, after the time-out to terminate, then killed. For one that does not run nothing is done.
     /// </summary>
     internal void Stop(Options options)
     {
         MustBeFree(options);
-        if (_vm.Pid is { } pid)
+        if (_vm.Pid is not { } pid) return;
+        _vm.Ask("quit");
+        if (!_vm.HasEndedWithin(Patience(options)))
         {
-            _vm.Ask("quit");
-            if (!_vm.HasEndedWithin(Patience(options)))
-            {
-                Signal("TERM", pid);
-                if (!_vm.HasEndedWithin(KillAfter)) Signal("KILL", pid);
-            }
+            Signal("TERM", pid);
+            if (!_vm.HasEndedWithin(KillAfter)) Signal("KILL", pid);
         }
         _vm.CleanUp();
     }

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -9,17 +7,15 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// back when it leaves. The note of it lies where all hosts read it: the VM may leave from another one.
 /// </summary>
 /// <param name="files">Where the notes lie.</param>
-/// <param name="wait">How long a VM must have been in the cluster, or out of it.</param>
+/// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
 /// <param name="set"><c>qm set ID --onboot</c>; null, or what is wrong.</param>
 /// <param name="say">Hears of each change.</param>
-internal sealed class BootStarts(ClusterFiles files, TimeSpan wait, Func<string, bool, string?> set, Action<string> say)
+internal sealed class BootStarts(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> say)
 {
-    private readonly ConcurrentDictionary<(string Id, bool IsOurs), long> _since = new();
-
     /// <summary>Of a VM in the cluster whose configuration stands here; null, or what a person must do.</summary>
     internal string? Take(string id, VmName vm, VmFile file)
     {
-        if (!file.StartsAtBoot || !IsSettled(id, isOurs: true)) return null;
+        if (!file.StartsAtBoot || numbers.IsManaged(id) != true) return null;
         var note = Path.Combine(files.Notes, id);
         // First: what is noted and not taken is taken the next time.
         Directory.CreateDirectory(files.Notes);
@@ -30,13 +26,13 @@ internal sealed class BootStarts(ClusterFiles files, TimeSpan wait, Func<string,
     }
 
     /// <summary>To VMs that have left the cluster, by the host where their configuration stands.</summary>
-    internal void GiveBack(IReadOnlyDictionary<string, VmName> managed, Func<string, bool> standsHere)
+    internal void GiveBack(Func<string, bool> standsHere)
     {
         if (!Directory.Exists(files.Notes)) return;
         foreach (var note in Directory.EnumerateFiles(files.Notes))
         {
             var id = Path.GetFileName(note);
-            if (managed.ContainsKey(id) || !standsHere(id) || !IsSettled(id, isOurs: false)) continue;
+            if (numbers.IsManaged(id) != false || !standsHere(id)) continue;
             if (set(id, true) is { } why)
             {
                 say($"VM {id} has left ActorHa, and its onboot could not be set to 1 again: {why}");
@@ -45,12 +41,5 @@ internal sealed class BootStarts(ClusterFiles files, TimeSpan wait, Func<string,
             File.Delete(note);
             say($"VM {id} has left ActorHa: its onboot is 1 again");
         }
-    }
-
-    /// <summary>Whether it has been so for long enough.</summary>
-    private bool IsSettled(string id, bool isOurs)
-    {
-        _since.TryRemove((id, !isOurs), out _);
-        return Stopwatch.GetElapsedTime(_since.GetOrAdd((id, isOurs), _ => Stopwatch.GetTimestamp())) >= wait;
     }
 }

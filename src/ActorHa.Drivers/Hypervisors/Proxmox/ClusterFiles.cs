@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -85,6 +86,51 @@ internal sealed class ClusterFiles(string root, MemberName self)
         var resources = Path.Combine(root, "ha", "resources.cfg");
         if (!File.Exists(resources)) return false;
         return File.ReadLines(resources).Any(l => l.Split(':', StringSplitOptions.TrimEntries) is ["vm", var vm] && vm == id);
+    }
+
+    /// <summary>The storages of <c>storage.cfg</c>, by name.</summary>
+    internal IReadOnlyDictionary<string, ProxmoxStorage> Storages() => ProxmoxStorage.ByName(Text("storage.cfg"));
+
+    /// <summary>Whether a replication job copies the VM's local disks to another node. Jobs are named <c>VMID-NUMBER</c>.</summary>
+    internal bool IsReplicated(string id) => Sections("replication.cfg").Any(job => job.Id.Split('-')[0] == id);
+
+    /// <summary>The cluster's <c>corosync.conf</c>; without nodes on a single host.</summary>
+    internal CorosyncFile Corosync() => new(Text("corosync.conf"));
+
+    /// <summary>All nodes of Proxmox's cluster: those that are configured, and those that the running corosync knows.</summary>
+    /// <exception cref="IOException">They cannot be read: nothing is known.</exception>
+    internal List<MemberName> ClusterNodes()
+    {
+        var names = Corosync().Nodes.Select(node => node.Name).ToList();
+        try
+        {
+            using var members = JsonDocument.Parse(Text(".members") is { Length: > 0 } text ? text : "{}");
+            if (members.RootElement.TryGetProperty("nodelist", out var nodes)) names.AddRange(nodes.EnumerateObject().Select(n => n.Name));
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw new IOException($"{root}/.members is not understood: {e.Message}", e);
+        }
+
+        return [.. names.Select(_names.MemberOf).Distinct().Order()];
+    }
+
+    /// <summary>The sections of a file; none where it does not exist.</summary>
+    internal IReadOnlyList<ProxmoxSection> Sections(string name) => ProxmoxSection.Read(Text(name));
+
+    /// <summary>A file's text; empty where it does not exist, as Proxmox reads it.</summary>
+    internal string Text(string name)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(root, name));
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.
+            Nodes();
+            return "";
+        }
     }
 
     /// <summary>Our notes, which all hosts share: one small file for each VM whose <c>onboot</c> we have taken.</summary>

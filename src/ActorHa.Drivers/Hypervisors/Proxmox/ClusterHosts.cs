@@ -16,6 +16,6 @@ internal sealed class ClusterHosts(MemberName self)
     /// <summary>Its life is proven over.</summary>
     internal bool IsOver(MemberName node) => _over.GetValueOrDefault(node);
 
-    /// <summary>We are the last that may live.</summary>
-    internal bool AreAllOthersOver => _over.Count > 1 && _over.All(host => host.Key == self || host.Value);
+    /// <summary>The other hosts that are not proven off.</summary>
+    internal List<MemberName> LivingOthers => [.. _over.Where(host => host.Key != self && !host.Value).Select(host => host.Key).Order()];
 }

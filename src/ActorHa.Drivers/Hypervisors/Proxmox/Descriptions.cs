@@ -11,6 +11,8 @@ internal sealed class Descriptions
 {
     private readonly ClusterFiles _files;
     private readonly VmNumbers _numbers;
+    private readonly ClusterHosts _hosts;
+    private readonly PveQuorum _quorum;
     private readonly MemberName _self;
     private readonly Starts _starts;
     private readonly Homecoming _homecoming;
@@ -21,6 +23,8 @@ internal sealed class Descriptions
     internal Descriptions(
         ClusterFiles files,
         VmNumbers numbers,
+        ClusterHosts hosts,
+        PveQuorum quorum,
         MemberName self,
         Starts starts,
         Homecoming homecoming,
@@ -28,6 +32,7 @@ internal sealed class Descriptions
         Func<string, bool> runsHere)
     {
         (_files, _numbers, _self, _starts, _homecoming, _boots, _runsHere) = (files, numbers, self, starts, homecoming, boots, runsHere);
+        (_hosts, _quorum) = (hosts, quorum);
         _look = new StickyWork<IReadOnlyList<VmDescription>>(Look);
     }
 
@@ -43,8 +48,10 @@ internal sealed class Descriptions
         // On a host without Proxmox there is nothing to look at, and nothing to say.
         if (managed.Count == 0 && !Directory.Exists(_files.Notes)) return [];
         var nodes = _files.Nodes();
-        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes)).ToList();
-        _boots.GiveBack(managed, id => nodes.TryGetValue(id, out var node) && node == _self);
+        var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
+        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes) with { NeedsOthersOff = needsOthersOff }).ToList();
+        if (managed.Count > 0) _quorum.WarnOfTwoVotes();
+        _boots.GiveBack(id => nodes.TryGetValue(id, out var node) && node == _self);
         return told;
     }
 
@@ -52,9 +59,33 @@ internal sealed class Descriptions
     {
         if (!nodes.TryGetValue(id, out var node) || _files.Find(id, node) is not { } file)
             return new VmDescription(vm, 0, null, $"Proxmox has no configuration of VM {id}");
-        if (file.Node != _self && _runsHere(id)) _homecoming.Ask(id);
-        var trouble = _starts.WhyNever(id, file) ?? _homecoming.Trouble(id);
-        if (trouble is null && file.Node == _self) trouble = _boots.Take(id, vm, file);
-        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "");
+        var misplaced = Follow(id, file);
+        var trouble = _starts.WhyNever(id, file) ?? misplaced;
+        // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.
+        var isWritable = file.Node == _self && file.Lock is null && _files.HasQuorum;
+        if (trouble is null && isWritable) trouble = _boots.Take(id, vm, file);
+        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
+        {
+            Disks = ProxmoxDisks.Exclusive(file),
+            LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
+        };
+    }
+
+    /// <summary>Has the configuration follow a VM that runs here; null, or why it does not.</summary>
+    private string? Follow(string id, VmFile file)
+    {
+        var from = file.Node;
+        // A migration moves the file seconds before the source's process ends.
+        if (from == _self || file.IsMigrating || !_runsHere(id))
+        {
+            _homecoming.Forget(id);
+            return null;
+        }
+
+        if (!_hosts.IsOver(from) && !_homecoming.IsAsked(id, from))
+            return $"VM {id} runs on {_self}, but Proxmox has its configuration on {from}, which is running. If the VM has no process "
+                + $"there, move nodes/{_files.NodeOf(from)}/qemu-server/{id}.conf in /etc/pve to the directory of {_self}";
+        _homecoming.Ask(id, from);
+        return _homecoming.Trouble(id);
     }
 }

@@ -6,9 +6,8 @@ using ActorHa.Drivers.Hypervisors.Eyes;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// Brings configurations into this host's directory: so Proxmox, its web interface too, knows whose a VM is. After a node's death writes
-/// stand still for seconds, and where Proxmox's own quorum went with that node they are refused. Then it is told to expect one vote, but
-/// only once every other host is proven off: two that believe to be alone would both write.
+/// Moves configurations into this host's directory, so that Proxmox and its web interface know where a VM runs. After a node's death
+/// writes stall for seconds, and without Proxmox's quorum they are refused.
 /// </summary>
 internal sealed class Homecoming : IDisposable
 {
@@ -21,12 +20,11 @@ internal sealed class Homecoming : IDisposable
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
     private readonly ClusterFiles _files;
-    private readonly ClusterHosts _hosts;
+    private readonly PveQuorum _quorum;
     private readonly MemberName _self;
     private readonly TimeSpan _patience;
-    private readonly Func<string?> _expectOneVote;
     private readonly Action<string> _say;
-    private readonly ConcurrentDictionary<string, string?> _wanted = new();
+    private readonly ConcurrentDictionary<string, Request> _wanted = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly StickyWork<bool> _work;
     private volatile string? _moving;
@@ -34,28 +32,31 @@ internal sealed class Homecoming : IDisposable
     private int _reading;
 
     /// <param name="files">Where they stand.</param>
-    /// <param name="hosts">Of which a proof is known.</param>
+    /// <param name="quorum">Needed for each write.</param>
     /// <param name="self">This host.</param>
     /// <param name="patience">With one that cannot be written.</param>
-    /// <param name="expectOneVote">Has Proxmox believe in a majority of one; null, or what is wrong.</param>
     /// <param name="say">Hears what was done.</param>
-    internal Homecoming(
-        ClusterFiles files, ClusterHosts hosts, MemberName self, TimeSpan patience, Func<string?> expectOneVote, Action<string> say)
+    internal Homecoming(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan patience, Action<string> say)
     {
-        (_files, _hosts, _self, _patience, _expectOneVote, _say) = (files, hosts, self, patience, expectOneVote, say);
+        (_files, _quorum, _self, _patience, _say) = (files, quorum, self, patience, say);
         _work = new StickyWork<bool>(BringAll);
     }
 
     /// <summary>Why a VM's configuration could not be brought here yet; null where nothing is known against it.</summary>
-    internal string? Trouble(string id) => _wanted.GetValueOrDefault(id);
+    internal string? Trouble(string id) => _wanted.GetValueOrDefault(id)?.Trouble;
 
     /// <summary>Whether one is being moved at this moment: the file system cannot be stopped in it.</summary>
     internal bool IsMoving(string id) => _moving == id;
 
+    /// <summary>Whether it is still to be fetched from that node, which was proven off while the VM ran here.</summary>
+    internal bool IsAsked(string id, MemberName from) => _wanted.GetValueOrDefault(id)?.From == from;
+
     /// <summary>The VM runs here: its configuration follows as soon as it can. Returns at once; asked again, it is tried again.</summary>
-    internal void Ask(string id)
+    /// <param name="id">The VM's number.</param>
+    /// <param name="from">A node that is proven off. The file is taken from no other.</param>
+    internal void Ask(string id, MemberName from)
     {
-        _wanted.TryAdd(id, null);
+        if (!IsAsked(id, from)) _wanted[id] = new Request(from, null);
         _ = _work.Ask();
     }
 
@@ -79,57 +80,24 @@ internal sealed class Homecoming : IDisposable
 
     /// <summary>Brings one, and waits for it.</summary>
     /// <param name="id">The VM's number.</param>
-    /// <param name="isWanted">Asked before each try.</param>
+    /// <param name="whyNot">Asked before each attempt: the file may have moved or been locked since the last one.</param>
+    /// <param name="cancel">Ends the waiting.</param>
     /// <returns>Null when it stands here, else why not.</returns>
-    internal string? Bring(string id, Func<bool> isWanted)
+    internal StartRefusal? Bring(string id, Func<VmFile, StartRefusal?> whyNot, CancellationToken cancel)
     {
-        var began = Stopwatch.GetTimestamp();
-        var hasAsked = false;
-        while (isWanted())
+        for (var began = Stopwatch.GetTimestamp(); !cancel.IsCancellationRequested; cancel.WaitHandle.WaitOne(Pause))
         {
-            if (_files.Find(id) is not { } file) return $"Proxmox has no configuration of VM {id} any more";
+            if (!_files.KnowsUs) return new StartRefusal($"Proxmox has no node {_self}: members must be named as their nodes");
+            if (_quorum.Ensure(cancel) is { } noQuorum) return noQuorum;
+            if (_files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id} any more");
             if (file.Node == _self) return null;
-            if (!_files.KnowsUs) return $"Proxmox has no node {_self}: members must be named as their nodes";
-            var why = Try(id, file.Node);
-            if (why is null) return null;
-            if (why == NoQuorum) hasAsked = hasAsked || HasGoneAlone();
-            if (Stopwatch.GetElapsedTime(began) > _patience) return $"Proxmox keeps the configuration of VM {id} on {file.Node}: {why}";
-            _closing.Token.WaitHandle.WaitOne(Pause);
+            if (whyNot(file) is { } refused) return refused;
+            if (Try(id, file.Node) is not { } why) return null;
+            if (Stopwatch.GetElapsedTime(began) > _patience)
+                return new StartRefusal($"Proxmox keeps the configuration of VM {id} on {file.Node}: {why}");
         }
 
-        return "it is not wanted any more";
-    }
-
-    /// <summary>
-    /// Waits until Proxmox starts VMs here: it does not without its quorum. A node that comes back finds that within seconds, and a start
-    /// that failed meanwhile would count against the VM.
-    /// </summary>
-    /// <param name="isWanted">Asked before each look.</param>
-    /// <returns>Null when it does, else why not.</returns>
-    internal string? AwaitQuorum(Func<bool> isWanted)
-    {
-        var began = Stopwatch.GetTimestamp();
-        var hasAsked = false;
-        while (!_files.HasQuorum)
-        {
-            if (!isWanted()) return "it is not wanted any more";
-            hasAsked = hasAsked || HasGoneAlone();
-            if (Stopwatch.GetElapsedTime(began) > _patience) return $"Proxmox starts nothing on {_self}: {NoQuorum}";
-            _closing.Token.WaitHandle.WaitOne(Pause);
-        }
-
-        return null;
-    }
-
-    private const string NoQuorum = "it has no quorum";
-
-    /// <summary>Has Proxmox do without the others, where each is proven off; false where one may live.</summary>
-    private bool HasGoneAlone()
-    {
-        if (!_hosts.AreAllOthersOver) return false;
-        var refused = Refused(_expectOneVote());
-        _say($"Proxmox has no quorum, and every other host is proven off: it is told to expect one vote{refused}");
-        return true;
+        return StartRefusal.Cancelled;
     }
 
     private string? Try(string id, MemberName from)
@@ -143,7 +111,7 @@ internal sealed class Homecoming : IDisposable
         }
         catch (UnauthorizedAccessException)
         {
-            return NoQuorum;
+            return "it has no quorum";
         }
         catch (IOException e)
         {
@@ -156,30 +124,36 @@ internal sealed class Homecoming : IDisposable
         }
     }
 
-    private static string Refused(string? why) => why is null ? "" : $", and refuses: {why}";
-
     private bool BringAll()
     {
         while (!_closing.IsCancellationRequested && IsBeingRead) _closing.Token.WaitHandle.WaitOne(Pause);
-        foreach (var id in _wanted.Keys)
+        foreach (var (id, request) in _wanted)
         {
             string? why;
             try
             {
-                why = Bring(id, () => _wanted.ContainsKey(id) && !_closing.IsCancellationRequested);
+                why = Bring(id, file => WhyNotInBackground(id, file), _closing.Token)?.Why;
             }
             catch (IOException e)
             {
                 why = e.Message;
             }
             if (why is null) _wanted.TryRemove(id, out _);
-            else if (_wanted.TryGetValue(id, out var before)) _wanted.TryUpdate(id, why, before);
+            else _wanted.TryUpdate(id, request with { Trouble = why }, request);
         }
         return true;
+    }
+
+    private StartRefusal? WhyNotInBackground(string id, VmFile file)
+    {
+        if (!IsAsked(id, file.Node)) return StartRefusal.Cancelled;
+        return file.IsMigrating ? new StartRefusal($"Proxmox has locked VM {id} (migrate) on {file.Node}") : null;
     }
 
     private bool IsBeingRead => Volatile.Read(ref _reading) > 0 || Stopwatch.GetElapsedTime(Volatile.Read(ref _read)) < Quiet;
 
     /// <summary>Nothing further is begun.</summary>
     public void Dispose() => _closing.Cancel();
+
+    private sealed record Request(MemberName From, string? Trouble);
 }

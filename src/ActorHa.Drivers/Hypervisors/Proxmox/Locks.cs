@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -6,12 +7,14 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// Locks in a VM's configuration: somebody works on it there, or did until its node died. Those that mean no half-made VM are taken away
 /// once nobody can be at work any more; Proxmox's own HA removes the same ones after a fence.
 /// </summary>
-/// <param name="self">This host.</param>
-/// <param name="work">What Proxmox is at on this host; waits for it.</param>
+/// <param name="worker">What works on a VM on this host; null where nothing does.</param>
 /// <param name="unlock"><c>qm unlock</c>; null, or what is wrong.</param>
+/// <param name="timeout">How long a start waits for <c>qm cleanup</c>.</param>
 /// <param name="say">Hears of each that was removed.</param>
-internal sealed class Locks(MemberName self, Func<List<PveWork>> work, Func<string, string?> unlock, Action<string> say)
+internal sealed class Locks(Func<string, VmFile, PveWork?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> say)
 {
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
     private static readonly string[] Harmless =
         ["backup", "mounted", "migrate", "clone", "rollback", "snapshot", "snapshot-delete", "suspending", "suspended"];
 
@@ -20,18 +23,49 @@ internal sealed class Locks(MemberName self, Func<List<PveWork>> work, Func<stri
 
     internal static string WayOut(string id, string held) => $"Proxmox has locked VM {id} ({held}): when it is whole, qm unlock {id}";
 
-    /// <summary>Removes a lock from a configuration that stands here; null, or why it stays.</summary>
-    /// <param name="id">The VM's number.</param>
-    /// <param name="held">The lock.</param>
-    /// <param name="left">The node that held it, and is proven off; null where it was this one.</param>
-    internal string? Remove(string id, string held, MemberName? left)
+    /// <summary>Whether an error of <c>qm</c> means that another task has the VM.</summary>
+    internal static bool SaysLocked(string error) =>
+        error.Contains("VM is locked (", StringComparison.Ordinal) || error.Contains("can't lock file", StringComparison.Ordinal);
+
+    /// <summary>A lock on a living node. That of a hibernated VM has no worker and never ends by itself, so it is a failure.</summary>
+    internal static StartRefusal HeldElsewhere(string id, string held, MemberName node) =>
+        new($"Proxmox has locked VM {id} ({held}), and a task on {node} may be working on it. If none is: qm unlock {id}")
+        {
+            IsBlocked = held != "suspended",
+        };
+
+    /// <summary>
+    /// Null when nothing on this host works on the VM. Waits only for <c>qm cleanup</c>, which follows each end of a VM: it would take the
+    /// new process for the old one and hold the VM's lock for 30 s.
+    /// </summary>
+    internal StartRefusal? AwaitIdle(string id, VmFile file, CancellationToken cancel)
     {
-        if (NeedsAPerson(held)) return WayOut(id, held);
-        // What works on another node would be seen only there.
-        var at = left is null ? work().Find(w => w.IsAbout(id)) : null;
-        if (at is not null) return $"Proxmox has locked VM {id} ({held}): {at} is at work on it";
-        if (unlock(id) is { } why) return $"Proxmox has locked VM {id} ({held}), and does not unlock it: {why}";
-        say($"VM {id} was locked ({held}) by {left ?? self}, where nobody works on it any more: unlocked");
+        for (var began = Stopwatch.GetTimestamp(); worker(id, file) is { } work; cancel.WaitHandle.WaitOne(Pause))
+        {
+            if (cancel.IsCancellationRequested) return StartRefusal.Cancelled;
+            if (!work.IsCleanup(id) || Stopwatch.GetElapsedTime(began) > timeout) return Busy(id, file, work);
+        }
+
         return null;
+    }
+
+    /// <summary>Removes the lock from a configuration that stands here; null, or why it stays.</summary>
+    /// <param name="id">The VM's number.</param>
+    /// <param name="file">Its configuration.</param>
+    /// <param name="holder">The node that set the lock: this one, or one that is proven off.</param>
+    internal StartRefusal? Remove(string id, VmFile file, MemberName holder)
+    {
+        if (file.Lock is not { } held) return null;
+        if (worker(id, file) is { } work) return Busy(id, file, work);
+        if (NeedsAPerson(held)) return new StartRefusal(WayOut(id, held));
+        if (unlock(id) is { } why) return new StartRefusal($"Proxmox has locked VM {id} ({held}), and does not unlock it: {why}");
+        say($"VM {id} was locked ({held}) by {holder}, where nobody works on it any more: unlocked");
+        return null;
+    }
+
+    private static StartRefusal Busy(string id, VmFile file, PveWork work)
+    {
+        var why = file.Lock is { } held ? $"Proxmox has locked VM {id} ({held})" : $"Proxmox is busy with VM {id}";
+        return new StartRefusal($"{why}: {work} is working on it") { IsBlocked = true };
     }
 }

@@ -21,6 +21,9 @@ internal sealed class ProxmoxHands : IHands
     /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
     private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
 
+    /// <summary>A restart waits no longer to learn that its VM was not migrated.</summary>
+    private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(0.5);
+
     /// <summary>A VM that was found so lately runs: searches come every few seconds.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
 
@@ -36,7 +39,10 @@ internal sealed class ProxmoxHands : IHands
     private readonly Starts _ways;
     private readonly Descriptions _descriptions;
     private readonly Search<PveWork> _work;
-    private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _cleanups = new();
+    private readonly PveQuorum _quorum;
+    private readonly Locks _locks;
+    private readonly Prerequisites _prerequisites;
+    private readonly ConcurrentDictionary<string, StickyWork<VmFile?>> _readers = new();
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
     private CalledStart _starts = null!;
@@ -53,13 +59,15 @@ internal sealed class ProxmoxHands : IHands
         _work = new Search<PveWork>(PveWork.Now, () => PveWork.OfPerl(ProcessTable.ReadFile), _options.Patience);
         _programs = new PveProgram(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
         _claims = new Claims(_numbers);
-        _homecoming = new Homecoming(_files, _hosts, _self, _options.WritePatience, ExpectOneVote, options.Say);
+        _quorum = new PveQuorum(_files, _hosts, _self, _options.WritePatience, Pvecm, options.Say);
+        _homecoming = new Homecoming(_files, _quorum, _self, _options.WritePatience, options.Say);
         // Asked on a start's own thread.
-        List<PveWork> Work() => WorkAsync(CancellationToken.None).GetAwaiter().GetResult();
-        var locks = new Locks(_self, Work, id => Call("unlock", id), options.Say);
-        _ways = new Starts(_files, _hosts, _self, _homecoming, locks, options.Say);
-        var boots = new BootStarts(_files, _options.TouchAfter, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
-        _descriptions = new Descriptions(_files, _numbers, _self, _ways, _homecoming, boots, RunsHere);
+        PveWork? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
+        _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
+        _ways = new Starts(_files, _hosts, _self, _homecoming, _quorum, _locks, new VmNetwork(_files, _options), options.Say);
+        var boots = new BootStarts(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
+        _descriptions = new Descriptions(_files, _numbers, _hosts, _quorum, _self, _ways, _homecoming, boots, RunsHere);
+        _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
     }
 
     /// <inheritdoc/>
@@ -76,6 +84,9 @@ internal sealed class ProxmoxHands : IHands
     public void Know(IReadOnlyDictionary<VmName, string> definitions) => _numbers.Know(definitions);
 
     /// <inheritdoc/>
+    public void Confirm(bool isCurrent) => _numbers.Confirm(isCurrent);
+
+    /// <inheritdoc/>
     public void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts) => _hosts.Know(hosts);
 
     /// <inheritdoc/>
@@ -90,17 +101,23 @@ internal sealed class ProxmoxHands : IHands
     }
 
     /// <inheritdoc/>
-    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn) =>
-        _starts.RunAsync(order, () => Start(order, mayGoOn), mayGoOn);
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    {
+        StartRefusal? refusal = null;
+        var answer = await _starts.RunAsync(order, () => (refusal = Start(order, mayGoOn))?.Why, mayGoOn);
+        if (answer.Started || refusal is not { } why) return answer;
+        return answer with { IsBlocked = answer.IsBlocked || why.IsBlocked, MayHaveMoved = why.MayHaveMoved };
+    }
 
-    private string? Start(StartOrder order, CancellationToken mayGoOn)
+    private StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
     {
         var id = order.Definition;
-        if (!id.All(char.IsAsciiDigit)) return $"'{id}' is no VM's number";
+        if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is no VM's number");
         using var permit = _permits.Lay(Name, id, order.Epoch);
         // A start that is called off while it hangs is refused by the hook, should it ever go on.
         using var revoked = mayGoOn.Register(permit.Dispose);
-        var why = _ways.Start(id, words => Start(order, ["start", id, .. words]), mayGoOn);
+        CancelReboot(id);
+        var why = _ways.Start(new StartRequest(id, order.ClearHosts, words => Start(order, ["start", id, .. words]), mayGoOn));
         if (why is null) _here[id] = Stopwatch.GetTimestamp();
         return why;
     }
@@ -151,6 +168,24 @@ internal sealed class ProxmoxHands : IHands
     }
 
     /// <inheritdoc/>
+    public async Task<bool> MayHaveMovedAsync(VmProcess process)
+    {
+        if (process.Id is not { } id) return true;
+        try
+        {
+            // Tasks first: a migration that ends between the two looks has moved the file by then.
+            var work = await WorkAsync(CancellationToken.None).WaitAsync(MovedTimeout);
+            if (work.Exists(w => w.IsMigrationOf(id))) return true;
+            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { IsMigrating: false } file) return true;
+            return file.Node != _self && !_hosts.IsOver(file.Node);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return true;
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
         foreach (var id in _numbers.IdsOf(vm))
@@ -163,12 +198,21 @@ internal sealed class ProxmoxHands : IHands
         _here.TryRemove(id, out _);
         _homecoming.Forget(id);
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
-        if (await WhyOrderedAsync(id, cancel) is { } ordered) return ordered;
+        // People have started it for themselves since it was taken out of the cluster.
+        if (IsOthers(id) && await _eyes.FindAsync(vm, cancel) is null)
+        {
+            _numbers.Settled(id);
+            return null;
+        }
+
+        var file = await TryReadAsync(id, cancel);
+        if (file?.Node == _self) await AwaitCleanupAsync(id, cancel);
+        if (await WhyBusyAsync(id, file, cancel) is { } busy) return busy;
         // The last act of a start may have been the VM's process.
         if (await _eyes.FindAsync(vm, cancel) is { } late) return $"an earlier start has just taken effect: pid {late.Process.Pid}";
         if (_homecoming.IsMoving(id)) return "its configuration is just being moved here";
-        if (await CleanUpAsync(id, cancel) is { } unclean) return unclean;
         if (HelpersOf(id) is { Length: > 0 } helpers) return $"its helpers are still there: pid {string.Join(", ", helpers)}";
+        if (file?.Node == _self) await RemoveStaleLockAsync(id, file, cancel);
         _numbers.Settled(id);
         return null;
     }
@@ -185,34 +229,70 @@ internal sealed class ProxmoxHands : IHands
         }
     }
 
-    /// <summary>
-    /// Orders that Proxmox is still at, also those of an agent before this one: a start may bring the VM back, and a late press of the
-    /// power button would end its next life.
-    /// </summary>
-    private async Task<string?> WhyOrderedAsync(string id, CancellationToken cancel)
+    private async Task<PveWork?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
     {
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain, cancel))
-        {
-            if ((await WorkAsync(cancel)).Find(w => w.IsOrderFor(id)) is not { } order) return null;
-            if (Stopwatch.GetElapsedTime(began) > _options.Patience) return $"an earlier order may still take effect: {order}";
-        }
+        // Where the configuration cannot be read, any backup job may hold its lock.
+        var held = file is null ? "backup" : file.Lock;
+        var workers = (await WorkAsync(cancel)).FindAll(w => w.IsAbout(id, held));
+        return workers.Find(w => !w.IsCleanup(id)) ?? workers.FirstOrDefault();
     }
 
     /// <summary>
-    /// Has Proxmox let go of its disks and sockets. What it refuses is no matter of safety: the process is gone, its images are flushed.
+    /// Whatever Proxmox is doing with the VM, for whomever: a rollback, a reboot or a backup may start it again, and a late press of the
+    /// power button would end its next run.
     /// </summary>
-    private async Task<string?> CleanUpAsync(string id, CancellationToken cancel)
+    private async Task<string?> WhyBusyAsync(string id, VmFile? file, CancellationToken cancel)
     {
-        // The file stays behind when a VM is killed; where there is none Proxmox has cleared up itself, or never had the VM here.
-        var last = PidFileOf(id);
-        if (last is null && !_cleanups.ContainsKey(id)) return null;
-        // People have started it for themselves since it was taken out of the cluster.
-        if (last is { } pid && Claims.IsVm(pid, id)) return null;
-        var cleanup = _cleanups.GetOrAdd(id, _ => _programs.RunAsync(_options.Qm, $"{id}.stop", ["stop", id], []));
-        await Task.WhenAny(cleanup, Task.Delay(_options.Patience, cancel));
-        if (!cleanup.IsCompleted) return $"qm stop {id} has not ended";
-        _cleanups.TryRemove(id, out _);
-        return null;
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain, cancel))
+        {
+            CancelReboot(id);
+            if (await WorkerAsync(id, file, cancel) is not { } work) return null;
+            if (Stopwatch.GetElapsedTime(began) > _options.Patience) return $"a task of Proxmox may still start it: {work}";
+        }
+    }
+
+    /// <summary><c>qm reboot</c> leaves this file for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet.</summary>
+    private void CancelReboot(string id)
+    {
+        var request = Path.Combine(_options.RuntimeDirectory, $"{id}.reboot");
+        if (File.Exists(request)) File.Delete(request);
+    }
+
+    /// <summary>
+    /// Gives <c>qm cleanup</c> time to begin. It deactivates the VM's volumes and removes the pid file, but only while the configuration
+    /// is still here.
+    /// </summary>
+    private async Task AwaitCleanupAsync(string id, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain, cancel))
+            if (PidFileOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
+    }
+
+    /// <summary>Only this host can see that a lock has no worker. The next host would wait for one that does not exist.</summary>
+    private async Task RemoveStaleLockAsync(string id, VmFile file, CancellationToken cancel)
+    {
+        // A migration's task may run on the other node, and a hibernated VM keeps its lock until it starts.
+        if (file.Lock is null or "migrate" or "suspended") return;
+        if (await TryReadAsync(id, cancel) is not { } now || now.Lock != file.Lock) return;
+        await Task.Factory.StartNew(() => _locks.Remove(id, now, _self), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    private bool IsOthers(string id) => PidFileOf(id) is { } pid && Claims.IsVm(pid, id) && _numbers.VmOf(id, pid) is null;
+
+    /// <summary>On a thread of its own: the cluster's file system may hang.</summary>
+    private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new StickyWork<VmFile?>(() => _files.Find(id))).Ask();
+
+    /// <summary>A stop must finish without the cluster's file system, too.</summary>
+    private async Task<VmFile?> TryReadAsync(string id, CancellationToken cancel)
+    {
+        try
+        {
+            return await ReadAsync(id).WaitAsync(_options.Patience / 4, cancel);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
@@ -231,6 +311,22 @@ internal sealed class ProxmoxHands : IHands
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _descriptions.AskAsync(_options.Patience, cancel);
+
+    /// <inheritdoc/>
+    public string Lacks(VmName vm, string definition)
+    {
+        try
+        {
+            // A configuration that is missing is missing everywhere, and the VM's description says so.
+            if (_files.Find(definition) is not { } file) return "";
+            if (!_files.KnowsUs) return $"a Proxmox node named {_self}";
+            return string.Join(", ", _prerequisites.Missing(definition, file).Append(_quorum.Lack()).OfType<string>());
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"readable configuration files ({e.Message})";
+        }
+    }
 
     /// <summary>
     /// Only a start of ours says whose a VM is: one that Proxmox moves has two processes, and its configuration follows by itself.
@@ -253,7 +349,15 @@ internal sealed class ProxmoxHands : IHands
         return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
     }
 
-    private string? ExpectOneVote() => Bounded(() => _programs.RunAsync(_options.Pvecm, "expected", ["expected", "1"], []));
+    /// <summary>Starts that lack quorum ask at the same time, and share one call.</summary>
+    private string? Pvecm(string[] words) => Bounded(() =>
+    {
+        lock (_calls)
+        {
+            if (_calls.TryGetValue(words[0], out var last) && !last.IsCompleted) return last;
+            return _calls[words[0]] = _programs.RunAsync(_options.Pvecm, words[0], words, []);
+        }
+    });
 
     /// <summary>A short call about one VM. While one hangs it is not waited for again: others' VMs are next.</summary>
     private string? Call(string command, string id, params string[] words)

@@ -24,11 +24,11 @@ public sealed record ProxmoxOptions
     /// <summary>Patience with any other call. Proxmox waits for ten seconds itself where another is at work on the VM.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// How long a VM must have been in the cluster's configuration, or out of it, before its <c>onboot</c> is touched: an agent that starts
-    /// reads configurations of the past first.
-    /// </summary>
-    public TimeSpan TouchAfter { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>Within this time the firewall has loaded the rules of a VM that came to its node: it looks every 10 s.</summary>
+    internal TimeSpan FirewallCycle { get; init; } = TimeSpan.FromSeconds(11);
+
+    /// <summary>The root of the host's file system; empty except in tests.</summary>
+    internal string HostRoot { get; init; } = "";
 
     /// <summary>Where Proxmox keeps a pid file for each QEMU process.</summary>
     internal string RuntimeDirectory { get; init; } = "/run/qemu-server";

@@ -12,7 +12,12 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="Words">What it says.</param>
 internal sealed record PveWork(int Pid, IReadOnlyList<string> Words)
 {
-    private static readonly string[] Orders = ["start", "shutdown", "stop"];
+    /// <summary>Tasks that only show a console. They last as long as somebody watches.</summary>
+    private static readonly string[] Consoles = ["vncproxy", "termproxy", "spiceproxy"];
+
+    /// <summary>Commands of <c>qm</c> that neither start nor lock a VM. Any other may, also one that a later version adds.</summary>
+    private static readonly string[] Passive =
+        ["status", "config", "pending", "showcmd", "listsnapshot", "terminal", "vncproxy", "monitor", "wait", "agent", "sendkey"];
 
     /// <summary>All of it, now.</summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
@@ -37,30 +42,52 @@ internal sealed record PveWork(int Pid, IReadOnlyList<string> Words)
 
     private static bool MayBe(ReadOnlySpan<byte> line) => line.StartsWith("task UPID:"u8) || line.IndexOf("qm\0"u8) >= 0;
 
-    /// <summary>Whether it is an order that may still start this VM, or end what is started next.</summary>
-    internal bool IsOrderFor(string id) => Orders.Any(order => IsTaskOf($"qm{order}", id) || QmWords(order, id) is not null);
-
-    /// <summary>Whether it may hold a lock on this VM: a task about it, or a backup, which may be of all VMs.</summary>
-    internal bool IsAbout(string id)
+    /// <summary>Whether it may start, stop, lock or move this VM.</summary>
+    /// <param name="id">The VM's number.</param>
+    /// <param name="held">The lock in the VM's configuration; null where there is none.</param>
+    internal bool IsAbout(string id, string? held)
     {
-        if (!IsTask || Words[0].Split(':') is not [_, _, _, _, _, var kind, var vm, ..]) return false;
-        return vm == id || kind == "vzdump";
+        if (Task is not var (kind, vm)) return QmCall(id) is [var command, ..] && !Passive.Contains(command);
+        if (kind == "vzdump" && vm.Length == 0) return held == "backup" || IsBackingUp(id);
+        return vm == id && !Consoles.Contains(kind);
     }
+
+    /// <summary>Whether it is the call that cleans up after this VM's process.</summary>
+    internal bool IsCleanup(string id) => QmCall(id) is ["cleanup", ..];
+
+    /// <summary>Whether it migrates this VM, to another node or to another cluster.</summary>
+    internal bool IsMigrationOf(string id) => Task == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
 
     /// <summary>
     /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.
     /// </summary>
-    internal bool? GuestShutDown(string id) => QmWords("cleanup", id) is [_, var guest, ..] ? guest == "1" : null;
+    internal bool? GuestShutDown(string id) => QmCall(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
 
-    private bool IsTask => Words[0].StartsWith("task UPID:", StringComparison.Ordinal);
+    private (string Kind, string Vm)? Task =>
+        Words[0].Split(':') is ["task UPID", _, _, _, _, var kind, var vm, ..] ? (kind, vm) : null;
 
-    private bool IsTaskOf(string kind, string id) => IsTask && Words[0].Contains($":{kind}:{id}:", StringComparison.Ordinal);
+    /// <summary>
+    /// A backup job of several guests names none of them, and may run for hours. It has the log of the current guest open, until after it
+    /// has removed the lock and started that guest again.
+    /// </summary>
+    private bool IsBackingUp(string id)
+    {
+        try
+        {
+            var open = Directory.EnumerateFileSystemEntries($"/proc/{Pid}/fd").Select(fd => new FileInfo(fd).LinkTarget);
+            return open.Any(file => Path.GetFileName(file) == $"qemu-{id}.log");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return Directory.Exists($"/proc/{Pid}");
+        }
+    }
 
-    /// <summary>What follows <c>qm COMMAND ID</c>; null where it is another command.</summary>
-    private string[]? QmWords(string command, string id)
+    /// <summary>The arguments of <c>qm COMMAND ID …</c>; null where it is another program, or about another VM.</summary>
+    private string[]? QmCall(string id)
     {
         for (var i = 0; i + 2 < Words.Count; i++)
-            if (Path.GetFileName(Words[i]) == "qm" && Words[i + 1] == command && Words[i + 2] == id) return [.. Words.Skip(i + 3)];
+            if (Path.GetFileName(Words[i]) == "qm" && Words[i + 2] == id) return [.. Words.Skip(i + 1)];
         return null;
     }
 

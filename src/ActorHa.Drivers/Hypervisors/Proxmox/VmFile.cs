@@ -1,8 +1,19 @@
 using System.Globalization;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>A numbered setting of a VM, such as <c>net0</c>.</summary>
+/// <param name="Key">Its key.</param>
+/// <param name="Value">Its value.</param>
+/// <param name="IsPending">It takes effect at the next start.</param>
+internal sealed record VmSetting(string Key, ProxmoxValue Value, bool IsPending)
+{
+    /// <summary>Its name in messages.</summary>
+    internal string Label => IsPending ? $"pending {Key}" : Key;
+}
 
 /// <summary>
 /// A VM's configuration file: <c>key: value</c> lines. Sections follow for changes that wait for the next start, and for snapshots; what
@@ -42,6 +53,16 @@ internal sealed class VmFile
     /// <summary>Who works on it, or did when its node died; null = nobody.</summary>
     internal string? Lock => _now.GetValueOrDefault("lock");
 
+    /// <summary>A migration is running, or was broken off.</summary>
+    internal bool IsMigrating => Lock == "migrate";
+
+    /// <summary>The drives that it has now or gets at its next start.</summary>
+    internal IEnumerable<Drive> AllDrives =>
+        Numbered(_now, false, Drive.Kinds).Concat(Numbered(_next, true, Drive.Kinds)).Select(s => new Drive(s)).DistinctBy(d => d.Identity);
+
+    /// <summary>The drives that its next start opens.</summary>
+    internal IEnumerable<Drive> NextDrives => Next(Drive.Kinds).Select(s => new Drive(s));
+
     /// <summary>It is there to be copied, and never runs.</summary>
     internal bool IsTemplate => _now.GetValueOrDefault("template") == "1";
 
@@ -69,6 +90,20 @@ internal sealed class VmFile
             return guest + LibvirtDomain.ProcessMb(guest);
         }
     }
+
+    /// <summary>The numbered settings of these kinds as its next start has them, with the pending changes applied.</summary>
+    internal IEnumerable<VmSetting> Next(params string[] kinds) =>
+        Numbered(_now, false, kinds).Where(s => !_next.ContainsKey(s.Key) && !IsDeleted(s.Key)).Concat(Numbered(_next, true, kinds));
+
+    /// <summary>A setting as its next start has it; null where there is none.</summary>
+    internal string? NextValue(string key) => _next.GetValueOrDefault(key) ?? (IsDeleted(key) ? null : _now.GetValueOrDefault(key));
+
+    /// <summary>A forced deletion is written <c>!scsi1</c>.</summary>
+    private bool IsDeleted(string key) => ProxmoxValue.List(_next.GetValueOrDefault("delete", "")).Any(k => k.TrimStart('!') == key);
+
+    private static IEnumerable<VmSetting> Numbered(Dictionary<string, string> section, bool isPending, string[] kinds) => section
+        .Where(s => s.Key.TrimEnd([.. "0123456789"]) is var kind && kind != s.Key && kinds.Contains(kind))
+        .Select(s => new VmSetting(s.Key, new ProxmoxValue(s.Value), isPending));
 
     private static bool IsPulledCable(KeyValuePair<string, string> entry) =>
         entry.Key.StartsWith("net", StringComparison.Ordinal) && entry.Value.Split(',').Contains("link_down=1");

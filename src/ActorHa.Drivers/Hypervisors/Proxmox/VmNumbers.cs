@@ -12,6 +12,7 @@ internal sealed class VmNumbers(Func<string, int?> runs)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (VmName Vm, int Pid)> _leaving = [];
     private Dictionary<string, VmName> _managed = [];
+    private bool _isCurrent;
 
     /// <summary>The VMs that the cluster manages, by their numbers.</summary>
     internal IReadOnlyDictionary<string, VmName> Managed
@@ -31,6 +32,18 @@ internal sealed class VmNumbers(Func<string, int?> runs)
             foreach (var (id, vm) in before)
                 if (!_managed.ContainsKey(id) && runs(id) is { } pid) _leaving[id] = (vm, pid);
         }
+    }
+
+    /// <summary>See <see cref="Ports.IKnowsVms.Confirm"/>.</summary>
+    internal void Confirm(bool isCurrent)
+    {
+        lock (_gate) _isCurrent = isCurrent;
+    }
+
+    /// <summary>Whether the cluster manages a VM; null while the list may be out of date.</summary>
+    internal bool? IsManaged(string id)
+    {
+        lock (_gate) return _isCurrent ? _managed.ContainsKey(id) : null;
     }
 
     /// <summary>Whose process that is; null where it is none of the cluster's VMs.</summary>

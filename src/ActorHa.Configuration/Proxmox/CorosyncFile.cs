@@ -1,0 +1,74 @@
+using System.Text.RegularExpressions;
+
+namespace ActorHa.Configuration.Proxmox;
+
+/// <summary>A node in <c>corosync.conf</c>.</summary>
+/// <param name="Name">Its name; its first address where it has none.</param>
+/// <param name="Line">The line where its block begins, from 1.</param>
+/// <param name="Links">Its addresses, in the order of the file.</param>
+public sealed record CorosyncMember(string Name, int Line, IReadOnlyList<string> Links);
+
+/// <summary>What <c>corosync.conf</c> says of a Proxmox VE cluster: its name, its nodes and where its votes come from.</summary>
+public sealed partial class CorosyncFile
+{
+    private readonly List<(int Line, List<(string Key, string Value)> Settings)> _nodes = [];
+    private bool _hasDevice;
+    private bool _isTwoNode;
+
+    /// <summary>Parses any text.</summary>
+    public CorosyncFile(string text)
+    {
+        var blocks = new Stack<string>();
+        var number = 0;
+        foreach (var line in text.Split('\n'))
+        {
+            number++;
+            var block = blocks.TryPeek(out var open) ? open : "";
+            if (Block().Match(line) is { Success: true } begin)
+            {
+                blocks.Push(begin.Groups[1].Value);
+                if (blocks.Peek() == "node") _nodes.Add((number, []));
+                _hasDevice |= (block, blocks.Peek()) == ("quorum", "device");
+            }
+            else if (line.Trim() == "}") blocks.TryPop(out _);
+            else if (Setting().Match(line) is { Success: true } setting)
+                Read(block, setting.Groups[1].Value, setting.Groups[2].Value, number);
+        }
+
+        Nodes = [.. _nodes.Select(node => Member(node.Line, node.Settings))];
+    }
+
+    /// <summary>The cluster's name; null where the file has none.</summary>
+    public string? Name { get; private set; }
+
+    /// <summary>The line of the name.</summary>
+    public int NameLine { get; private set; }
+
+    /// <summary>All nodes. A node that was removed keeps its directory in <c>/etc/pve</c>, but is not listed here.</summary>
+    public IReadOnlyList<CorosyncMember> Nodes { get; }
+
+    /// <summary>Two nodes and no QDevice: when either is off, the other has no quorum.</summary>
+    public bool NeedsBothNodes => Nodes.Count == 2 && !_hasDevice && !_isTwoNode;
+
+    private void Read(string block, string key, string value, int line)
+    {
+        if ((block, key) == ("totem", "cluster_name")) (Name, NameLine) = (value, line);
+        if ((block, key) == ("quorum", "two_node")) _isTwoNode = value == "1";
+        if (block == "node") _nodes[^1].Settings.Add((key, value));
+    }
+
+    private static CorosyncMember Member(int line, List<(string Key, string Value)> settings)
+    {
+        List<string> links = [.. settings.Where(s => Link().IsMatch(s.Key)).Select(s => s.Value)];
+        return new CorosyncMember(settings.FindLast(s => s.Key == "name").Value ?? links.FirstOrDefault() ?? "", line, links);
+    }
+
+    [GeneratedRegex(@"^\s*([a-z]+)\s*\{")]
+    private static partial Regex Block();
+
+    [GeneratedRegex(@"^\s*([a-z0-9_]+)\s*:\s*(\S+)\s*$")]
+    private static partial Regex Setting();
+
+    [GeneratedRegex(@"^ring[0-9]_addr\z")]
+    private static partial Regex Link();
+}

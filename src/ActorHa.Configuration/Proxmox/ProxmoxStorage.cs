@@ -1,0 +1,82 @@
+namespace ActorHa.Configuration.Proxmox;
+
+/// <summary>A storage in Proxmox VE's <c>storage.cfg</c>. The driver, the hook and the import all judge storage by this.</summary>
+public sealed class ProxmoxStorage(ProxmoxSection section)
+{
+    /// <summary>Types that Proxmox VE mounts by itself on every node.</summary>
+    private static readonly string[] Mounted = ["nfs", "cifs", "cephfs", "glusterfs"];
+
+    /// <summary>Types that Proxmox VE treats as shared without being told (pve-storage lists them), and older ones.</summary>
+    private static readonly string[] AlwaysShared = [.. Mounted, "rbd", "iscsi", "iscsidirect", "zfs", "drbd", "pbs", "sheepdog", "esxi"];
+
+    /// <summary>Types that only one node can have open. They have no <c>shared</c> option.</summary>
+    private static readonly string[] NeverShared = ["zfspool", "lvmthin"];
+
+    /// <summary>Its name.</summary>
+    public string Id => section.Id;
+
+    /// <summary>Its type, such as <c>nfs</c>.</summary>
+    public string Type => section.Kind;
+
+    /// <summary>Whether all nodes that have it see the same data.</summary>
+    public bool IsShared => AlwaysShared.Contains(Type) || (CanBeMarkedShared && section.Is("shared"));
+
+    /// <summary>Whether <c>shared 1</c> means anything for its type.</summary>
+    public bool CanBeMarkedShared => !NeverShared.Contains(Type);
+
+    /// <summary>Whether it is switched off on all nodes.</summary>
+    public bool IsDisabled => section.Is("disable");
+
+    /// <summary>The nodes that it is restricted to; empty where all have it.</summary>
+    public IReadOnlyList<string> Nodes => section.List("nodes");
+
+    /// <summary>The kinds of content that it takes.</summary>
+    public IReadOnlyList<string> Contents => section.List("content");
+
+    /// <summary>Whether its volumes are plain files below <see cref="Root"/>.</summary>
+    public bool HasFiles => Type is "dir" or "btrfs" || Mounted.Contains(Type);
+
+    /// <summary>The path that must be a mount point while it is active; null where there is none.</summary>
+    public string? MountPoint
+    {
+        get
+        {
+            if (Mounted.Contains(Type) || section.Is("is_mountpoint")) return Root;
+            return section["is_mountpoint"] is ['/', ..] path ? path : null;
+        }
+    }
+
+    private string Root => section["path"] ?? $"/mnt/pve/{Id}";
+
+    /// <summary>The directory for one kind of content: <c>images</c>, <c>iso</c> or <c>snippets</c>.</summary>
+    public string FolderOf(string content)
+    {
+        var usual = content == "iso" ? "template/iso" : content;
+        return $"{Root.TrimEnd('/')}/{(new ProxmoxValue(section["content-dirs"] ?? "")[content] ?? usual).Trim('/')}";
+    }
+
+    /// <summary>The file of a volume, given without the storage's name; null where it is no plain file.</summary>
+    public string? FileOf(string volume)
+    {
+        if (!HasFiles) return null;
+        return volume.Split('/') switch
+        {
+            [("iso" or "snippets") and var content, .. var rest] => $"{FolderOf(content)}/{string.Join('/', rest)}",
+            // A linked clone is named after its base image first. Btrfs keeps each image in a subvolume.
+            [.., var owner, var name] when Type != "btrfs" => $"{FolderOf("images")}/{owner}/{name}",
+            _ => null,
+        };
+    }
+
+    /// <summary>The storages that a <c>storage.cfg</c> lists.</summary>
+    public static IReadOnlyList<ProxmoxStorage> Read(string text) =>
+        [.. ProxmoxSection.Read(text).Where(s => s.Kind.Length > 0).Select(s => new ProxmoxStorage(s))];
+
+    /// <summary>The same by name, with <c>local</c>, which Proxmox VE always has.</summary>
+    public static IReadOnlyDictionary<string, ProxmoxStorage> ByName(string text)
+    {
+        var all = new Dictionary<string, ProxmoxStorage>(StringComparer.Ordinal);
+        foreach (var storage in Read("dir: local\n\tpath /var/lib/vz\n").Concat(Read(text))) all[storage.Id] = storage;
+        return all;
+    }
+}

@@ -1,0 +1,42 @@
+using ActorHa.Configuration.Proxmox;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>A disk or CD drive that is attached to a VM.</summary>
+internal sealed class Drive(VmSetting setting)
+{
+    /// <summary>The keys of drives, without their numbers.</summary>
+    internal static readonly string[] Kinds = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
+
+    /// <summary>The volume and its options.</summary>
+    internal ProxmoxValue Value => setting.Value;
+
+    /// <summary>The same for a drive and for a pending change of it that makes no difference to who may write what.</summary>
+    internal (string, string, bool, bool) Identity => (setting.Key, Volume, IsWritable, Value.Is("shared"));
+
+    /// <summary>A volume id (<c>STORAGE:NAME</c>), an absolute path, <c>cdrom</c> for the host's own drive, or <c>none</c>.</summary>
+    internal string Volume => Value.Main("file", "volume");
+
+    /// <summary>The storage of its volume; null where it has none.</summary>
+    internal string? Storage => !IsPath && Volume.Split(':', 2) is [var storage, _] ? storage : null;
+
+    /// <summary>A file or device that no storage manages.</summary>
+    internal bool IsPath => Volume.StartsWith('/');
+
+    /// <summary>The cloud-init image, which Proxmox VE writes again at each ordinary start.</summary>
+    internal bool IsCloudInit => Path.GetFileNameWithoutExtension(Volume).EndsWith("-cloudinit", StringComparison.Ordinal);
+
+    /// <summary>Whether the guest can write to it.</summary>
+    internal bool IsWritable
+    {
+        get
+        {
+            if (Value["media"] == "cdrom" || IsCloudInit) return false;
+            if (Value.Is("ro")) return false;
+            return IsPath || Storage is not null;
+        }
+    }
+
+    /// <summary>Its name in messages.</summary>
+    internal string Label => setting.Label;
+}

@@ -1,0 +1,133 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// What a VM would lack at its next start on this host, pending changes included. It reads small files and asks whether paths exist.
+/// Volumes on block storage (LVM, Ceph RBD, iSCSI, DRBD) are not looked for: only their own tools can list them.
+/// </summary>
+/// <param name="files">Proxmox VE's configuration.</param>
+/// <param name="self">This host.</param>
+/// <param name="root">The root of this host's file system; empty except in tests.</param>
+internal sealed class Prerequisites(ClusterFiles files, MemberName self, string root)
+{
+    /// <summary>Everything that is missing, each named once.</summary>
+    /// <exception cref="IOException">The cluster's files cannot be read.</exception>
+    internal IEnumerable<string> Missing(string id, VmFile file)
+    {
+        var storages = files.Storages();
+        IEnumerable<string?> missing =
+        [
+            .. file.NextDrives.Select(drive => OfDrive(drive, file, storages)),
+            .. Scripts(id, file, storages),
+            .. file.Next("net").Select(OfNetworkCard),
+            .. file.Next("hostpci").Select(OfPciDevice),
+            .. file.Next("usb").Select(OfUsbDevice),
+            .. file.Next("serial", "parallel").Select(port => OfPath(port.Value.Main(), port.Label)),
+            .. file.Next("virtiofs").Select(share => OfMapping("directory", share.Value.Main("dirid"), share.Label)),
+        ];
+        return missing.OfType<string>().Distinct();
+    }
+
+    private string? OfDrive(Drive drive, VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        // A VM with a local disk is never taken from another node, and has an alarm of its own for that.
+        if (drive.IsWritable && file.Node != self && !ProxmoxDisks.IsShared(drive, storages)) return null;
+        if (drive.Volume == "cdrom") return OfPath("/dev/cdrom", drive.Label);
+        if (drive.Storage is not { } storage) return OfPath(drive.Volume, drive.Label);
+        return drive.IsCloudInit ? OfStorage(storage, storages) : OfVolume(drive.Volume, drive.Label, storages);
+    }
+
+    private IEnumerable<string?> Scripts(string id, VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        if (file.NextValue("cicustom") is { } snippets)
+        {
+            foreach (var kind in (string[])["user", "network", "meta", "vendor"])
+                if (new ProxmoxValue(snippets)[kind] is { } snippet) yield return OfVolume(snippet, "cicustom", storages);
+        }
+
+        if (file.NextValue("hookscript") is not { } script) yield break;
+        yield return OfVolume(script, "hookscript", storages);
+        // Our hook calls the script that the VM had before.
+        if (script.EndsWith("/actorha-hook", StringComparison.Ordinal))
+            yield return OfVolume(files.Text($"actorha/hookscripts/{id}").Split('\n')[0], "hookscript", storages);
+    }
+
+    private string? OfVolume(string volume, string label, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        if (volume.Split(':', 2) is not [var storage, var name]) return null;
+        if (OfStorage(storage, storages) is { } unavailable) return unavailable;
+        return storages[storage].FileOf(name) is { } path && !Path.Exists(root + path) ? $"{volume} ({label})" : null;
+    }
+
+    private string? OfStorage(string name, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        if (!storages.TryGetValue(name, out var storage)) return $"storage {name} (not in storage.cfg)";
+        if (storage.IsDisabled) return $"storage {name} (disabled)";
+        if (storage.Nodes.Count > 0 && !storage.Nodes.Contains(files.NodeOf(self))) return $"storage {name} (not enabled for this node)";
+        return storage.MountPoint is { } path && !IsMounted(path) ? $"storage {name} (not mounted on {path})" : null;
+    }
+
+    /// <summary>The table has real paths. Behind a symbolic link, a directory with content counts as mounted.</summary>
+    private bool IsMounted(string path)
+    {
+        var escaped = path.TrimEnd('/').Replace(" ", "\\040", StringComparison.Ordinal);
+        if (File.ReadLines($"{root}/proc/mounts").Any(line => line.Split(' ') is [_, var at, ..] && at == escaped)) return true;
+        for (var folder = new DirectoryInfo(root + path); folder is { Exists: true }; folder = folder.Parent)
+            if (folder.LinkTarget is not null) return Directory.EnumerateFileSystemEntries(root + path).Any();
+        return false;
+    }
+
+    private string? OfPath(string path, string label) => path.StartsWith('/') && !Path.Exists(root + path) ? $"{path} ({label})" : null;
+
+    private string? OfNetworkCard(VmSetting card) =>
+        card.Value["bridge"] is { } bridge && !Path.Exists($"{root}/sys/class/net/{bridge}") ? $"bridge {bridge} ({card.Label})" : null;
+
+    private string? OfPciDevice(VmSetting device)
+    {
+        if (device.Value["mapping"] is { } mapping) return OfMapping("pci", mapping, device.Label);
+        var addresses = device.Value.Main("host");
+        return HasPci(addresses) ? null : $"PCI device {addresses} ({device.Label})";
+    }
+
+    private string? OfUsbDevice(VmSetting device)
+    {
+        if (device.Value["mapping"] is { } mapping) return OfMapping("usb", mapping, device.Label);
+        var host = device.Value.Main("host");
+        return host.Equals("spice", StringComparison.OrdinalIgnoreCase) || HasUsb(host) ? null : $"USB device {host} ({device.Label})";
+    }
+
+    private string? OfMapping(string kind, string name, string label)
+    {
+        var lines = files.Sections($"mapping/{kind}.cfg").Where(s => s.Id == name).SelectMany(s => s.Settings).Where(s => s.Key == "map");
+        var here = lines.Select(line => new ProxmoxValue(line.Value)).Where(map => map["node"] == files.NodeOf(self)).ToList();
+        if (here.Count == 0) return $"{kind} mapping {name} for this node ({label})";
+        bool IsPresent(ProxmoxValue map) => kind switch
+        {
+            "pci" => HasPci(map["path"] ?? ""),
+            "usb" => HasUsb(map["path"] ?? map["id"] ?? ""),
+            _ => Path.Exists(root + map["path"]),
+        };
+        return here.Exists(IsPresent) ? null : $"what {kind} mapping {name} points to ({label})";
+    }
+
+    /// <summary>An address may leave out its domain and its function: <c>03:00</c> is <c>0000:03:00.0</c>.</summary>
+    private bool HasPci(string addresses) => addresses.ToLowerInvariant().Split(';').All(address =>
+    {
+        var domain = address.Count(c => c == ':') == 1 ? "0000:" : "";
+        var function = address.Contains('.') ? "" : ".0";
+        return Path.Exists($"{root}/sys/bus/pci/devices/{domain}{address}{function}");
+    });
+
+    /// <summary>By port (<c>1-2.3</c>), or by vendor and product (<c>046d:c52b</c>).</summary>
+    private bool HasUsb(string device)
+    {
+        var devices = $"{root}/sys/bus/usb/devices";
+        if (!device.Contains(':')) return Path.Exists($"{devices}/{device}");
+        if (!Directory.Exists(devices)) return false;
+        static string Read(string file) => File.Exists(file) ? File.ReadAllText(file).Trim() : "";
+        var wanted = device.ToLowerInvariant().Replace("0x", "", StringComparison.Ordinal);
+        return Directory.EnumerateDirectories(devices).Any(d => $"{Read($"{d}/idVendor")}:{Read($"{d}/idProduct")}" == wanted);
+    }
+}

@@ -1,0 +1,50 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>Which disks a VM writes to, and whether another node would see the same data in them.</summary>
+internal static class ProxmoxDisks
+{
+    /// <summary>The disks that no other VM may write to, now or after its next start.</summary>
+    internal static DiskSet Exclusive(VmFile file) =>
+        new(file.AllDrives.Where(d => d.IsWritable && !d.Value.Is("shared")).Select(NameOf));
+
+    /// <summary>Why the VM cannot leave its node; empty where all disks that it writes to are shared.</summary>
+    /// <exception cref="IOException">The cluster's files cannot be read.</exception>
+    internal static string WhyLocal(string id, VmFile file, ClusterFiles files)
+    {
+        var writable = file.AllDrives.Where(d => d.IsWritable).ToList();
+        if (writable.Count == 0) return "";
+        var storages = files.Storages();
+        var reasons = writable.Where(d => !IsShared(d, storages)).GroupBy(d => d.Storage ?? d.Volume);
+        return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)));
+    }
+
+    /// <summary>On a storage, a drive's own <c>shared=1</c> proves nothing: a replica would still be older.</summary>
+    internal static bool IsShared(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
+        drive.Storage is { } name ? storages.GetValueOrDefault(name) is { IsShared: true } : drive.Value.Is("shared");
+
+    private static string Explain(string id, List<Drive> drives, IReadOnlyDictionary<string, ProxmoxStorage> storages, ClusterFiles files)
+    {
+        var disks = string.Join(" and ", drives.Select(d => $"{d.Label} ({d.Volume})"));
+        if (drives[0].Storage is not { } name)
+            return $"{disks} is a path on one node. If every node sees the same disk there, add shared=1 to the drive";
+        var place = $"{disks} {(drives.Count == 1 ? "is" : "are")} on storage {name}";
+        if (!storages.TryGetValue(name, out var storage)) return $"{place}, which is not in storage.cfg";
+        if (files.IsReplicated(id))
+            return $"{place}, which is replicated, not shared: the other node's copy is older. Move the disk to shared storage";
+        if (!storage.CanBeMarkedShared) return $"{place} ({storage.Type}), which is not shared. Move the disk to shared storage";
+        return $"{place}, which is not marked as shared. If every node sees the same data there, set 'shared 1' in storage.cfg "
+            + $"(pvesm set {name} --shared 1); otherwise move the disk to shared storage";
+    }
+
+    /// <summary>A linked clone can be written with or without its base image: <c>nas:100/base-100-disk-0.raw/101/vm-101-…</c>.</summary>
+    private static string NameOf(Drive drive)
+    {
+        if (drive.Storage is not { } storage) return $"/{string.Join('/', drive.Volume.Split('/').Where(p => p is not ("" or ".")))}";
+        var parts = drive.Volume[(storage.Length + 1)..].Split('/');
+        var baseImage = Array.FindIndex(parts[..^1], part => part.StartsWith("base-", StringComparison.Ordinal));
+        return $"{storage}:{string.Join('/', parts[(baseImage + 1)..])}";
+    }
+}

@@ -1,0 +1,186 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Proxmox;
+using ActorHa.Testing;
+
+namespace ActorHa.Drivers.Tests.Proxmox;
+
+/// <summary>What Proxmox VE's files say of a VM's disks, and what it would lack on a host. The host is a plain directory.</summary>
+public sealed class PrerequisitesTests : IDisposable
+{
+    private const string Storages = """
+        nfs: nas
+            path /mnt/pve/nas
+        nfs: away
+        nfs: off
+            disable
+        rbd: ceph
+        rbd: theirs
+            nodes hosta
+        drbd: mirror
+        lvm: san
+            shared 1
+        lvm: unmarked
+            shared 0
+        zfspool: tank
+            shared 1
+        dir: ocfs
+            path /srv/ocfs
+            is_mountpoint yes
+            shared
+        """;
+
+    private static readonly MemberName Self = new("hostb");
+    private readonly string _root = Directory.CreateTempSubdirectory("ah-pve-").FullName;
+    private readonly ClusterFiles _files;
+
+    public PrerequisitesTests()
+    {
+        _files = new ClusterFiles($"{_root}/etc/pve", Self);
+        Write("/etc/pve/.vmlist", "{}");
+        Write("/etc/pve/storage.cfg", Storages);
+        Write("/etc/pve/actorha/hookscripts/101", "local:snippets/mine\n/var/lib/vz/snippets/mine\n");
+        Write("/etc/pve/mapping/pci.cfg", "gpu\n\tmap node=hosta,path=0000:01:00\n\tmap node=hostb,path=0000:03:00\n\n"
+            + "nic\n\tmap node=hosta,path=0000:03:00\n\npulled\n\tmap node=hostb,path=0000:09:00.0\n");
+        Write("/etc/pve/mapping/usb.cfg", "key\n\tmap id=046d:c52b,node=hostb\n");
+        Write("/proc/mounts", "192.0.2.20:/vms /mnt/pve/nas nfs4 rw 0 0\n");
+        Write("/sys/bus/usb/devices/1-2/idVendor", "046d\n");
+        Write("/sys/bus/usb/devices/1-2/idProduct", "c52b\n");
+        string[] present =
+        [
+            "/mnt/pve/nas/images/101/vm-101-disk-0.qcow2", "/mnt/pve/nas/template/iso/a.iso", "/var/lib/vz/snippets/actorha-hook",
+            "/var/lib/vz/snippets/user.yaml", "/sys/class/net/vmbr0", "/sys/bus/pci/devices/0000:03:00.0", "/dev/ttyS0",
+        ];
+        foreach (var path in present) Write(path, "");
+    }
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [NeedsFact("sh")]
+    public void A_vm_whose_host_has_everything_lacks_nothing() => Assert.Empty(Missing(
+        "scsi0: nas:101/vm-101-disk-0.qcow2,size=20G", "scsi1: file=ceph:vm-101-disk-1", "scsi2: san:vm-101-disk-2", "scsihw: lsi",
+        "scsi3: nas:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2", "ide0: nas:iso/a.iso,media=cdrom", "ide1: none,media=cdrom",
+        "ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "unused0: gone:vm-101-disk-9", "cicustom: user=local:snippets/user.yaml",
+        "net0: virtio=BC:24:11:00:00:01,bridge=vmbr0", "net1: virtio=BC:24:11:00:00:02,bridge=old", "net2: e1000=BC:24:11:00:00:03",
+        "hostpci0: 03:00,pcie=1", "hostpci1: mapping=gpu", "usb0: spice", "usb1: host=1-2", "usb2: host=046D:c52b", "usb3: mapping=key",
+        "serial0: socket", "serial1: /dev/ttyS0", "[PENDING]", "delete: net1", "[before]", "scsi5: gone:vm-101-disk-5"));
+
+    [Theory]
+    [InlineData("nas:101/vm-101-disk-7.qcow2 (scsi0)", "scsi0: nas:101/vm-101-disk-7.qcow2")]
+    [InlineData("local:iso/b.iso (ide2)", "ide2: local:iso/b.iso,media=cdrom")]
+    [InlineData("storage gone (not in storage.cfg)", "ide2: gone:iso/b.iso,media=cdrom")]
+    [InlineData("storage off (disabled)", "scsi0: off:101/a.raw", "scsi1: off:101/b.raw")]
+    [InlineData("storage theirs (not enabled for this node)", "efidisk0: theirs:vm-101-disk-0")]
+    [InlineData("storage away (not mounted on /mnt/pve/away)", "scsi0: away:101/a.raw")]
+    [InlineData("storage ocfs (not mounted on /srv/ocfs)", "scsi0: ocfs:101/a.raw")]
+    [InlineData("/dev/mapper/lun (scsi0)", "scsi0: /dev/mapper/lun,shared=1")]
+    [InlineData("bridge vmbr7 (net0)", "net0: virtio=BC:24:11:00:00:01,bridge=vmbr7")]
+    [InlineData("local:snippets/net.yaml (cicustom)", "cicustom: user=local:snippets/user.yaml,network=local:snippets/net.yaml")]
+    [InlineData("local:snippets/other (hookscript)", "hookscript: local:snippets/other")]
+    [InlineData("local:snippets/mine (hookscript)", "hookscript: local:snippets/actorha-hook")]
+    [InlineData("PCI device 0000:04:00.0 (pending hostpci0)", "[PENDING]", "hostpci0: 0000:04:00.0")]
+    [InlineData("pci mapping nic for this node (hostpci0)", "hostpci0: mapping=nic")]
+    [InlineData("what pci mapping pulled points to (hostpci0)", "hostpci0: mapping=pulled")]
+    [InlineData("USB device 1234:5678 (usb0)", "usb0: host=1234:5678")]
+    [InlineData("directory mapping share for this node (virtiofs0)", "virtiofs0: share")]
+    [InlineData("/dev/ttyUSB0 (serial0)", "serial0: /dev/ttyUSB0")]
+    public void What_is_missing_is_named(string expected, params string[] lines) => Assert.Equal([expected], Missing(lines));
+
+    [Theory]
+    [InlineData("scsi0: nas:101/a.raw", "scsi1: ceph:a", "scsi2: mirror:pm-0a1b2c3d_101", "scsi3: san:a", "scsi4: /dev/sdx,shared=1")]
+    [InlineData("ide2: local:iso/a.iso,media=cdrom", "ide0: tank:vm-101-cloudinit,media=cdrom", "scsi1: tank:a,ro=1", "unused0: tank:b")]
+    [InlineData("scsi0: nas:101/a.raw", "[before]", "scsi0: tank:a")]
+    public void Shared_read_only_and_detached_disks_do_not_bind_a_vm(params string[] lines) => Assert.Equal("", WhyLocal(lines));
+
+    [Theory]
+    [InlineData("scsi0 (unmarked:a) is on storage unmarked", true, "scsi0: unmarked:a")]
+    [InlineData("efidisk0 (local:1/a) and tpmstate0 (local:1/b) are", true, "efidisk0: local:1/a", "tpmstate0: local:1/b")]
+    [InlineData("pending scsi1 (tank:a) is on storage tank (zfspool)", false, "[PENDING]", "scsi1: tank:a,shared=1")]
+    [InlineData("scsi0 (gone:a) is on storage gone, which is not in storage.cfg", false, "scsi0: gone:a")]
+    [InlineData("virtio0 (/dev/sdx) is a path on one node", false, "virtio0: /dev/sdx")]
+    public void A_writable_disk_that_is_not_shared_is_named(string beginning, bool canBeMarked, params string[] lines)
+    {
+        Assert.StartsWith(beginning, WhyLocal(lines), StringComparison.Ordinal);
+        Assert.Equal(canBeMarked, WhyLocal(lines).Contains("shared 1", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Nobody_is_told_to_mark_a_replica_as_shared()
+    {
+        Write("/etc/pve/replication.cfg", "local: 101-0\n\ttarget hostb\n");
+        var why = WhyLocal("scsi0: tank:a", "scsi1: unmarked:b");
+        Assert.Contains("scsi0 (tank:a) is on storage tank, which is replicated", why, StringComparison.Ordinal);
+        Assert.DoesNotContain("shared 1", why, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_vm_claims_the_disks_that_it_writes_to_however_they_are_spelled()
+    {
+        var file = Read(
+            "scsi0: nas:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2", "scsi1: ceph:base-100-disk-1/vm-101-disk-1",
+            "scsi2: /dev//./sdx", "scsi3: san:both,shared=1", "scsi4: san:old,ro=1",
+            "ide2: nas:iso/a.iso,media=cdrom", "[PENDING]", "scsi0: san:new");
+        string[] expected = ["/dev/sdx", "ceph:vm-101-disk-1", "nas:101/vm-101-disk-0.qcow2", "san:new"];
+        Assert.Equal(expected, ProxmoxDisks.Exclusive(file).Names.ToArray());
+    }
+
+    [Fact]
+    public void Files_that_are_away_with_their_file_system_are_not_taken_for_empty()
+    {
+        Directory.Delete($"{_root}/etc/pve", recursive: true);
+        Assert.Throws<IOException>(() => WhyLocal("scsi0: nas:101/a.raw"));
+    }
+
+    [Fact]
+    public void A_node_counts_whether_the_configuration_or_the_running_corosync_has_it()
+    {
+        Write("/etc/pve/corosync.conf", "nodelist {\n node {\n  name: hostb\n }\n node {\n  ring0_addr: old\n }\n}\n");
+        Write("/etc/pve/.members", """{ "nodename": "hostb", "nodelist": { "hostb": { "id": 1 }, "third": { "id": 3 } } }""");
+        Assert.Equal(["hostb", "old", "third"], _files.ClusterNodes().Select(n => n.Value));
+    }
+
+    /// <summary>Damaged files throw nothing, and a disk that counts as shared is on a storage that the file has.</summary>
+    [NeedsFact("sh")]
+    public void Damaged_files_are_read_without_an_exception()
+    {
+        const string Vm = "scsi0: nas:101/a.raw,ro=0\nide2: local:iso/a.iso,media=cdrom\nnet0: e1000=x,bridge=vmbr0\n"
+            + "hostpci0: mapping=gpu\nusb0: host=1:2\ncicustom: user=local:snippets/a\nhookscript: a:b\nserial0: /dev/x\n"
+            + "[PENDING]\ndelete: !net0\nscsi1: /dev/y\n";
+        const string Corosync = "nodelist {\n node {\n  name: a\n  ring0_addr: b\n }\n}\nquorum {\n device {\n }\n two_node: 1\n}\n";
+        const string Letters = ":,=/[]{}\n\t #;!.-01a";
+        var random = new Random(7);
+        string Damage(string text) => Enumerable.Range(0, random.Next(1, 12)).Aggregate(text, (now, _) =>
+        {
+            var at = random.Next(now.Length - 3);
+            return now.Remove(at, random.Next(3)).Insert(at, $"{Letters[random.Next(Letters.Length)]}");
+        });
+        for (var round = 0; round < 1000; round++)
+        {
+            var storages = Damage(Storages);
+            Write("/etc/pve/storage.cfg", storages);
+            var file = new VmFile(new MemberName("hosta"), Damage(Vm));
+            Assert.All(new Prerequisites(_files, Self, _root).Missing("101", file), missing => Assert.NotEqual("", missing));
+            Assert.All(ProxmoxDisks.Exclusive(file).Names, name => Assert.NotEqual("", name));
+            var unknown = file.AllDrives.Any(d => d is { IsWritable: true, Storage: { } name } && !storages.Contains(name));
+            Assert.True(ProxmoxDisks.WhyLocal("101", file, _files).Length > 0 || !unknown);
+            var corosync = Damage(Corosync);
+            Assert.All(new CorosyncFile(corosync).Nodes, node => Assert.Contains(node.Name, corosync, StringComparison.Ordinal));
+            Assert.False(VmNetwork.IsEnabled(Damage("[RULES]\nenable: 1\n")));
+            Assert.False(VmNetwork.DisablesLearning(Damage("iface vmbr9 inet manual\n\tbridge-disable-mac-learning 1\n"), "vmbr7"));
+        }
+    }
+
+    private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
+
+    private List<string> Missing(params string[] lines) => [.. new Prerequisites(_files, Self, _root).Missing("101", Read(lines))];
+
+    private string WhyLocal(params string[] lines) => ProxmoxDisks.WhyLocal("101", Read(lines), _files);
+
+    private void Write(string path, string text)
+    {
+        // Windows has no colons in file names.
+        if (OperatingSystem.IsWindows() && path.Contains(':')) return;
+        Directory.CreateDirectory(Path.GetDirectoryName(_root + path)!);
+        File.WriteAllText(_root + path, text);
+    }
+}

@@ -1,0 +1,38 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Tests.Proxmox;
+
+/// <summary>Calls of the driver that all tests of Proxmox VE make.</summary>
+internal static class ProxmoxCalls
+{
+    /// <summary>An order; <paramref name="clear"/> names the hosts that are known not to run the VM.</summary>
+    public static StartOrder Order((VmName Vm, string Id) vm, long epoch, string[]? clear = null) =>
+        new(vm.Vm, new Epoch(epoch), vm.Id) { Driver = "proxmox", ClearHosts = clear?.Select(h => new MemberName(h)).ToHashSet() };
+
+    /// <summary>A start that must succeed.</summary>
+    public static async Task<StartAnswer> StartAsync(HostHypervisor agent, (VmName Vm, string Id) vm, long epoch, string[]? clear = null)
+    {
+        var started = await agent.StartAsync(Order(vm, epoch, clear), CancellationToken.None);
+        Assert.True(started.Started, started.Detail);
+        return started;
+    }
+
+    public static async Task<VmDescription> DescribeAsync(HostHypervisor agent, VmName vm) =>
+        (await agent.DescribeAsync(CancellationToken.None)).Single(d => d.Vm == vm);
+
+    public static Task<string> LacksAsync(HostHypervisor agent, (VmName Vm, string Id) vm) =>
+        agent.LacksAsync(vm.Vm, new VmDefinition("proxmox", vm.Id), CancellationToken.None);
+
+    public static Task<StopAnswer> KillAsync(HostHypervisor agent, VmName vm) => agent.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
+
+    public static string SurroundingsOf(int pid) => File.ReadAllText($"/proc/{pid}/environ");
+
+    /// <summary>Asks until the answer is the expected one.</summary>
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!await condition()) await Task.Delay(50, timeout.Token);
+    }
+}

@@ -1,0 +1,93 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Tests.Qemu;
+using ActorHa.Testing;
+using static ActorHa.Drivers.Tests.Proxmox.ProxmoxCalls;
+using static System.Threading.CancellationToken;
+
+namespace ActorHa.Drivers.Tests.Proxmox;
+
+/// <summary>Proxmox VE starts nothing without a quorum of its own.</summary>
+[Collection("vms of this host")]
+[Trait("Needs", "root")]
+public sealed class ProxmoxQuorumTests
+{
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task Without_quorum_a_start_is_blocked_until_the_other_host_is_proven_off()
+    {
+        await using var cluster = new StandInCluster(hasWitness: false);
+        var (vm, home) = (cluster.Add("hosta"), cluster.Add("hostb"));
+        var agent = cluster.Agent("hostb", [vm, home]);
+        Assert.False((await DescribeAsync(agent, vm.Vm)).NeedsOthersOff);
+        Assert.Equal("", await LacksAsync(agent, vm));
+        cluster.CutPower("hosta");
+        await cluster.QuorumLostAsync("hostb");
+        foreach (var one in new[] { vm, home })
+        {
+            var early = await agent.StartAsync(Order(one, 7), None);
+            Assert.Equal((false, true), (early.Started, early.IsBlocked));
+            Assert.Equal("Proxmox starts nothing on hostb: it has no quorum, and hosta is not proven off", early.Detail);
+            Assert.True((await DescribeAsync(agent, one.Vm)).NeedsOthersOff);
+        }
+
+        Assert.Equal("quorum in Proxmox (pvecm status)", await LacksAsync(agent, vm));
+        Assert.StartsWith("Proxmox has two votes and no QDevice", Assert.Single(cluster.Said.Split('\n')), StringComparison.Ordinal);
+
+        cluster.Prove(agent, off: "hosta");
+        Assert.Equal("", await LacksAsync(agent, vm));
+        await StartAsync(agent, home, 8);
+        await StartAsync(agent, vm, 8);
+        await Bench.UntilAsync(() => cluster.StandsOn("hostb", vm.Id));
+        Assert.Contains("every other host is proven off: it is told to expect one vote\n", cluster.Said, StringComparison.Ordinal);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_blocked_start_succeeds_when_the_other_node_returns()
+    {
+        await using var cluster = new StandInCluster(hasWitness: false);
+        var vm = cluster.Add("hosta");
+        cluster.CutPower("hostb");
+        await cluster.QuorumLostAsync("hosta");
+        var agent = cluster.Agent("hosta", [vm]);
+        Assert.True((await agent.StartAsync(Order(vm, 7), None)).IsBlocked);
+        cluster.GivePower("hostb");
+        await StartAsync(agent, vm, 7);
+        Assert.Equal("", cluster.Said);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task One_vote_is_never_enough_where_the_cluster_has_a_node_that_is_not_ours()
+    {
+        await using var cluster = new StandInCluster(false, "hosta", "hostb", "stranger");
+        var vm = cluster.Add("hostb");
+        cluster.CutPower("hosta");
+        cluster.CutPower("stranger");
+        await cluster.QuorumLostAsync("hostb");
+        var agent = cluster.Agent("hostb", [vm], patience: 3);
+        agent.Know(new Dictionary<MemberName, bool> { [new("hosta")] = true, [new("hostb")] = false });
+        var refused = await agent.StartAsync(Order(vm, 7), None);
+        Assert.Equal((false, true), (refused.Started, refused.IsBlocked));
+        Assert.EndsWith("nodes that ActorHa cannot prove off (stranger)", refused.Detail, StringComparison.Ordinal);
+        Assert.False((await DescribeAsync(agent, vm.Vm)).NeedsOthersOff);
+        // The other nodes may have the quorum, so in the end the VM is free to go elsewhere.
+        await UntilAsync(async () => await agent.StartAsync(Order(vm, 7), None) is { Started: false, IsBlocked: false });
+        Assert.Equal("", cluster.Said);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_stopped_corosync_is_known_beforehand_and_fails_a_start()
+    {
+        await using var cluster = new StandInCluster();
+        var vm = cluster.Add("hosta");
+        await File.WriteAllTextAsync(cluster.NodeOf("hostb").CorosyncStopped, "");
+        var agent = cluster.Agent("hostb", [vm]);
+        Assert.Equal("a running corosync (systemctl status corosync)", await LacksAsync(agent, vm));
+        Assert.False((await DescribeAsync(agent, vm.Vm)).NeedsOthersOff);
+        foreach (var off in new[] { null, "hosta" })
+        {
+            cluster.Prove(agent, off);
+            var refused = await agent.StartAsync(Order(vm, 7), None);
+            Assert.Equal((false, false), (refused.Started, refused.IsBlocked));
+            Assert.Equal("Proxmox starts nothing on hostb: corosync is not running (systemctl status corosync)", refused.Detail);
+        }
+    }
+}
