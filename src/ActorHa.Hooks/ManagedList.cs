@@ -18,12 +18,16 @@ public sealed class ManagedList(string folder)
     /// <summary>Its place in a member's state directory.</summary>
     public static string FolderIn(string stateDirectory) => Path.Combine(stateDirectory, "hook");
 
+    /// <summary>Whether it was written and is still there. A list without VMs exists, too.</summary>
+    public bool Exists => Directory.Exists(folder);
+
     /// <summary>Makes the files say this, and touches none that says it already.</summary>
     /// <param name="vms">All managed VMs.</param>
     /// <param name="mayGo">Whether a VM that is no longer among them is forgotten.</param>
     /// <returns>Whether that is all that the files say: no VM stays that is no longer among them.</returns>
     public bool Write(IEnumerable<ManagedVm> vms, Func<string, bool> mayGo)
     {
+        Directory.CreateDirectory(folder);
         var wanted = new Dictionary<string, string>();
         foreach (var vm in vms) wanted[Path.Combine(folder, vm.Driver, vm.Id)] = $"{vm.Vm}\n{vm.Owner}\n{vm.Here}\n";
         foreach (var (file, text) in wanted)

@@ -49,12 +49,15 @@ public sealed class ProxmoxHook(Host host) : IHook
             return new HookReport([$"{file} is there", $"VMs are made to ask it when {others} has it, too: actorha hook on, there"], []);
         }
 
-        var rest = Finish(settings.List);
+        // The list may be older than the cluster's configuration. Only the agent knows, so only it takes the hook from a VM.
+        var rest = Finish(settings.List, mayGiveBack: false);
         return rest with { Done = [$"{file} is there", .. rest.Done] };
     }
 
     /// <inheritdoc/>
-    public HookReport Finish(string list)
+    public HookReport Finish(string list) => Finish(list, mayGiveBack: true);
+
+    private HookReport Finish(string list, bool mayGiveBack)
     {
         var done = new List<string>();
         var trouble = new List<string>();
@@ -67,7 +70,7 @@ public sealed class ProxmoxHook(Host host) : IHook
             else done.Add($"VM {vm} asks {FileOn(place)}");
         }
 
-        foreach (var vm in left)
+        foreach (var vm in mayGiveBack ? left : [])
         {
             if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} has left, and names our hookscript still: {why}");
             else done.Add($"VM {vm} has left: it has the hookscript that it had");
@@ -92,14 +95,8 @@ public sealed class ProxmoxHook(Host host) : IHook
                 else done.Add($"VM {vm} has the hookscript that it had");
             }
 
-            if (IsNamed(VolumeOn(place)))
-            {
-                done.Add($"{file} lets every start pass; it stays while a VM names it");
-                continue;
-            }
-
-            File.Delete(file);
-            done.Add($"{file} is gone: Proxmox VE starts VMs without asking");
+            // Proxmox VE starts no VM whose script is missing, and a rollback or a restore brings the name back.
+            done.Add($"{file} lets every start pass; it stays, because snapshots, backups and other hosts' VMs may name it");
         }
 
         return new HookReport(done.Count + trouble.Count > 0 ? done : ["Proxmox VE has no hook of ours"], trouble);
@@ -194,6 +191,8 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>Managed VMs of this host that do not name our script, and others that do.</summary>
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
     {
+        // A list that is missing is not an empty one.
+        if (!new ManagedList(list).Exists) return ([], []);
         var managed = new ManagedList(list).Ids(Driver).ToHashSet();
         var naming = VmsHere().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
         return ([.. naming[false].Where(managed.Contains)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
@@ -201,16 +200,6 @@ public sealed class ProxmoxHook(Host host) : IHook
 
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
     private string? ScriptOf(string vm) => ScriptIn(Path.Combine(_configurations, $"{vm}.conf"));
-
-    private bool IsNamed(string volume)
-    {
-        var nodes = Path.Combine(_cluster, "nodes");
-        if (!Directory.Exists(nodes)) return VmsHere().Any(vm => ScriptOf(vm) == volume);
-        return Directory.GetDirectories(nodes)
-            .Select(n => Path.Combine(n, "qemu-server")).Where(Directory.Exists)
-            .SelectMany(n => Directory.GetFiles(n, "*.conf"))
-            .Any(f => ScriptIn(f) == volume);
-    }
 
     /// <summary>What follows the first title in brackets is pending, or a snapshot's.</summary>
     private static string? ScriptIn(string configuration)

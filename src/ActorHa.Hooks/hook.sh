@@ -31,6 +31,15 @@ pass_on() {
     ) 9< "$entry" < /dev/null > /dev/null 2>&1 &
 }
 
+# qm kills its task's process group when the task ends. The job has left that group before we answer.
+pass_on_detached() {
+    if [ "$driver" = proxmox ] && command -v setsid > /dev/null; then
+        setsid sh "$0" "$1" actorha-pass-on < /dev/null > /dev/null 2>&1
+    else
+        pass_on
+    fi
+}
+
 # Whether the hypervisor does it of its own accord, after a boot or for a backup of a VM that stands still. That is nobody's wish to have
 # it running: passed on, it would end an operator's stop.
 is_by_itself() {
@@ -118,6 +127,11 @@ case $driver/$phase in
         done
         ;;
     proxmox/pre-start) epoch=$ACTORHA_EPOCH ;;
+    proxmox/actorha-pass-on)
+        find_entry "$1"
+        [ -n "$entry" ] && read -r vm < "$entry" && pass_on
+        exit
+        ;;
     *) pass "$@" ;;
 esac
 
@@ -152,5 +166,5 @@ fi
 if is_by_itself "$1" 2> /dev/null; then
     refuse "ActorHa starts $vm by itself, where it belongs; if it was stopped: actorha vm start $vm"
 fi
-pass_on
+pass_on_detached "$1"
 refuse "ActorHa runs $vm: this start was passed on as 'actorha vm start $vm'; 'actorha status' shows what becomes of it"

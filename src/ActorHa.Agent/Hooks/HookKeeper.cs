@@ -34,7 +34,9 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
     private readonly Channel<ClusterState> _states = Channel.CreateBounded<ClusterState>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    private ClusterState? _seen;
+    private volatile ClusterState? _seen;
+    private volatile ClusterState? _kept;
+    private volatile bool _isCurrent;
     private ClusterConfig? _config;
     private IReadOnlyList<ManagedVm> _known = [];
     private IReadOnlyList<ManagedVm>? _written;
@@ -44,8 +46,8 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
     /// <summary>Why the list is not what the cluster is; null when it is, or is just being written.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>The list says what the cluster knows.</summary>
-    public bool IsFresh { get; private set; }
+    /// <summary>The list has the VMs of the newest configuration, and a majority has just confirmed that it is the newest.</summary>
+    public bool IsFresh => _isCurrent && _kept is { } kept && ReferenceEquals(kept.Config, _seen?.Config);
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms
@@ -62,10 +64,17 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
     /// </summary>
     public void Turned()
     {
-        if (ledger.Now is not { View.Quorate: true } now) return;
-        if (ReferenceEquals(now.State, _seen)) return;
-        _seen = now.State;
-        _states.Writer.TryWrite(now.State);
+        // A journal that is empty or cannot be read on says nothing about which VMs are managed.
+        if (ledger.Now is not { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state })
+        {
+            _isCurrent = false;
+            return;
+        }
+
+        var isNew = !ReferenceEquals(state, _seen);
+        _seen = state;
+        _isCurrent = true;
+        if (isNew) _states.Writer.TryWrite(state);
     }
 
     /// <summary>Writes until it is told to stop.</summary>
@@ -73,19 +82,31 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
     {
         try
         {
+            var state = await _states.Reader.ReadAsync(stop);
             while (true)
             {
-                var state = await _states.Reader.ReadAsync(stop);
-                while (!TryWrite(state))
-                {
-                    await Task.Delay(_retry, stop);
-                    if (_states.Reader.TryRead(out var newer)) state = newer;
-                }
+                if (!ReferenceEquals(state, _kept) || !_list.Exists) Write(state);
+                state = await NewerAsync(stop) ?? state;
             }
         }
         catch (OperationCanceledException)
         {
             // The agent stops; the list stays.
+        }
+    }
+
+    /// <summary>Null after a pause without one: a write may have failed, or somebody may have deleted the list.</summary>
+    private async Task<ClusterState?> NewerAsync(CancellationToken stop)
+    {
+        using var pause = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        pause.CancelAfter(_retry);
+        try
+        {
+            return await _states.Reader.ReadAsync(pause.Token);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            return null;
         }
     }
 
@@ -124,10 +145,11 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
         return found;
     }
 
-    private bool TryWrite(ClusterState state)
+    private void Write(ClusterState state)
     {
         try
         {
+            if (!_list.Exists) (_kept, _written) = (null, null);
             var managed = Managed(state).ToList();
             // Most entries change nothing of it.
             if (_written is null || !managed.SequenceEqual(_written))
@@ -135,13 +157,11 @@ public sealed class HookKeeper(MemberName self, Ledger ledger, HookFolders folde
             if (state.Maintenance is { } m) StartPermits.AllowAll(folders.Permits, ledger.EndOf(m, DateTimeOffset.UtcNow));
             else StartPermits.AllowNoMore(folders.Permits);
             StartPermits.TrustList(folders.Permits);
-            (Fault, IsFresh) = (null, true);
-            return true;
+            (Fault, _kept) = (null, state);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            (Fault, IsFresh, _written) = (e.Message, false, null);
-            return false;
+            (Fault, _kept, _written) = (e.Message, null, null);
         }
     }
 

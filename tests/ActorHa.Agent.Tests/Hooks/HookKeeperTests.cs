@@ -110,6 +110,23 @@ public sealed class HookKeeperTests : IDisposable
     }
 
     [Fact]
+    public async Task The_list_is_neither_emptied_nor_fresh_without_a_confirmed_configuration()
+    {
+        var state = State(Vm("mail", "proxmox", "101"));
+        Action[] unknown = [() => Learn(ClusterState.Empty), () => Learn(State(), readOnly: "a gap"), () => Learn(State(), quorate: false)];
+        foreach (var learn in unknown)
+        {
+            Learn(state);
+            await Eventually.True(() => keeper.IsFresh, "the list is fresh");
+            learn();
+            Assert.False(keeper.IsFresh);
+            // What is written next shows what the keeper holds for true.
+            Directory.Delete(At("hook"), recursive: true);
+            await HasAsync("proxmox/101", "mail\n\napplejack\n");
+        }
+    }
+
+    [Fact]
     public async Task A_disk_that_takes_nothing_is_said_and_tried_again()
     {
         // Also root cannot make a folder there.
@@ -144,9 +161,9 @@ public sealed class HookKeeperTests : IDisposable
 
     private string TextOf(string file) => File.Exists(At(file)) ? File.ReadAllText(At(file)) : "";
 
-    private void Learn(ClusterState state, bool quorate = true)
+    private void Learn(ClusterState state, bool quorate = true, string? readOnly = null)
     {
-        ledger.Show(new Snapshot(state, new JournalHead(1, 1, "a"), 1, View(quorate), [], null));
+        ledger.Show(new Snapshot(state, new JournalHead(1, 1, "a"), 1, View(quorate), [], readOnly));
         keeper.Turned();
     }
 
@@ -154,6 +171,7 @@ public sealed class HookKeeperTests : IDisposable
 
     private static ClusterState State(params (VmName Name, VmConfig Config)[] vms) => ClusterState.Empty with
     {
+        ConfigNumber = 1,
         Config = ClusterConfig.None with { Vms = vms.ToImmutableSortedDictionary(vm => vm.Name, vm => vm.Config) },
     };
 

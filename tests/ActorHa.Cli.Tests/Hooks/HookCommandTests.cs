@@ -123,9 +123,7 @@ public sealed class HookCommandTests : IDisposable
         programs.Clear();
         Assert.Equal(0, (await RunAsync(away: true, "hook", "off")).Code);
         Assert.Equal(["qm set 101 --delete hookscript", "qm set 102 --hookscript local:snippets/gpu.pl"], programs);
-        Assert.False(File.Exists(file));
         Assert.Empty(Directory.GetFiles(host.At("etc/pve/actorha/hookscripts")));
-        Assert.Equal((0, "Proxmox VE has no hook of ours\n", ""), await RunAsync(away: true, "hook", "off"));
     }
 
     [Fact]
@@ -145,17 +143,31 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task The_file_stays_while_a_vm_of_another_host_names_it()
+    public async Task The_file_stays_for_snapshots_and_backups_that_name_it()
+    {
+        Proxmox();
+        Assert.Equal((0, "Proxmox VE has no hook of ours\n", ""), await RunAsync(away: true, "hook", "off"));
+        other = new HookDto("proxmox", true, true, 1, "");
+        await RunAsync("hook", "on");
+        var (code, said, _) = await RunAsync(away: true, "hook", "off");
+        Assert.Equal(0, code);
+        var file = host.At("var/lib/vz/snippets/actorha-hook");
+        Assert.Contains($"{file} lets every start pass; it stays", said, StringComparison.Ordinal);
+        Assert.Null(HookScript.ListOf(await File.ReadAllTextAsync(file)));
+    }
+
+    [Fact]
+    public async Task No_vm_loses_the_hook_by_a_list_that_is_missing_or_may_be_old()
     {
         Proxmox();
         other = new HookDto("proxmox", true, true, 1, "");
         await RunAsync("hook", "on");
-        host.Write("etc/pve/nodes/rainbowdash/qemu-server/103.conf", "hookscript: local:snippets/actorha-hook\n");
-        var (code, said, _) = await RunAsync(away: true, "hook", "off");
-        Assert.Equal(0, code);
-        var file = host.At("var/lib/vz/snippets/actorha-hook");
-        Assert.Contains($"{file} lets every start pass; it stays while a VM names it\n", said, StringComparison.Ordinal);
-        Assert.True(File.Exists(file));
+        programs.Clear();
+        host.Manage(Mail.Proxmox());
+        await RunAsync("hook", "on");
+        Directory.Delete(host.List, recursive: true);
+        new ProxmoxHook(new Host(host.Root, Do)).Finish(host.List);
+        Assert.Empty(programs);
     }
 
     [Fact]

@@ -140,6 +140,18 @@ public sealed class HookScriptTests : IDisposable
         Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
     }
 
+    [NeedsTheory("dash busybox setsid")]
+    [InlineData("dash")]
+    [InlineData("busybox")]
+    public async Task A_start_that_is_passed_on_outlives_the_task_of_qm(string shell)
+    {
+        host.Manage(Mail.Proxmox());
+        host.Program("actorha", "cd \"${0%/bin/*}\" || exit\nuntil [ -e ended ]; do sleep 0.05; done\necho \"$@\" > new; mv new asked");
+        Assert.StartsWith(PassedOn, (await host.ProxmoxTaskAsync(shell, "101")).Said, StringComparison.Ordinal);
+        host.Write("ended", "");
+        Assert.Equal("--timeout 10s vm start mail\n", await host.PassedOnAsync());
+    }
+
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]

@@ -8,7 +8,7 @@ internal sealed class HookStage : IDisposable
 {
     /// <summary>All that a hook finds of the machine's own programs: none of them reaches its hypervisor.</summary>
     private static readonly string[] Tools =
-        ["busybox", "cat", "dash", "date", "env", "find", "flock", "mkdir", "mv", "rmdir", "sed", "sh", "sleep", "touch", "tr"];
+        ["busybox", "cat", "dash", "date", "env", "find", "flock", "mkdir", "mv", "rmdir", "sed", "setsid", "sh", "sleep", "touch", "tr"];
 
     public HookStage()
     {
@@ -103,6 +103,13 @@ internal sealed class HookStage : IDisposable
     public Task<(int Code, string Said)> ProxmoxItselfAsync(string shell, string vm, string name)
     {
         string[] task = [.. Interpreter(shell), "-c", "\"$@\"; exit $?", $"task UPID:applejack:0001:0002:0003:{name}::root@pam:"];
+        return RunAsync([.. task, .. Interpreter(shell), Script("proxmox"), vm, "pre-start"], "", []);
+    }
+
+    /// <summary>As <c>qm start</c> does: its task has a process group of its own, which is killed when the task ends.</summary>
+    public Task<(int Code, string Said)> ProxmoxTaskAsync(string shell, string vm)
+    {
+        string[] task = ["setsid", "-w", "sh", "-c", "\"$@\"; kill -KILL -$$", "task"];
         return RunAsync([.. task, .. Interpreter(shell), Script("proxmox"), vm, "pre-start"], "", []);
     }
 
