@@ -13,13 +13,31 @@ namespace ActorHa.Ports.Api;
 /// Only what was asked for by <c>vm</c>, <c>host</c>, <c>kind</c>, <c>since</c> or <c>until</c>.
 /// An agent that does not know them gives all.
 /// </param>
+[method: JsonConstructor]
 public sealed record HistoryDto(
     IReadOnlyList<HistoryEntryDto> Entries,
     long LastIndex,
     long? Next = null,
     bool More = false,
     string? Missing = null,
-    bool Chosen = false);
+    bool Chosen = false)
+{
+    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
+    public HistoryDto(
+        IReadOnlyList<HistoryEntryDto> Entries, long LastIndex)
+        : this(
+            Entries, LastIndex, Next: null)
+    {
+    }
+
+    /// <summary>The values of version 0.1.0.</summary>
+    public void Deconstruct(
+        out IReadOnlyList<HistoryEntryDto> Entries, out long LastIndex)
+    {
+        Entries = this.Entries;
+        LastIndex = this.LastIndex;
+    }
+}
 
 /// <summary>One entry of the journal.</summary>
 /// <param name="Index">Its number.</param>
@@ -35,6 +53,7 @@ public sealed record HistoryDto(
 /// <param name="Lost">
 /// It stood in a line of the journal that was given up when an older one was put back: it happened, and counts no more.
 /// </param>
+[method: JsonConstructor]
 public sealed record HistoryEntryDto(
     long Index,
     DateTimeOffset When,
@@ -44,7 +63,32 @@ public sealed record HistoryEntryDto(
     IReadOnlyList<string> Evidence,
     IReadOnlyList<string> Events,
     DateTimeOffset? Learned = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Lost = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Lost = false)
+{
+    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
+    public HistoryEntryDto(
+        long Index, DateTimeOffset When, string Who, string Command, string Because, IReadOnlyList<string> Evidence,
+        IReadOnlyList<string> Events, DateTimeOffset? Learned)
+        : this(
+            Index, When, Who, Command, Because, Evidence, Events, Learned, Lost: false)
+    {
+    }
+
+    /// <summary>The values of version 0.1.0.</summary>
+    public void Deconstruct(
+        out long Index, out DateTimeOffset When, out string Who, out string Command, out string Because,
+        out IReadOnlyList<string> Evidence, out IReadOnlyList<string> Events, out DateTimeOffset? Learned)
+    {
+        Index = this.Index;
+        When = this.When;
+        Who = this.Who;
+        Command = this.Command;
+        Because = this.Because;
+        Evidence = this.Evidence;
+        Events = this.Events;
+        Learned = this.Learned;
+    }
+}
 
 /// <summary>The configuration in force.</summary>
 /// <param name="Number">Its number; 0 = none was applied yet, and <paramref name="Text"/> is empty.</param>

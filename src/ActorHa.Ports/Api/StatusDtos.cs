@@ -18,6 +18,7 @@ namespace ActorHa.Ports.Api;
 /// <param name="Vms">All VMs by name.</param>
 /// <param name="Beats">Heartbeats of this member since its agent's start.</param>
 /// <param name="Site">Each member's own word, where <c>actorha</c> has asked for it; nothing else here depends on it.</param>
+[method: JsonConstructor]
 public sealed record StatusDto(
     string Cluster,
     string Member,
@@ -33,7 +34,42 @@ public sealed record StatusDto(
     IReadOnlyList<MemberDto> Members,
     IReadOnlyList<VmDto> Vms,
     BeatsDto? Beats = null,
-    SiteDto? Site = null);
+    SiteDto? Site = null)
+{
+    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
+    public StatusDto(
+        string Cluster, string Member, string Role, bool Quorate, string QuorateDetail, long Lineage, long Index, long ConfigNumber,
+        MaintenanceDto Maintenance, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<RefusalDto> Refusals,
+        IReadOnlyList<MemberDto> Members, IReadOnlyList<VmDto> Vms, BeatsDto? Beats)
+        : this(
+            Cluster, Member, Role, Quorate, QuorateDetail, Lineage, Index, ConfigNumber, Maintenance, Alarms, Refusals, Members,
+            Vms, Beats, Site: null)
+    {
+    }
+
+    /// <summary>The values of version 0.1.0.</summary>
+    public void Deconstruct(
+        out string Cluster, out string Member, out string Role, out bool Quorate, out string QuorateDetail, out long Lineage,
+        out long Index, out long ConfigNumber, out MaintenanceDto Maintenance, out IReadOnlyList<AlarmDto> Alarms,
+        out IReadOnlyList<RefusalDto> Refusals, out IReadOnlyList<MemberDto> Members, out IReadOnlyList<VmDto> Vms,
+        out BeatsDto? Beats)
+    {
+        Cluster = this.Cluster;
+        Member = this.Member;
+        Role = this.Role;
+        Quorate = this.Quorate;
+        QuorateDetail = this.QuorateDetail;
+        Lineage = this.Lineage;
+        Index = this.Index;
+        ConfigNumber = this.ConfigNumber;
+        Maintenance = this.Maintenance;
+        Alarms = this.Alarms;
+        Refusals = this.Refusals;
+        Members = this.Members;
+        Vms = this.Vms;
+        Beats = this.Beats;
+    }
+}
 
 /// <summary>Heartbeats since the agent's start.</summary>
 /// <param name="Sent">Beats sent, each to all peers.</param>
@@ -76,6 +112,7 @@ public sealed record RefusalDto(string Subject, string Because);
 /// <param name="SyncMs">How long its etcd's disk took to sync a write, on the average of the last minute, ms; null = not known.</param>
 /// <param name="Off">Its newest life is over, by proof, and it has not joined since.</param>
 /// <param name="FenceRequest">The open fence request against it; null = none, or the member's version does not say.</param>
+[method: JsonConstructor]
 public sealed record MemberDto(
     string Name,
     string Role,
@@ -93,7 +130,41 @@ public sealed record MemberDto(
     string? Standby = null,
     double? SyncMs = null,
     bool Off = false,
-    FenceRequestDto? FenceRequest = null);
+    FenceRequestDto? FenceRequest = null)
+{
+    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
+    public MemberDto(
+        string Name, string Role, string Verdict, long Incarnation, bool Admitted, bool Closed, bool Leaving,
+        ProtectionDto? Protection, long? ConfigNumber, long? BeatAgeMs, long MemoryUsedMb, long MemoryTotalMb, int Fences,
+        string? Standby)
+        : this(
+            Name, Role, Verdict, Incarnation, Admitted, Closed, Leaving, Protection, ConfigNumber, BeatAgeMs, MemoryUsedMb,
+            MemoryTotalMb, Fences, Standby, SyncMs: null)
+    {
+    }
+
+    /// <summary>The values of version 0.1.0.</summary>
+    public void Deconstruct(
+        out string Name, out string Role, out string Verdict, out long Incarnation, out bool Admitted, out bool Closed,
+        out bool Leaving, out ProtectionDto? Protection, out long? ConfigNumber, out long? BeatAgeMs, out long MemoryUsedMb,
+        out long MemoryTotalMb, out int Fences, out string? Standby)
+    {
+        Name = this.Name;
+        Role = this.Role;
+        Verdict = this.Verdict;
+        Incarnation = this.Incarnation;
+        Admitted = this.Admitted;
+        Closed = this.Closed;
+        Leaving = this.Leaving;
+        Protection = this.Protection;
+        ConfigNumber = this.ConfigNumber;
+        BeatAgeMs = this.BeatAgeMs;
+        MemoryUsedMb = this.MemoryUsedMb;
+        MemoryTotalMb = this.MemoryTotalMb;
+        Fences = this.Fences;
+        Standby = this.Standby;
+    }
+}
 
 /// <summary>An open fence request, and where it is in its life.</summary>
 /// <param name="Number">Its number; the history repeats it.</param>
@@ -114,6 +185,7 @@ public sealed record FenceRequestDto(long Number, string State, string Detail, D
 /// <param name="Switched">When the device was last proven to have switched the host off; null = never, or not known here.</param>
 /// <param name="Drill">The newest drill: its grade and its age; null = none.</param>
 /// <param name="Checks">What each member that answered has found itself, by its name, where <c>actorha</c> has asked for it.</param>
+[method: JsonConstructor]
 public sealed record ProtectionDto(
     bool Ready,
     string Detail,
@@ -122,7 +194,30 @@ public sealed record ProtectionDto(
     long? RoundTripMs = null,
     DateTimeOffset? Switched = null,
     string? Drill = null,
-    IReadOnlyDictionary<string, FenceCheckDto>? Checks = null);
+    IReadOnlyDictionary<string, FenceCheckDto>? Checks = null)
+{
+    /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
+    public ProtectionDto(
+        bool Ready, string Detail, long? AgeMs, long? ProvenAgeMs, long? RoundTripMs, DateTimeOffset? Switched, string? Drill)
+        : this(
+            Ready, Detail, AgeMs, ProvenAgeMs, RoundTripMs, Switched, Drill, Checks: null)
+    {
+    }
+
+    /// <summary>The values of version 0.1.0.</summary>
+    public void Deconstruct(
+        out bool Ready, out string Detail, out long? AgeMs, out long? ProvenAgeMs, out long? RoundTripMs,
+        out DateTimeOffset? Switched, out string? Drill)
+    {
+        Ready = this.Ready;
+        Detail = this.Detail;
+        AgeMs = this.AgeMs;
+        ProvenAgeMs = this.ProvenAgeMs;
+        RoundTripMs = this.RoundTripMs;
+        Switched = this.Switched;
+        Drill = this.Drill;
+    }
+}
 
 /// <summary>One VM.</summary>
 /// <param name="Name">Its name.</param>
