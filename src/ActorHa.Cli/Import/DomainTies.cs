@@ -1,3 +1,4 @@
+using System.Net;
 using System.Xml.Linq;
 using ActorHa.Configuration;
 using ActorHa.Hocon;
@@ -30,6 +31,9 @@ internal sealed class DomainTies
             Bind(port, $"the port {SourceOf(port)} is passed through to it");
         foreach (var screen in devices.All("graphics").Where(g => g.Said("port") is { } p and not "-1" && g.Said("autoport") != "yes"))
             Need($"the port {screen.Said("port")} free for its screen");
+        foreach (var screen in devices.All("graphics")) Listens(screen, screen.Said("listen"));
+        foreach (var listen in devices.All("graphics").SelectMany(g => g.All("listen"))) Listens(listen, listen.Said("address"));
+        foreach (var device in devices?.Elements() ?? []) Other(device);
         Firmware(domain.One("os"));
         Processor(domain);
     }
@@ -45,14 +49,16 @@ internal sealed class DomainTies
 
     private void Disk(XElement disk)
     {
-        if (disk.One("source") is not { } source) return; // an empty drive
+        // An empty drive may have a source that names nothing.
+        if (disk.One("source") is not { } source) return;
+        if (disk.Said("type") is null or "file" or "block" && SourceOf(disk) is null) return;
         var name = SourceOf(disk) ?? "a disk without a name";
         var drive = disk.Said("device") ?? "disk";
+        foreach (var secret in disk.Descendants().Where(e => e.Name.LocalName == "secret"))
+            Need($"the secret {secret.Said("uuid") ?? secret.Said("usage")} for {name} (virsh secret-define)");
         switch (disk.Said("type"))
         {
             case "network":
-                if (disk.Descendants().FirstOrDefault(e => e.Name.LocalName == "secret") is { } secret)
-                    Need($"the secret {secret.Said("uuid") ?? secret.Said("usage")} for {name} (virsh secret-define)");
                 return;
             case "volume":
                 Need($"the pool {source.Said("pool")} with the same {source.Said("volume")}");
@@ -97,6 +103,12 @@ internal sealed class DomainTies
             case "hostdev":
                 Bind(card, "a network card of the host is passed through to it");
                 break;
+            case "vdpa":
+                Bind(card, $"the network card {source.Said("dev")} of the host is passed through to it");
+                break;
+            case "vhostuser" when source.Said("mode") != "server":
+                Need($"the socket {source.Said("path") ?? source.Said("dev")}");
+                break;
             case "bridge":
                 Need($"the bridge {source.Said("bridge")}");
                 break;
@@ -110,8 +122,32 @@ internal sealed class DomainTies
         if (card.One("mac") is null) Danger(card, "a network card without <mac> has another address with each start");
     }
 
+    /// <summary>Devices of any kind that bind an address or open something of the host's.</summary>
+    private void Other(XElement device)
+    {
+        var isServer = device.Name.LocalName == "interface" && device.Said("type") == "server";
+        foreach (var source in device.All("source").Where(s => isServer || s.Said("mode") == "bind"))
+            Listens(source, source.Said("host") ?? source.Said("address"));
+        if (device.Name.LocalName == "input" && device.Said("type") is "passthrough" or "evdev")
+            Bind(device, "an input device of the host is passed through to it");
+        if (device.Name.LocalName == "smartcard" && device.Said("mode") == "host") Need("a smart card reader");
+        if (device.Name.LocalName == "memory" && device.One("source").One("path").Text() is { } memory) Need(memory);
+    }
+
+    private void Listens(XElement element, string? address)
+    {
+        if (address is null or "" or "localhost") return;
+        if (IPAddress.TryParse(address, out var ip) && IsOnEveryHost(ip)) return;
+        if (said.Add($"listens on {address}"))
+            Danger(element, $"it listens on {address}, an address that one host alone has: it does not start on another. Use 127.0.0.1");
+    }
+
+    private static bool IsOnEveryHost(IPAddress ip) => IPAddress.IsLoopback(ip) || ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any);
+
     private void Tpm(XElement tpm)
     {
+        if (tpm.One("backend").One("encryption").Said("secret") is { } secret)
+            Need($"the secret {secret} for its TPM (virsh secret-define)");
         if (tpm.One("backend").Said("type") == "passthrough") Bind(tpm, "the host's TPM is passed through to it");
         else
             Danger(tpm, "the memory of its TPM lies on the host alone: elsewhere its guest may ask for a recovery key");

@@ -16,6 +16,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
     private static readonly Dictionary<string, string> Renamed = new(StringComparer.Ordinal)
     {
         ["ipaddr"] = "ip",
+        ["hostname"] = "ip",
         ["login"] = "username",
         ["passwd"] = "password",
         ["passwd_script"] = "password_script",

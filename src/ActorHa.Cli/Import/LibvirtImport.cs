@@ -19,7 +19,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         if (elements.Count == 0) throw Refusal.Of(file.Start, "no XML", Expected);
         foreach (var element in elements)
         {
-            if (element.Name.LocalName != "domain") throw Refusal.Of(element.At(file), $"<{element.Name.LocalName}>", Expected);
+            if (element.Name.LocalName != "domain") throw XmlSource.Unexpected(file, element, Expected);
             ReadDomain(file, element);
         }
     }

@@ -5,12 +5,13 @@ namespace ActorHa.Cli.Import;
 
 /// <summary>
 /// A virtual machine's configuration in Proxmox VE: lines <c>key: value</c> up to the first section. What stands in sections is not in
-/// force: snapshots, and changes that wait for the next start. Of those the memory counts: that start may be a recovery.
+/// force: snapshots, and changes that wait for the next start. Those changes count, too: that start may be a failover.
 /// </summary>
 internal sealed partial class ProxmoxConfig
 {
     private readonly SourceFile file;
     private readonly OrderedDictionary<string, (string Value, int Line)> settings = [];
+    private readonly OrderedDictionary<string, (string Value, int Line)> changes = [];
 
     /// <exception cref="HoconException">It is no such file.</exception>
     public ProxmoxConfig(SourceFile file, ImportReport report)
@@ -30,8 +31,7 @@ internal sealed partial class ProxmoxConfig
             }
             if (Pending is not null)
             {
-                if (Setting().Match(line) is { Success: true } change && change.Groups[1].Value == "memory")
-                    PendingMemory = (change.Groups[2].Value, At(number));
+                if (Setting().Match(line) is { Success: true } change) changes[change.Groups[1].Value] = (change.Groups[2].Value, number);
                 continue;
             }
             if (Setting().Match(line) is { Success: true } setting) settings[setting.Groups[1].Value] = (setting.Groups[2].Value, number);
@@ -46,13 +46,23 @@ internal sealed partial class ProxmoxConfig
     public Origin? Pending { get; }
 
     /// <summary>The memory from the next start on; null = as it is.</summary>
-    public (string Value, Origin At)? PendingMemory { get; }
+    public (string Value, Origin At)? PendingMemory =>
+        changes.TryGetValue("memory", out var memory) ? (memory.Value, At(memory.Line)) : null;
 
-    /// <summary>All settings whose key is this word with a number: scsi0, scsi1, ….</summary>
-    public IEnumerable<(string Key, string Value, Origin At)> Numbered(params string[] words) => settings
-        .Where(s => char.IsAsciiDigit(s.Key[^1]))
-        .Where(s => words.Contains(s.Key.TrimEnd([.. "0123456789"]), StringComparer.Ordinal))
-        .Select(s => (s.Key, s.Value.Value, At(s.Value.Line)));
+    /// <summary>
+    /// All settings whose key is this word with a number: scsi0, scsi1, …. Those of the next start follow, as "pending scsi0".
+    /// </summary>
+    public IEnumerable<(string Key, string Value, Origin At)> Numbered(params string[] words) =>
+        Where(key => char.IsAsciiDigit(key[^1]) && words.Contains(key.TrimEnd([.. "0123456789"]), StringComparer.Ordinal));
+
+    /// <summary>A setting as it is now, and as it is from the next start on.</summary>
+    public IEnumerable<(string Key, string Value, Origin At)> Named(string name) => Where(key => key == name);
+
+    private IEnumerable<(string Key, string Value, Origin At)> Where(Func<string, bool> isWanted) =>
+    [
+        .. settings.Where(s => isWanted(s.Key)).Select(s => (s.Key, s.Value.Value, At(s.Value.Line))),
+        .. changes.Where(s => isWanted(s.Key)).Select(s => ($"pending {s.Key}", s.Value.Value, At(s.Value.Line))),
+    ];
 
     /// <summary>A setting; null where it is not there.</summary>
     public string? this[string key] => settings.TryGetValue(key, out var setting) ? setting.Value : null;

@@ -24,6 +24,7 @@ internal sealed partial class ProxmoxFiles
         {
             if (Directory.Exists(path)) AddFolder(path);
             else if (Path.GetFileName(path) == "storage.cfg") Storages.Add(path);
+            else if (Path.GetFileName(path) == "replication.cfg") Replications.Add(path);
             else if (Path.GetFileName(path) == "corosync.conf") Corosync = path;
             else if (ProxmoxHa.Knows(path)) Ha.Add(path);
             else AddVm(path);
@@ -35,6 +36,9 @@ internal sealed partial class ProxmoxFiles
 
     /// <summary>Files storage.cfg.</summary>
     public List<string> Storages { get; } = [];
+
+    /// <summary>Files replication.cfg.</summary>
+    public List<string> Replications { get; } = [];
 
     /// <summary>Files of the high availability.</summary>
     public List<string> Ha { get; } = [];
@@ -76,6 +80,7 @@ internal sealed partial class ProxmoxFiles
         foreach (var name in new[] { "resources.cfg", "groups.cfg", "rules.cfg" })
             if (File.Exists(Path.Combine(path, "ha", name))) Ha.Add(Path.Combine(path, "ha", name));
         if (File.Exists(Path.Combine(path, "storage.cfg"))) Storages.Add(Path.Combine(path, "storage.cfg"));
+        if (File.Exists(Path.Combine(path, "replication.cfg"))) Replications.Add(Path.Combine(path, "replication.cfg"));
         if (File.Exists(Path.Combine(path, "corosync.conf"))) Corosync = Path.Combine(path, "corosync.conf");
         if (Vms.Count == before)
         {

@@ -40,6 +40,9 @@ internal sealed class ProxmoxHa(ImportReport report)
         if (!resources.TryGetValue(vmid, out var resource)) return;
         report.Unsafe(resource.At,
             $"{vm.Name}: Proxmox VE's own high availability manages it, and two of them must not: ha-manager remove vm:{vmid}");
+        if (resource.Keys.GetValueOrDefault("state") is ("stopped" or "disabled") and var state)
+            report.Unsafe(resource.At,
+                $"{vm.Name} was kept off (state {state}), and ActorHa starts it: take it out of the configuration if it is to stay off");
         vm.MaxRestarts = Numbers.Whole(resource.Keys.GetValueOrDefault("max_restart"), 0, 1000) ?? vm.MaxRestarts;
         var place = rules.GetValueOrDefault(vmid) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
         if (place is null) return;

@@ -23,9 +23,14 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     public void Read(ProxmoxFiles files)
     {
         foreach (var path in files.Storages) storages.Read(reader.Read(path));
+        foreach (var path in files.Replications) storages.ReadReplications(reader.Read(path));
         foreach (var path in files.Ha) ha.Read(reader.Read(path));
         var corosync = files.Corosync is { } conf ? new CorosyncConf(reader.Read(conf)) : null;
         if (corosync is { Name: { } name }) ReadName(name, corosync.NameAt);
+        if (corosync is { NeedsBothNodes: true })
+            report.Changed(new(files.Corosync!, 1, 1),
+                "two votes and no QDevice: while one host is off, VMs start on the other only after it is proven off. "
+                + "A QDevice on the witness avoids that delay (pvecm qdevice setup)");
         // A copy may lack the folder of a member without virtual machines.
         var nodes = files.Nodes.Concat(files.Vms.Select(v => v.Node).OfType<string>()).Concat(corosync?.Members ?? []);
         foreach (var node in nodes.Distinct(StringComparer.Ordinal))

@@ -1,33 +1,40 @@
+using ActorHa.Configuration.Proxmox;
+
 namespace ActorHa.Cli.Import;
 
-/// <summary>Whether each host sees a storage of Proxmox VE.</summary>
+/// <summary>Whether each host sees a storage of Proxmox VE, and which VMs are replicated instead.</summary>
 internal sealed class ProxmoxStorages
 {
-    /// <summary>Kinds that every node reaches by themselves; all others only where they say "shared".</summary>
-    private static readonly string[] SharedKinds = ["nfs", "cifs", "glusterfs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "sheepdog",
-        "pbs", "esxi"];
+    private readonly Dictionary<string, ProxmoxStorage> storages = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SectionEntry> replications = new(StringComparer.Ordinal);
 
-    private readonly Dictionary<string, bool> shared = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string[]> nodes = new(StringComparer.Ordinal);
+    /// <summary>Whether a storage.cfg was read.</summary>
+    public bool IsGiven { get; private set; }
 
     /// <summary>Takes a storage.cfg.</summary>
     public void Read(SourceFile file)
     {
-        foreach (var storage in SectionConfig.Read(file))
-        {
-            nodes[storage.Id] = SectionConfig.Words(storage.Keys.GetValueOrDefault("nodes", ""));
-            // What is for one node is no better there than its own disk.
-            shared[storage.Id] = nodes[storage.Id].Length != 1 && (SharedKinds.Contains(storage.Kind) || storage.Is("shared"));
-        }
+        IsGiven = true;
+        foreach (var section in SectionConfig.Sections(file)) storages[section.Id] = new ProxmoxStorage(section);
     }
 
+    /// <summary>Takes a replication.cfg. Its jobs are named VMID-NUMBER.</summary>
+    public void ReadReplications(SourceFile file)
+    {
+        foreach (var job in SectionConfig.Read(file)) replications[job.Id.Split('-')[0]] = job;
+    }
+
+    /// <summary>A job that replicates a VM; null where there is none.</summary>
+    public SectionEntry? ReplicationOf(string vmid) => replications.GetValueOrDefault(vmid);
+
     /// <summary>The nodes that a storage is for; none where it is for all.</summary>
-    public IReadOnlyList<string> NodesOf(string storage) => nodes.GetValueOrDefault(storage, []);
+    public IReadOnlyList<string> NodesOf(string storage) => storages.GetValueOrDefault(storage)?.Nodes ?? [];
 
     /// <summary>Yes or no; null where nobody has said it. Proxmox VE itself calls the storages of one node local….</summary>
     public bool? IsShared(string storage)
     {
-        if (shared.TryGetValue(storage, out var known)) return known;
+        // What is for one node is no better there than its own disk.
+        if (storages.TryGetValue(storage, out var known)) return known.IsShared && known.Nodes.Count != 1;
         return storage == "local" || storage.StartsWith("local-", StringComparison.Ordinal) ? false : null;
     }
 }

@@ -18,8 +18,12 @@ internal sealed class ProxmoxTies
             if (value.StartsWith("/dev/", StringComparison.Ordinal)) Bind(at, $"the port {value} is passed through to it ({key})");
         foreach (var (_, value, at) in config.Numbered("virtiofs"))
             Dangers.Add((at, $"the folder {First(value, "dirid")} must be mapped on each host, with the same files"));
-        if (config["args"] is not null)
-            Dangers.Add((config.AtOf("args"), "it has arguments of its own for QEMU (args): what they name must be on each host"));
+        foreach (var (key, _, at) in config.Named("args"))
+            Dangers.Add((at, $"it has arguments of its own for QEMU ({key}): what they name must be on each host"));
+        foreach (var (key, value, at) in config.Named("hookscript")) Snippet(key, value, at);
+        foreach (var (key, value, at) in config.Named("cicustom"))
+            foreach (var snippet in ProxmoxConfig.Parts(value).Others.Values) Snippet(key, snippet, at);
+        if (storages.ReplicationOf(vmid) is { } job) Replication(job);
     }
 
     /// <summary>What keeps it from starting on another host.</summary>
@@ -35,7 +39,10 @@ internal sealed class ProxmoxTies
         if (volume is "" or "none" or "cdrom") return;
         if (volume.StartsWith('/'))
         {
-            Dangers.Add((at, $"{key} is {volume}: it must be the same disk on each host, also after a reboot"));
+            // The driver moves no VM that writes to a path which is not marked so.
+            var isFree = others.GetValueOrDefault("shared") == "1" || others.GetValueOrDefault("media") == "cdrom";
+            var mark = isFree ? "" : ", and the VM is not moved until the drive has shared=1";
+            Dangers.Add((at, $"{key} is {volume}: it must be the same disk on each host, also after a reboot{mark}"));
             return;
         }
         var storage = volume.Split(':')[0];
@@ -50,15 +57,35 @@ internal sealed class ProxmoxTies
                     Dangers.Add((at, $"{key} has cache={others["cache"]}: the next host may read what it remembers instead of the disk"));
                 return;
             case false when isMedium:
-                Dangers.Add((at, $"{key} holds {volume}, so one host alone starts it: qm set {vmid} --{key} none,media=cdrom"));
+                var drive = key.Split(' ')[^1];
+                Dangers.Add((at, $"{key} holds {volume}, so one host alone starts it: qm set {vmid} --{drive} none,media=cdrom"));
                 return;
             case false:
                 Bind(at, $"{key} lies on {storage}, which one host has alone");
+                return;
+            case null when storages.IsGiven:
+                Dangers.Add((at, $"{key} lies on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
                 return;
             default:
                 Dangers.Add((at, $"{key} lies on {storage}: whether each host sees that, storage.cfg says, which was not given"));
                 return;
         }
+    }
+
+    private void Snippet(string key, string volume, Origin at)
+    {
+        // Our own hook is named only once every host has it.
+        if (volume.EndsWith(":snippets/actorha-hook", StringComparison.Ordinal)) return;
+        if (storages.IsShared(volume.Split(':')[0]) == true) return;
+        Dangers.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
+    }
+
+    private void Replication(SectionEntry job)
+    {
+        var target = job.Keys.GetValueOrDefault("target", "another node");
+        Dangers.Add((job.At,
+            $"the replication job {job.Id} copies its disks to {target}. The job goes on, but ActorHa never starts the VM from a replica, "
+            + "which lacks the newest writes: it is neither moved nor failed over until its disks are on shared storage"));
     }
 
     /// <summary>The hosts for which a storage is not.</summary>

@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
@@ -20,29 +21,25 @@ internal sealed record SectionEntry(string Kind, string Id, Origin At, Dictionar
 internal static class SectionConfig
 {
     /// <summary>The words of a value that lists several.</summary>
-    public static string[] Words(string list) =>
-        list.Split([',', ' ', ';'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    public static string[] Words(string list) => ProxmoxValue.List(list);
 
     /// <exception cref="HoconException">It is no such file.</exception>
-    public static List<SectionEntry> Read(SourceFile file)
+    public static List<SectionEntry> Read(SourceFile file) => [.. Sections(file).Select(section => Entry(file, section))];
+
+    /// <summary>The sections, where each has a kind.</summary>
+    /// <exception cref="HoconException">It is no such file.</exception>
+    public static IReadOnlyList<ProxmoxSection> Sections(SourceFile file)
     {
-        var entries = new List<SectionEntry>();
-        var number = 0;
-        foreach (var line in file.Text.Split('\n'))
-        {
-            number++;
-            var text = line.Trim();
-            if (text.Length == 0 || text[0] == '#') continue;
-            var at = new Origin(file.Name, number, 1);
-            if (char.IsWhiteSpace(line[0]))
-            {
-                if (entries.Count == 0) throw Refusal.Of(at, "an indented line", "\"kind: name\" at the beginning of a line");
-                var parts = text.Split([' ', '\t'], 2, StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-                entries[^1].Keys[parts[0]] = parts.ElementAtOrDefault(1) ?? "";
-            }
-            else if (text.Split(':', 2) is [var kind, var id]) entries.Add(new(kind.Trim(), id.Trim(), at, new(StringComparer.Ordinal)));
-            else throw Refusal.Of(at, "a line without a colon", "\"kind: name\" at the beginning of a line");
-        }
-        return entries;
+        var sections = ProxmoxSection.Read(file.Text);
+        if (sections.FirstOrDefault(s => s.Kind.Length == 0) is not { } wrong) return sections;
+        var found = wrong.Id.Length == 0 ? "an indented line" : "a line without a colon";
+        throw Refusal.Of(new Origin(file.Name, wrong.Line, 1), found, "\"kind: name\" at the beginning of a line");
+    }
+
+    private static SectionEntry Entry(SourceFile file, ProxmoxSection section)
+    {
+        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (key, value) in section.Settings) keys[key] = value;
+        return new(section.Kind, section.Id, new Origin(file.Name, section.Line, 1), keys);
     }
 }

@@ -57,9 +57,17 @@ internal static partial class XmlSource
     {
         var elements = Elements(file);
         if (elements.Count == 0) throw Refusal.Of(file.Start, "no XML", what);
-        if (elements[0].Name.LocalName != name) throw Refusal.Of(elements[0].At(file), $"<{elements[0].Name.LocalName}>", what);
+        if (elements[0].Name.LocalName != name) throw Unexpected(file, elements[0], what);
         if (elements.Count > 1) throw Refusal.Of(elements[1].At(file), "something behind its end", what);
         return elements[0];
+    }
+
+    /// <summary>The refusal of a root element that is not the expected one.</summary>
+    public static HoconException Unexpected(SourceFile file, XElement root, string expected)
+    {
+        if (root.Name.LocalName != "cib") return Refusal.Of(root.At(file), $"<{root.Name.LocalName}>", expected);
+        return Refusal.Of(root.At(file), "a configuration of Pacemaker (<cib>)", expected,
+            "give actorha import libvirt the files that its VirtualDomain resources name as config; hosts and fencing are written by hand");
     }
 
     /// <summary>Where something stands.</summary>

@@ -118,7 +118,7 @@ public sealed class ProxmoxTests : IDisposable
         "ide2: local:iso/debian-12.iso,media=cdrom",
         "ide2 holds local:iso/debian-12.iso, so one host alone starts it: qm set 101 --ide2 none,media=cdrom")]
     [InlineData("scsi1: /dev/sdb", "scsi1 is /dev/sdb: it must be the same disk on each host")]
-    [InlineData("scsi1: nas:101/disk.qcow2", "scsi1 lies on nas: whether each host sees that, storage.cfg says, which was not given")]
+    [InlineData("scsi1: nas:101/disk.qcow2", "scsi1 lies on nas, and storage.cfg has no nas: the VM cannot start on any host")]
     [InlineData("scsi1: san:vm-101-disk-1,cache=writeback", "scsi1 has cache=writeback")]
     [InlineData("scsi1: others:101/disk.qcow2", "mail: scsi1 lies on others, which storage.cfg does not give to luna")]
     [InlineData("hostpci0: mapping=card", "the device card must be mapped on each host")]
