@@ -5,8 +5,8 @@ using System.Text;
 namespace ActorHa.Configuration;
 
 /// <summary>
-/// The file of the authority, read as etcd reads it: all certificates in it count. It has two while one authority takes the place of
-/// another, and a company's has its whole chain.
+/// The file of the CA: all certificates in it count. It has two while one CA replaces another. Unlike etcd, .NET trusts only chains that
+/// end in a self-signed root, so the file of an intermediate CA must hold its whole chain.
 /// </summary>
 public static class AuthorityFile
 {

@@ -109,6 +109,7 @@ public static class ClusterConfigReader
         var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts));
         SharedDisks.Look(entries, doubts);
         SharedPorts.Look(entries, doubts);
+        DefaultMacs.Look(entries, doubts);
         foreach (var (vm, section) in entries)
         {
             Figures.Look(section, vms[new(vm)], hosts, doubts);

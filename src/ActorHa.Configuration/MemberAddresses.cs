@@ -37,6 +37,45 @@ internal static class MemberAddresses
         }
     }
 
+    /// <summary>
+    /// Peers whose etcd is looked for elsewhere than their own parts of the file say. It may listen on two networks, so they are warnings.
+    /// </summary>
+    /// <param name="key">Path of the member's part.</param>
+    /// <param name="part">That part.</param>
+    /// <param name="settings">What it says.</param>
+    /// <param name="all">What all members say of themselves.</param>
+    public static IEnumerable<HoconError> OfPeers(string key, HoconValue part, MemberSettings settings, IEnumerable<MemberSettings> all)
+    {
+        foreach (var other in all)
+        {
+            if (settings.Peers.GetValueOrDefault(other.Name) is not { Etcd: { } etcd } peer || IsWhereItSays(etcd, other)) continue;
+            // That is said already, with whose address it is.
+            if (IsAnothers(peer, settings)) continue;
+            yield return new(
+                At(part, "peers", other.Name.Value, "etcd"),
+                $"{key}.peers.{other.Name}.etcd",
+                etcd.GetLeftPart(UriPartial.Authority),
+                OwnAddress(other).GetLeftPart(UriPartial.Authority),
+                $"where {other.Name} says that its etcd is; if nothing answers, {other.Name} is fenced when only its agent is down");
+        }
+    }
+
+    private static bool IsWhereItSays(Uri etcd, MemberSettings other) =>
+        Uri.Compare(etcd, OwnAddress(other), UriComponents.SchemeAndServer, UriFormat.Unescaped, StringComparison.OrdinalIgnoreCase) == 0;
+
+    /// <summary>A member that reaches its own etcd by loopback is taken to have it at the address of its heartbeats.</summary>
+    private static Uri OwnAddress(MemberSettings member)
+    {
+        var (endpoint, heard) = (member.Etcd.Endpoint, member.Heartbeat.Listen.Address);
+        return endpoint.IsLoopback && !IsNowhere(heard) ? new UriBuilder(endpoint) { Host = $"{heard}" }.Uri : endpoint;
+    }
+
+    private static bool IsAnothers(PeerSettings peer, MemberSettings settings)
+    {
+        if (IsNowhere(peer.Heartbeat.Address) || AddressOf(peer.Etcd!) is not { } address) return false;
+        return !address.Equals(peer.Heartbeat.Address) && Whose(address, settings) is not null;
+    }
+
     /// <summary>Addresses of beats that stay on this machine, though others lead away from it.</summary>
     public static IEnumerable<HoconError> OfBeats(string key, HoconValue part, MemberSettings settings)
     {

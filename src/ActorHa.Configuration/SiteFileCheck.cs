@@ -34,6 +34,8 @@ public static class SiteFileCheck
             doubts?.Warn(MemberAddresses.OfEtcd($"members.{name}", part.Value, settings));
             well.Add((part, settings));
         }
+        foreach (var (part, settings) in well)
+            doubts?.Warn(MemberAddresses.OfPeers($"members.{settings.Name}", part.Value, settings, well.Select(m => m.Settings)));
         // All on one machine is a site for trying things out.
         var isSpread = well.Exists(m => !IPAddress.IsLoopback(m.Settings.Heartbeat.Listen.Address));
         var unreached = well.ToLookup(m => isSpread && MemberAddresses.IsNowhere(m.Settings.Heartbeat.Listen.Address));

@@ -94,6 +94,41 @@ public sealed class DoubtsTests
         Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is asked at port 161", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("-nic bridge,br=vmbr0,model=virtio-net-pci", "QEMU's default MAC address 52:54:00:12:34:56 on vmbr0, which lists has too")]
+    [InlineData("-device virtio-net-pci,netdev=n -netdev bridge,id=n,br=vmbr0", "default MAC address 52:54:00:12:34:56 on vmbr0")]
+    [InlineData("-net nic -net bridge,br=vmbr0", "default MAC address 52:54:00:12:34:56 on vmbr0")]
+    [InlineData("-nic user -nic bridge", "default MAC address 52:54:00:12:34:57 on br0")]
+    [InlineData("-nic bridge,br=vmbr0,mac=52:54:00:00:00:0a", null)]
+    [InlineData("-nic bridge,br=vmbr1", null)]
+    [InlineData("-nic user -nic bridge,br=vmbr0", null)]
+    public void Two_vms_with_the_default_mac_address_on_a_bridge_are_a_warning(string mail, string? warning)
+    {
+        static string Vm(string name, string arguments) =>
+            $"{name} {{ memory = 1G, definition = [ {string.Join(", ", arguments.Split(' ').Select(a => $"\"{a}\""))} ] }}";
+        var read = Read($"vms {{ {Vm("lists", "-nic bridge,br=vmbr0 -nic bridge,br=br0")}, {Vm("mail", mail)} }} }}");
+        Assert.Empty(read.Faults);
+        if (warning is null) Assert.Empty(read.Warnings);
+        else Assert.Contains(warning, Assert.Single(read.Warnings).ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("https://192.168.41.21:2379", "https://192.168.41.12:2379", true)]
+    [InlineData("https://192.168.41.12:2380", "https://192.168.41.12:2379", true)]
+    [InlineData("http://192.168.41.12:2379", "https://192.168.41.12:2379", true)]
+    [InlineData("https://192.168.41.21:2379", "https://127.0.0.1:2379", true)]
+    [InlineData("https://192.168.41.12:2379", "https://127.0.0.1:2379", false)]
+    public void A_peers_etcd_that_is_not_where_that_peer_has_it_is_a_warning(string peer, string own, bool warns)
+    {
+        var example = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf"));
+        var changes = $"members.applejack.peers.rainbowdash.etcd = \"{peer}\"\nmembers.rainbowdash.etcd.endpoint = \"{own}\"";
+        var document = HoconDocument.Parse($"{example}\n{changes}\n", "site.conf");
+        var doubts = new Doubts();
+        Assert.Empty(SiteFileCheck.Of(document, ClusterConfigReader.Read(document).Config, doubts));
+        string[] expected = warns ? ["members.applejack.peers.rainbowdash.etcd https://192.168.41.12:2379"] : [];
+        Assert.Equal(expected, doubts.Warnings.Select(w => $"{w.Key} {w.Expected}"));
+    }
+
     [Fact]
     public void Every_example_is_well()
     {
