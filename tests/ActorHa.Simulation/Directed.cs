@@ -137,6 +137,7 @@ public static class Directed
         .. DirectedHidden.All,
         .. DirectedStore.All,
         .. DirectedPeople.All,
+        .. DirectedDisks.All,
         .. DirectedPower.All,
     ];
 

@@ -40,7 +40,8 @@ public static class Hunt
         World.Audit.RecordsAreNoted = true;
         var runs = 0;
         string? noted = null;
-        foreach (var (name, play) in Order(options.Number("hunt", Seeds)))
+        var all = options.Has("seeds") ? SeedsAlone(options.Number("seeds", 0)) : Order(options.Number("hunt", Seeds));
+        foreach (var (name, play) in all)
         {
             runs++;
             var result = play();
@@ -58,6 +59,10 @@ public static class Hunt
         Console.WriteLine($"{runs}\tnothing found\t");
         return 0;
     }
+
+    /// <summary>What the random search finds by itself, without a story that was written for the rule.</summary>
+    private static IEnumerable<(string Name, Func<RunResult> Play)> SeedsAlone(int seeds) =>
+        Enumerable.Range(1, seeds).Select(seed => ($"seed {seed}", (Func<RunResult>)(() => Run.Play(Plan.Of(seed)))));
 
     private static string Line(int runs, string name, string breach) => breach.Split('\n')[0] is var line ? $"{runs}\t{name}\t{(line.Length > 150 ? line[..150] : line)}" : "";
 }

@@ -24,11 +24,12 @@ public static class Mutants
         var sources = CoreSources.Read(repository);
         var (bad, json, told) = (0, options.Has("json"), new SortedDictionary<string, JsonObject>(StringComparer.Ordinal));
         if (!json) Console.WriteLine($"{"mutant",-38} {"runs",5} {"seconds",7}  caught by");
+        string[] hunt = options.Has("seeds") ? ["--hunt", "--seeds", $"{options.Number("seeds", 0)}"] : ["--hunt", $"{Hunt.Seeds}"];
         using var place = new Workplace(repository);
         Parallel.ForEach(mutants, new ParallelOptions { MaxDegreeOfParallelism = options.Number("jobs", 1) }, mutant =>
         {
             var began = Stopwatch.GetTimestamp();
-            var (caught, runs, verdict) = Try(place, sources, mutant);
+            var (caught, runs, verdict) = Try(place, sources, mutant, hunt);
             if (!caught) Interlocked.Increment(ref bad);
             var seconds = Math.Round(Stopwatch.GetElapsedTime(began).TotalSeconds);
             lock (place)
@@ -42,7 +43,7 @@ public static class Mutants
         return bad == 0 ? 0 : 1;
     }
 
-    private static (bool Caught, string Runs, string Verdict) Try(Workplace place, CoreSources sources, Mutant mutant)
+    private static (bool Caught, string Runs, string Verdict) Try(Workplace place, CoreSources sources, Mutant mutant, string[] options)
     {
         var (file, mutated, whyNot) = mutant.Apply(sources);
         if (whyNot.Length > 0) return (false, "", $"NO LONGER APPLIES: {whyNot}");
@@ -50,7 +51,7 @@ public static class Mutants
         if (folder is null) return (false, "", $"DOES NOT BUILD: {error}");
         try
         {
-            using var hunt = Process.Start(new ProcessStartInfo(Workplace.Dotnet, [Path.Combine(folder, "ActorHa.Simulation.dll"), "--hunt", Hunt.Seeds.ToString(CultureInfo.InvariantCulture)]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            using var hunt = Process.Start(new ProcessStartInfo(Workplace.Dotnet, [Path.Combine(folder, "ActorHa.Simulation.dll"), .. options]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             var said = hunt.StandardOutput.ReadToEndAsync();
             var failed = hunt.StandardError.ReadToEndAsync();
             if (!hunt.WaitForExit(Patience))

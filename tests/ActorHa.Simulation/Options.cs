@@ -19,7 +19,8 @@ public sealed class Options
           --triples N                     two faults at two steps, N of them
           --directed [PART] [--story]     play the directed stories (those with PART in their names); tell them; with --world
                                           what is only a matter of records ends no run, as in a hunt of a mutant
-          --mutants [NAME…]               rules taken out one by one: each must be found (ops/simulate builds them)
+          --mutants [NAME…]               rules taken out one by one: each must be found (ops/simulate builds them);
+                                          with --seeds N by so many seeds alone, without the directed stories
         A finding is shrunk to fewer faults and printed as a story; the exit code is 1 then.
         """;
 

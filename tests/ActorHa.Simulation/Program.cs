@@ -11,14 +11,14 @@ try
     {
         _ when options.Has("seed") => Reports.OneSeed(options),
         _ when options.Text("story") is { } name => Reports.Story(name),
+        _ when options.Has("hunt") => Hunt.Play(options),
+        _ when options.Has("mutants") => Mutants.Play(options),
         _ when options.Has("seeds") => Reports.Many(options, Seeds(options.Number("from", 1)).Take(options.Number("seeds", 0)), options.Has("noise")),
         _ when options.Has("for") => Reports.Many(options, Until(options.Time("for"), Seeds(options.Number("from", 1))), options.Has("noise")),
         _ when options.Has("pairs") => Reports.Pairs(options),
         _ when options.Has("pair") => Reports.OnePair(options),
         _ when options.Has("triples") => Reports.Triples(options),
         _ when options.Has("directed") => Directed.Play(options),
-        _ when options.Has("hunt") => Hunt.Play(options),
-        _ when options.Has("mutants") => Mutants.Play(options),
         _ => throw new ArgumentException("nothing to do"),
     };
 }

@@ -24,7 +24,8 @@
  * policies, quarantine, maintenance, operators, levels of fencing, a person's confirmation (reasoned in
  * docs/decisions and tested in the code). Appends are assumed linearizable. Time is here only as "set-lifetime has passed":
  * the arithmetic behind it is in set-lifetime.pml, that of the watchdog in watchdog.pml, the hand-over of a migrating VM in
- * migration.pml. The restored snapshot is the first state of the run. Liveness is "no dead end", not "in time".
+ * migration.pml. What people do to VMs and their disks is in search.pml and disks.pml.
+ * The restored snapshot is the first state of the run. Liveness is "no dead end", not "in time".
  */
 #include "rules.pml"
 #include "state.pml"

@@ -65,6 +65,14 @@
 #define NO_ADMISSION_UNDER_A_LOST_SET 1 /* 19: a restore counts as a switching against every host */
 #endif
 
+/* ---- what people do to VMs and disks: search.pml, disks.pml ---- */
+#ifndef SEARCH_BEFORE_START
+#define SEARCH_BEFORE_START 1           /* 20: after maintenance or a possible migration, every host searches or is proven off */
+#endif
+#ifndef ONE_WRITER_FOR_EACH_DISK
+#define ONE_WRITER_FOR_EACH_DISK 1      /* 21: a process keeps the disks that it was started with, whatever the file says since */
+#endif
+
 /* ---- not of the kernel: without them nothing is unsafe ---- */
 #ifndef CLOSED_STARTS_NOTHING
 #define CLOSED_STARTS_NOTHING 1

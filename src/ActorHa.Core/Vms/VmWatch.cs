@@ -76,11 +76,11 @@ public sealed class VmWatch(Instant started, TimeSpan retry)
                 _busy = 0;
                 break;
             case VmStopped s:
-                if (s.Drained) _stopped = _busy;
-                else _retryAt = now + retry;
                 _vanished |= s.MayHaveMoved;
                 _mayRun &= !s.Drained;
                 _blocked = 0;
+                if (s.Drained) _stopped = _busy;
+                else _retryAt = now + retry;
                 See(s.Drained
                     ? new(VmCondition.Absent, null, _busy, 0, s.Detail, now)
                     : new(VmCondition.Unknown, _seen.Epoch, _busy, _seen.Pid, $"could not be stopped: {s.Detail}", now), todo);

@@ -19,7 +19,8 @@ internal sealed class Case
 
     /// <summary>A past from nothing, seen by rainbowdash, which is quorate and has been listening for 1000 s.</summary>
     public static Case Given(params Event[] past) =>
-        new Case(ClusterState.Empty, new View { Self = Cast.B, Run = Cast.RunOf(Cast.B), Now = Cast.At(1000), Quorate = true }).And(past).As(Cast.B);
+        new Case(ClusterState.Empty, new View { Self = Cast.B, Run = Cast.RunOf(Cast.B), Now = Cast.At(1000), Quorate = true, DisksOf = Cast.DisksOf })
+            .And(past).As(Cast.B);
 
     /// <summary>The source site at rest: both hosts admitted and armed, all four VMs active on applejack (e1 to e4).</summary>
     public static Case TheSite(Action<Site.Builder>? change = null)
@@ -121,8 +122,23 @@ internal sealed class Case
             new VmObservation(condition, epoch is { } e ? Cast.E(e) : null, order, 7, $"seen {condition}", v.Now - Cast.Sec(sinceAgo))
             {
                 LookedSince = State.Index,
+                SearchedSince = State.Index,
             }),
     });
+
+    /// <summary>Something more that its supervisor says of a VM.</summary>
+    public Case Sees(VmName vm, Func<VmObservation, VmObservation> change) => Sees(v => v with { Vms = v.Vms.SetItem(vm, change(v.Vms[vm])) });
+
+    /// <summary>What the hypervisor's own configuration says of a VM.</summary>
+    public Case Sees(VmDescription told) => Sees(v => v with { Described = v.Described.SetItem(told.Vm, told) });
+
+    /// <summary>A command that is accepted and recorded.</summary>
+    public Case After(Command command)
+    {
+        var told = Commands(command);
+        Assert.True(told.Findings.Next is not null, $"refused: {told.Findings.Refusals.FirstOrDefault()?.Because}");
+        return Enter([.. told.Findings.Next.Events]);
+    }
 
     /// <summary>What its own fencer of a host reports.</summary>
     public Case Sees(MemberName host, FencerReport report) => Sees(v => v with { Fencers = v.Fencers.SetItem(host, report) });

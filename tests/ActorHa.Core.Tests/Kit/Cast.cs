@@ -17,6 +17,27 @@ internal static class Cast
 
     public static readonly Proof AProof = new("modular-server", ["power LED 0", "power LED 0"]);
 
+    /// <summary>A member that runs 0.2.0: nothing of 0.3.0 can be recorded.</summary>
+    public static readonly AgentStarted OlderWitness = new(W, AgentRun.Of(new Version(0, 2, 0), "older"), "0.2.0");
+
+    /// <summary>As in the simulated world: <c>@one@two</c> names two disks.</summary>
+    public static DiskSet DisksOf(VmName vm, VmConfig config) =>
+        config.Definition.StartsWith('@') ? new(config.Definition[1..].Split('@')) : DiskSet.Empty;
+
+    /// <summary>The site at rest with VMs of this driver, for which both hosts have looked.</summary>
+    public static Case SiteOf(string driver, params (VmName Vm, string Definition)[] definitions) =>
+        Case.TheSite(Defined(driver, definitions)).And(new HostReported(A, I(1), []), new HostReported(B, I(1), []));
+
+    /// <summary>All VMs get this driver, and those named these definitions.</summary>
+    public static Action<Site.Builder> Defined(string driver, params (VmName Vm, string Definition)[] definitions) => b =>
+    {
+        foreach (var (vm, definition) in definitions) b.Vms[vm] = b.Vms.GetValueOrDefault(vm, b.Vms[Mail]) with { Definition = definition };
+        foreach (var (vm, config) in b.Vms.ToList()) b.Vms[vm] = config with { Driver = driver };
+    };
+
+    /// <summary>An operator applies a file that differs from each before.</summary>
+    public static ApplyConfig FileWith(Case c, Action<Site.Builder> change) => new("text", $"at {c.Index}", Site.Config(change), null, "operator");
+
     public static Incarnation I(long number) => new(number);
 
     public static Epoch E(long number) => new(number);
