@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Xml.Linq;
 using ActorHa.Core;
 
 namespace ActorHa.Configuration;
@@ -7,6 +8,8 @@ namespace ActorHa.Configuration;
 /// <summary>The disks that a VM writes to and has not declared shared, by the names that <c>config check</c> compares.</summary>
 public static class VmDisks
 {
+    private static readonly XNamespace Qemu = "http://libvirt.org/schemas/domain/qemu/1.0";
+
     /// <summary>The rules ask with each entry; a definition is parsed once for as long as a configuration holds it.</summary>
     private static readonly ConditionalWeakTable<string, Parsed> Known = [];
 
@@ -24,11 +27,20 @@ public static class VmDisks
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
         "proxmox" => [$"of VM {config.Definition}"],
         "libvirt" => OfDomain(QemuWords.Filled(config.Definition, vm)),
-        _ => QemuDisks.Of([.. Arguments(config.Definition).Select(a => QemuWords.Filled(a, vm))]).Where(d => !d.MayShare).Select(d => d.File),
+        _ => OfArguments(Arguments(config.Definition).Select(argument => QemuWords.Filled(argument, vm))),
     };
 
-    private static IEnumerable<string> OfDomain(string xml) =>
-        (LibvirtDomain.Read(xml, out _)?.Things() ?? []).Where(t => !t.MayShare && t.What != VmThing.Address("").What).Select(t => t.Name);
+    private static IEnumerable<string> OfArguments(IEnumerable<string> arguments) =>
+        QemuDisks.Of([.. arguments]).Where(disk => !disk.MayShare).Select(disk => disk.File);
+
+    /// <summary>A domain may hand disks straight to QEMU, in its <c>qemu:commandline</c>.</summary>
+    private static IEnumerable<string> OfDomain(string xml)
+    {
+        if (LibvirtDomain.Read(xml, out _) is not { } domain) return [];
+        var address = VmThing.Address("").What;
+        var passed = domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");
+        return domain.Things().Where(thing => !thing.MayShare && thing.What != address).Select(thing => thing.Name).Concat(OfArguments(passed));
+    }
 
     private static IEnumerable<string> Arguments(string definition)
     {

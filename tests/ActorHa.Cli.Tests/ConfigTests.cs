@@ -165,6 +165,18 @@ public sealed class ConfigTests : IDisposable
         Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "config", "apply", file, "--yes")).Code);
     }
 
+    [Fact]
+    public async Task The_file_in_force_is_sent_again_where_a_vm_is_to_go_back_to_its_disks()
+    {
+        await using var agent = await AgentWith(7, Site + Vms);
+        agent.Answers["POST /config/apply"] = new CommandResult(true, "configuration 8 is in force", 99);
+        await File.WriteAllTextAsync(file, Site + Vms);
+        var (code, text, _) = await Run.Plain(agent, "config", "apply", file, "--allow-old-disks", "mail", "--yes");
+        Assert.Equal(ExitCodes.Ok, code);
+        Assert.Contains("mail gets the disks of this file at its next start", text, StringComparison.Ordinal);
+        Assert.Equal(["mail"], JsonSerializer.Deserialize<ApplyConfigCommand>(agent.Heard.Last().Body, ApiContract.Json)!.AllowOldDisks!);
+    }
+
     private const string Vms = """
         cluster.vms.mail { memory = 96M, definition = [ "-m", "96" ] }
         cluster.vms.monitor { memory = 96M, definition = [ "-m", "96" ] }

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>The faults that a site must survive, on real parts: etcd, QEMU, SNMP, agents. Numbers are those of the scenarios.</summary>
-public sealed class FaultTests(ShippedSite site, ITestOutputHelper output) : SiteTests<ShippedSite>(site, output)
+public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper output) : SiteTests<ShippedSite>(site, output)
 {
     [SiteFact]
     public async Task Case_01_a_host_loses_power()

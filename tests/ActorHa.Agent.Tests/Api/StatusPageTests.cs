@@ -46,6 +46,25 @@ public sealed class StatusPageTests
         Assert.Equal("waits for applejack: a process without permission may still run there", page.Page().Vms.Single(v => v.Name == "held").Reason);
     }
 
+    [Fact]
+    public void A_vm_whose_start_is_blocked_or_searched_for_waits_and_says_for_what()
+    {
+        var (mail, run, life) = (new VmName("mail"), new AgentRun("run"), new Incarnation(1));
+        var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = life });
+        var config = new VmConfig(0, 64, true, [], 3, TimeSpan.Zero, TimeSpan.Zero, "qemu", "[]");
+        var starting = (site with { Config = site.Config with { Vms = site.Config.Vms.Add(mail, config) } })
+            .Evolve([new VmAssigned(mail, Host, life, new(1)), new VmStarting(mail, new(1), life, run)], 2);
+        (Event Past, string Reason)[] cases = [(new VmWaiting(mail, "it is locked"), "it is locked"), (new VmSearchBegan(mail, false), "to search")];
+        foreach (var (past, reason) in cases)
+        {
+            var ledger = new Ledger();
+            ledger.Show(new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
+            var vm = Assert.Single(PageOf(ledger).Page().Vms);
+            Assert.Equal(Ports.Api.VmState.Waiting, vm.State);
+            Assert.Contains(reason, vm.Reason, StringComparison.Ordinal);
+        }
+    }
+
     /// <summary>A full database, an expired certificate, a dead voter: each is said by who meets it.</summary>
     [Fact]
     public void Without_a_majority_it_says_what_each_voter_answers()

@@ -19,6 +19,7 @@ internal static class DiskFaults
         new("backup by an overlay", "disks", 0, Whom.Host, OverlayBackup),
         new("backup by a stop", "disks", 0, Whom.Host, (w, m, f) => Perhaps(w, m, f, () => StopBackup(w, m, f))),
         new("migrated under maintenance", "disks", 0, Whom.Host, (w, m, f) => UnderMaintenance(w, m, () => Migrate(w, m, f))),
+        new("migrated while the agents are down", "disks", 0, Whom.Host, MigrateUnwatched),
         new("started elsewhere under maintenance", "disks", 0, Whom.Host, (w, m, f) => UnderMaintenance(w, m, () => StartElsewhere(w, m, f))),
     ];
 
@@ -108,6 +109,15 @@ internal static class DiskFaults
     {
         if (One(m, f) is not { } vm) return;
         HandMigration.Begin(w, m, w.Members[1 - m.Number], vm, TimeSpan.FromSeconds(1), MigrationEnd.Succeeds, marked: f.Salt / 4 % 2 == 0);
+    }
+
+    /// <summary>As during an upgrade of both hosts. The source's agent is back first.</summary>
+    private static Action? MigrateUnwatched(WorldModel w, SimMember m, Fault f)
+    {
+        m.CrashAgent(TimeSpan.FromSeconds(2));
+        w.Members[1 - m.Number].CrashAgent(TimeSpan.FromSeconds(2 + f.For));
+        Migrate(w, m, f);
+        return null;
     }
 
     private static void StartElsewhere(WorldModel w, SimMember m, Fault f)

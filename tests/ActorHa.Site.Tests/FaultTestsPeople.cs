@@ -1,0 +1,59 @@
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>What people do to VMs and to the configuration, on the same site.</summary>
+public sealed partial class FaultTests
+{
+    [SiteFact]
+    public async Task Case_65_after_maintenance_a_vm_that_has_ended_waits_until_the_other_host_has_searched()
+    {
+        await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));
+        Say((await Lab.KillAsync("applejack", "vm:mail")).Text);
+        Say((await Lab.StopAsync("rainbowdash", "agent")).Text);
+        await UntilAsync("the agent to end", async () => (await Lab.StatusAsync())["rainbowdash"].Process("agent") is null);
+        await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, "test"));
+        await UntilAsync("the reason", async () =>
+            (await Site.VmAsync("mail"))?.Reason.StartsWith("waits for rainbowdash to search", StringComparison.Ordinal) == true);
+        Assert.DoesNotContain("mail", (await VmProcessesAsync("applejack")).Keys);
+
+        await Lab.StartAsync("rainbowdash", "agent");
+        await UntilAsync("all to be protected and running", Running.IsReadyAsync);
+        var events = await EventsAsync("witness");
+        var answer = events.First(e => e is { Name: "VmSearched", Host: "rainbowdash" });
+        Assert.True(Assert.Single(events, e => e.Name == "VmStarting").Index > answer.Index);
+        await NobodyFencedAsync();
+        await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Start, null, "test"));
+        await EndAsync();
+    }
+
+    /// <summary>The guest is firmware that ignores the power button, so each stop takes its whole grace period.</summary>
+    [SiteFact]
+    public async Task Case_66_a_rename_that_is_taken_back_never_gives_the_disk_two_writers()
+    {
+        var disk = Path.Combine(Site.Paths.Shared, "renamed.img");
+        await File.WriteAllBytesAsync(disk, new byte[1 << 20]);
+        var own = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        async Task BecomesAsync(string name, string host, string former, string formerHost)
+        {
+            await Site.ConfigureAsync($$"""
+                {{own}}
+                cluster.vms.{{name}} {
+                  memory = 16M, stop-grace = 2s, hosts = [{{host}}]
+                  definition = [ "-machine", "pc,accel=tcg", "-m", "16", "-nodefaults", "-display", "none"
+                    "-drive", "file={{disk}},format=raw,file.locking=off" ]
+                }
+                """);
+            await UntilAsync($"{name} to start", async () => (await VmProcessesAsync(host)).ContainsKey(name));
+            Assert.DoesNotContain(former, (await VmProcessesAsync(formerHost)).Keys);
+            await UntilAsync($"{name} to run", async () => await Site.VmAsync(name) is { State: VmState.Active });
+        }
+
+        await BecomesAsync("first", "applejack", "second", "rainbowdash");
+        await BecomesAsync("second", "rainbowdash", "first", "applejack");
+        await BecomesAsync("first", "applejack", "second", "rainbowdash");
+        await Site.ConfigureAsync(own);
+        await UntilAsync("it to be gone", async () => !(await VmProcessesAsync("applejack")).ContainsKey("first"));
+        await EndAsync();
+    }
+}
