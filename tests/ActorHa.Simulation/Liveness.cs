@@ -211,12 +211,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// <summary>A VM that was taken out is people's own: also where they had migrated it by hand before.</summary>
     private bool IsCopy(SimMember m, SimProcess p) => p.ByHand && world.Journal.State.Config.Vms.ContainsKey(p.Vm) && !Adopted(m, p);
 
-    /// <summary>After a restore the owner is who runs it and says so: also where it was migrated by hand before.</summary>
+    /// <summary>The VM's own process, though people made it: adopted, reported after a restore, or migrated away and back.</summary>
     private bool Adopted(SimMember m, SimProcess p)
     {
         var s = world.Journal.State;
         if (!s.Owns(m.Name, p.Vm)) return false;
-        return s.Vm(p.Vm).Adopted == p.Pid || (s.Restored > 0 && s.Vm(p.Vm).Epoch == p.Epoch);
+        return s.Vm(p.Vm).Adopted == p.Pid || s.Vm(p.Vm).Epoch == p.Epoch;
     }
 
     /// <summary>Whether a process is the VM's under its ownership: marked with it, or taken over as it ran.</summary>
