@@ -24,7 +24,7 @@ catch (PveException e)
     return e.Code;
 }
 
-// All that runs on a node for as long as it has power: corosync, pmxcfs, qmeventd; and pve-guests, once at boot.
+// All that runs on a node for as long as it has power: corosync, pmxcfs, qmeventd, sshd; and pve-guests, once at boot.
 static int Serve(StandInNode node)
 {
     var ring = new Ring(node);
@@ -34,6 +34,7 @@ static int Serve(StandInNode node)
     Directory.CreateDirectory(node.Run);
     new Thread(new Events(node).Listen) { IsBackground = true }.Start();
     new Thread(() => new Tasks(node).StartAll(ring)) { IsBackground = true }.Start();
+    new Thread(() => Ssh.Serve(node)) { IsBackground = true }.Start();
     new Server(new ClusterTree(node, ring)).Serve(fd);
     return 0;
 }

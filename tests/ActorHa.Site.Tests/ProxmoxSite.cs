@@ -7,7 +7,7 @@ namespace ActorHa.Site.Tests;
 /// A site whose hosts are the two nodes of a Proxmox VE cluster, played by the stand-in; the witness has a vote there, too. Its VMs run
 /// before the cluster knows them, started by their node at boot.
 /// </summary>
-public sealed class ProxmoxSite : SiteUnderTest
+public class ProxmoxSite : SiteUnderTest
 {
     public const string Programs = "mountpoint /dev/fuse";
 
@@ -33,6 +33,9 @@ public sealed class ProxmoxSite : SiteUnderTest
 
     protected override string? Missing => Needs.Missing(Programs);
 
+    /// <summary>Whether the witness has a vote in Proxmox's cluster.</summary>
+    protected virtual bool HasQDevice => true;
+
     private string Home => Path.Combine(Paths.Dir, "proxmox");
 
     /// <summary>The number that Proxmox has of a VM.</summary>
@@ -43,6 +46,9 @@ public sealed class ProxmoxSite : SiteUnderTest
 
     /// <summary>What a VM's configuration says.</summary>
     public string ConfigurationOf(string vm) => File.ReadAllText(Node(NodeOf(vm)!).ConfigurationOf(IdOf(vm), NodeOf(vm)!));
+
+    /// <summary>Runs a program of Proxmox's on a host, as a person there does.</summary>
+    public Task<SshAnswer> RunAsync(string host, params string[] words) => Task.Run(() => Ssh.Run(Node(host), words));
 
     /// <summary>What was asked of the stand-in that Proxmox is not known to do.</summary>
     public string Refused => File.Exists(Node(Hosts[0]).Refused) ? File.ReadAllText(Node(Hosts[0]).Refused) : "";
@@ -88,7 +94,8 @@ public sealed class ProxmoxSite : SiteUnderTest
             """);
     }
 
-    private StandInNode Node(string host) => new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server");
+    private StandInNode Node(string host) =>
+        new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server") { HasWitness = HasQDevice };
 
     private string Configuration(string vm) =>
         $"""

@@ -62,6 +62,33 @@ public sealed class ProxmoxTests(ProxmoxSite site, ITestOutputHelper output) : S
         Assert.Equal("", Site.Refused);
     }
 
+    /// <summary>The target's agent is away when maintenance ends, so nobody has seen the copy there.</summary>
+    [SiteFact(ProxmoxSite.Programs)]
+    public async Task A_vm_that_was_migrated_under_maintenance_is_adopted_on_the_target_and_never_runs_twice()
+    {
+        await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));
+        await Lab.StopAsync("rainbowdash", "agent");
+        var migration = await Site.RunAsync("applejack", "qm", "migrate", ProxmoxSite.IdOf("lists"), "rainbowdash", "--online");
+        Assert.True(migration.Code == 0, migration.Said);
+        var migrated = (await VmProcessesAsync("rainbowdash"))["lists"];
+
+        await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, "test"));
+        await UntilAsync("lists to wait for the search", async () =>
+            (await Running.StatusAsync("witness"))!.Alarms.Any(a => a.Name == "vm-search"));
+        Assert.DoesNotContain("lists", (await VmProcessesAsync("applejack")).Keys);
+        Assert.Equal("rainbowdash", Site.NodeOf("lists"));
+
+        await Lab.StartAsync("rainbowdash", "agent");
+        await UntilAsync("lists to be adopted", async () => await Site.VmAsync("lists") is { State: VmState.Active, Host: "rainbowdash" });
+        Assert.Equal(migrated, (await VmProcessesAsync("rainbowdash"))["lists"]);
+        Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name == "VmStarting");
+        await NobodyFencedAsync();
+        // It is the cluster's again: it can be moved back.
+        await Site.MoveAsync("lists", "applejack");
+        await EndAsync();
+        Assert.Equal(("applejack", ""), (Site.NodeOf("lists"), Site.Refused));
+    }
+
     /// <summary>The referee's word; the site is not put back, which is another test's affair.</summary>
     private async Task EndSoonAsync()
     {

@@ -35,7 +35,7 @@ internal sealed class Machine(StandInNode node, string id)
     internal string State => Pid is null ? "stopped" : Ask("query-status")?.GetProperty("status").GetString() ?? "running";
 
     /// <summary>Asks on its line; null where nobody answers.</summary>
-    internal JsonElement? Ask(string command)
+    internal JsonElement? Ask(string command, string arguments = "{}")
     {
         try
         {
@@ -45,7 +45,8 @@ internal sealed class Machine(StandInNode node, string id)
             reader.ReadLine();
             foreach (var one in (string[])["qmp_capabilities", command])
             {
-                socket.Send(Encoding.UTF8.GetBytes($"{{\"execute\":\"{one}\"}}\n"));
+                var given = one == command ? arguments : "{}";
+                socket.Send(Encoding.UTF8.GetBytes($"{{\"execute\":\"{one}\",\"arguments\":{given}}}\n"));
                 while (reader.ReadLine() is { } line)
                 {
                     using var json = JsonDocument.Parse(line);
@@ -61,6 +62,9 @@ internal sealed class Machine(StandInNode node, string id)
             return null;
         }
     }
+
+    /// <summary>A migration opens each disk again, and the file of the empty one that stands for <c>-id</c> is gone.</summary>
+    internal void DropEmptyDisk() => Ask("human-monitor-command", """{"command-line":"drive_del ide0-hd0"}""");
 
     /// <summary>Waits for its end, and looks once a second.</summary>
     internal bool HasEndedWithin(TimeSpan time)

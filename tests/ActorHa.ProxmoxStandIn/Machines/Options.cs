@@ -3,7 +3,7 @@ namespace ActorHa.ProxmoxStandIn.Machines;
 /// <summary>Options of a call: those that are known with a value or without one; any other is refused.</summary>
 internal sealed class Options
 {
-    private static readonly string[] Alone = ["--skiplock", "--verbose", "--current"];
+    private static readonly string[] Alone = ["--skiplock", "--verbose", "--current", "--nocheck"];
     private readonly Dictionary<string, string> _given = [];
 
     internal Options(string[] words)

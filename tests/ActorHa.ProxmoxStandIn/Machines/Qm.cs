@@ -10,11 +10,13 @@ internal sealed class Qm(StandInNode node)
     {
         if (words is ["list"]) return List();
         if (words is not [var command, var id, .. var rest] || !id.All(char.IsAsciiDigit)) throw Unknown(words);
+        if (command == "migrate" && rest is [var target, "--online"]) return new Tasks(node).Run("qmigrate", id, target);
+        if (command == "cleanup" && rest is [_, _]) return CleanUp(id);
         var options = new Options(rest);
         switch (command)
         {
             case "start":
-                options.MustBe(node, command, "--timeout", "--skiplock", "--migratedfrom");
+                options.MustBe(node, command, "--timeout", "--skiplock", "--migratedfrom", "--stateuri");
                 // pve-ha-manager: the order is only passed on, and the answer is yes.
                 if (Cluster.IsUnderHa(node, id)) return 0;
                 Configuration.Read(node, id, options["--migratedfrom"]);
@@ -28,6 +30,9 @@ internal sealed class Qm(StandInNode node)
                 options.MustBe(node, command, "--timeout", "--forceStop");
                 Configuration.Read(node, id);
                 return new Tasks(node).Run("qmshutdown", id, rest);
+            case "resume":
+                options.MustBe(node, command, "--skiplock", "--nocheck");
+                return new Machine(node, id).Ask("cont") is null ? throw new PveException($"VM {id} not running") : 0;
             case "status":
                 options.MustBe(node, command);
                 Configuration.Read(node, id, code: 2);
@@ -43,8 +48,6 @@ internal sealed class Qm(StandInNode node)
             case "unlock":
                 options.MustBe(node, command);
                 return Change(id, c => c.Set("lock", null), mayBeLocked: true);
-            case "cleanup" when rest is [_, _]:
-                return CleanUp(id);
             default:
                 throw Unknown(words);
         }

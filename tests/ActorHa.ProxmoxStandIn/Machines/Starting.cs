@@ -19,7 +19,8 @@ internal sealed class Starting(StandInNode node, string id)
         var vm = new Machine(node, id);
         if (vm.Pid is not null) throw new PveException($"VM {id} already running");
         // qemu-server, vm_start: these write the configuration first, wherever it stands.
-        if (configuration.HasPending || configuration["vmstate"] is not null || configuration["lock"] is not null)
+        var isIncoming = options["--stateuri"] is not null;
+        if (!isIncoming && (configuration.HasPending || configuration["vmstate"] is not null || configuration["lock"] is not null))
         {
             configuration.Apply();
             configuration.Set("vmstate", null);
@@ -28,7 +29,8 @@ internal sealed class Starting(StandInNode node, string id)
         }
         AskHook(configuration, from);
         vm.CleanUp();
-        Execute(configuration, vm, from);
+        Execute(configuration, vm, from, isIncoming ? ["-incoming", Migrating.Address(node, id), "-S"] : []);
+        if (isIncoming) vm.DropEmptyDisk();
     }
 
     /// <summary>
@@ -43,7 +45,7 @@ internal sealed class Starting(StandInNode node, string id)
             throw new PveException($"hookscript error for {id} on pre-start: '{file} {id} pre-start' failed: exit code {hook.ExitCode}");
     }
 
-    private void Execute(Configuration configuration, Machine vm, string? from)
+    private void Execute(Configuration configuration, Machine vm, string? from, string[] incoming)
     {
         // In a folder of its own, see below.
         var place = Directory.CreateTempSubdirectory("pve-").FullName;
@@ -51,7 +53,11 @@ internal sealed class Starting(StandInNode node, string id)
         // As Proxmox calls it; the process is then called so, too.
         var program = Path.Combine(place, "kvm");
         File.CreateSymbolicLink(program, Programs.Find("qemu-system-x86_64"));
-        var start = new ProcessStartInfo(program, Arguments(configuration, vm)) { WorkingDirectory = place, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, [.. Arguments(configuration, vm), .. incoming])
+        {
+            WorkingDirectory = place,
+            RedirectStandardError = true,
+        };
         using var kvm = Process.Start(Surrounded(start, from))!;
         var said = kvm.StandardError.ReadToEnd();
         // It has made itself a daemon, and the machine runs.

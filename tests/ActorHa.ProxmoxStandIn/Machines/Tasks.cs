@@ -33,6 +33,7 @@ internal sealed class Tasks(StandInNode node)
             case "qmstart": new Starting(node, id).Start(words[2..]); break;
             case "qmstop": new Stopping(node, id).Stop(new Options(words[2..])); break;
             case "qmshutdown": new Stopping(node, id).ShutDown(new Options(words[2..])); break;
+            case "qmigrate": new Migrating(node, id).Migrate(words[2]); break;
             default: throw new PveException($"unknown task {kind}");
         }
         return 0;
