@@ -29,6 +29,9 @@ public abstract class CopyDatabase
     /// <summary>Whether there is anything yet; where that cannot be known without asking, there may be.</summary>
     internal virtual bool Exists => true;
 
+    /// <summary>Whether it was deleted since it was prepared: open connections would go on writing to a file that nobody finds.</summary>
+    internal virtual bool IsGone => false;
+
     /// <summary>Whether a fault says that what stands there may be damaged.</summary>
     internal virtual bool IsDamage(Exception fault) => false;
 

@@ -80,7 +80,7 @@ public sealed class JournalCopy(
         }
     }
 
-    /// <summary>Until something fails.</summary>
+    /// <summary>Until something fails, or the database is deleted.</summary>
     private async Task KeepAsync(CancellationToken cancel)
     {
         if (database.Prepare(_check) is { } damage) CopyLog.ThrownAway(log, database.Name, damage);
@@ -89,13 +89,16 @@ public sealed class JournalCopy(
         Make(connection);
         try
         {
-            while (true)
+            while (!database.IsGone)
             {
                 if (ledger.Now is { ReadOnly: null, Head.Index: > 0 } to) await FollowAsync(connection, to, cancel);
                 await _woken.WaitAsync(pace.Look, cancel);
                 // What is being recovered comes first.
                 await Task.Delay(pace.Calm, cancel);
             }
+
+            CopyLog.ThrownAway(log, database.Name, "its file was deleted");
+            Standing = Standing with { Index = 0 };
         }
         finally
         {

@@ -16,6 +16,7 @@ public sealed class SqliteCopy : CopyDatabase
     private const int NotADatabase = 26;
 
     private readonly string _path;
+    private bool _wasPrepared;
 
     /// <param name="stateDirectory">The folder it lies in.</param>
     public SqliteCopy(string stateDirectory)
@@ -39,6 +40,9 @@ public sealed class SqliteCopy : CopyDatabase
 
     internal override bool Exists => File.Exists(_path);
 
+    /// <summary>A connection that was opened after the deletion has left an empty file.</summary>
+    internal override bool IsGone => new FileInfo(_path) is not { Exists: true, Length: > 0 };
+
     internal override bool IsDamage(Exception fault) =>
         fault is SqliteException { SqliteErrorCode: Unreadable or Corrupt or NotADatabase }
         || (fault.InnerException is { } inner && IsDamage(inner));
@@ -48,7 +52,7 @@ public sealed class SqliteCopy : CopyDatabase
     internal override string? Prepare(bool check)
     {
         var damage = check && Exists ? Damage() : null;
-        if (damage is not null) Delete();
+        if (damage is not null || (_wasPrepared && IsGone)) Delete();
         // Entries hold what VMs are started with: for root alone. What SQLite lays beside the file gets its mode.
         var create = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) create.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -59,6 +63,7 @@ public sealed class SqliteCopy : CopyDatabase
         using var connection = Open();
         // Who asks for the history does not wait for who writes it; once for each file.
         connection.Execute("pragma journal_mode = wal");
+        _wasPrepared = true;
         return damage;
     }
 

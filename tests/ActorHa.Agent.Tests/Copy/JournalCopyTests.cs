@@ -31,6 +31,20 @@ public sealed class JournalCopyTests : IDisposable
         if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_file.Name));
     }
 
+    [NeedsTheory]
+    [InlineData("")]
+    [InlineData("*")]
+    public async Task A_file_that_is_deleted_under_a_running_agent_is_made_again_with_all_entries(string andBeside)
+    {
+        await using var bench = new CopyBench(_file).Start();
+        await (await bench.WriteAsync(60)).CopiedAsync();
+        foreach (var file in Directory.GetFiles(_folder.Path, SqliteCopy.FileName + andBeside)) File.Delete(file);
+        await bench.WriteAsync(5);
+        await Eventually.True(() => File.Exists(_file.Name) && bench.Copy!.Standing is { Index: 65, Fault: null }, "it is whole again");
+        await bench.CopiedAsync();
+        Assert.Equal(65, Count("journal"));
+    }
+
     [Fact]
     public async Task What_cannot_be_kept_is_tried_for_ever()
     {
