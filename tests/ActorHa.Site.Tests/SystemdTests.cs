@@ -72,6 +72,28 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
         Assert.Equal("0", await ShellAsync("cat /var/lib/guests-left"));
     }
 
+    /// <summary>Units named and ordered as libvirt's, without libvirt-guests. Each notes how many guests run as it goes.</summary>
+    [SiteFact]
+    public async Task At_a_shutdown_libvirts_scopes_and_daemon_go_after_the_agent()
+    {
+        await ShellAsync("""
+            cd /run/systemd/system
+            echo 'readlink /proc/*/exe | grep qemu-system | wc -l >/var/lib/left-for-$1' >/run/count
+            echo 'trap "sh /run/count scope; exit" TERM; while :; do sleep 0.1; done' >/run/guest
+            echo [Unit] >virt-guest-shutdown.target
+            printf '%s\n' [Service] Type=oneshot RemainAfterExit=yes ExecStart=/bin/true \
+              'ExecStop=/bin/sh /run/count daemon' >libvirtd.service
+            systemctl daemon-reload
+            systemctl start libvirtd
+            systemd-run --scope --unit=machine-qemu --property=Before=virt-guest-shutdown.target sh /run/guest </dev/null >/dev/null 2>&1 &
+            """);
+        await RestartAgentAsync();
+        await VmsAreActiveAsync();
+        await Lab.ShutdownAsync("applejack");
+        await EndAsync();
+        Assert.Equal("0 0", await ShellAsync("echo $(cat /var/lib/left-for-scope /var/lib/left-for-daemon)"));
+    }
+
     [SiteFact]
     public async Task An_agent_starts_beside_a_mount_that_hangs()
     {
