@@ -27,7 +27,7 @@ public interface IHypervisor : IAsyncDisposable
 
     /// <summary>
     /// What a VM lacks on this host to be started, by looking alone (a disk that is not there); empty where nothing can be seen. Asked of
-    /// VMs that failed here, every few seconds.
+    /// VMs that failed here every few seconds, and twice a minute of those that run elsewhere and might fail over to this host.
     /// </summary>
     Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) => Task.FromResult("");
 
@@ -155,4 +155,7 @@ public enum VmNoticeKind
 
     /// <summary>What <see cref="IFollowsDisks.DisksOf"/> answers has changed.</summary>
     DisksChanged,
+
+    /// <summary>A person or a tool has paused the guest, usually for a moment. <see cref="Resumed"/> follows when it continues.</summary>
+    Paused,
 }

@@ -7,6 +7,10 @@ namespace ActorHa.Drivers.Hypervisors;
 // Stopping a VM: ask the guest, kill, flush, and make sure that nothing can bring it back.
 public sealed partial class HostHypervisor
 {
+    // How long a stop waits for what only the hypervisor's daemon knows of a process. It takes milliseconds, unless the daemon hangs.
+    private static readonly TimeSpan RefreshBeforeShutdown = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefreshBeforeKill = TimeSpan.FromMilliseconds(250);
+
     /// <inheritdoc/>
     public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
     {
@@ -73,7 +77,8 @@ public sealed partial class HostHypervisor
     private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, Desk desk, CancellationToken hurried, CancellationToken cancel)
     {
         desk.Learn(watched.Process.Images);
-        watched.Hands?.Refresh(watched.Process);
+        var refreshed = watched.Hands?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
+        await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
         // Afterwards nobody knows them any more; but where they cannot be had, the kill does not wait.
         await Task.WhenAny(desk.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
         cancel.ThrowIfCancellationRequested();

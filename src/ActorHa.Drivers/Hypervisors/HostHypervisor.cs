@@ -278,7 +278,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             _watched[process.Pid] = vm;
         }
 
-        vm.Hands?.Refresh(process);
+        _ = vm.Hands?.RefreshAsync(process);
         _ends.Add(fd, reap: young, how =>
         {
             // First: a stop that no longer finds the process must find its end.

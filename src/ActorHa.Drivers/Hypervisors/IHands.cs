@@ -65,12 +65,10 @@ internal interface IHands : IAsyncDisposable
     Task<bool> MayHaveMovedAsync(VmProcess process) => Task.FromResult(false);
 
     /// <summary>
-    /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most: a
-    /// kill waits for it.
+    /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most before
+    /// it returns; what needs a daemon goes into the task, for which a stop waits only briefly.
     /// </summary>
-    void Refresh(VmProcess process)
-    {
-    }
+    Task RefreshAsync(VmProcess process) => Task.CompletedTask;
 
     /// <summary>See <see cref="IFollowsDisks.DisksOf"/>.</summary>
     LiveDisks? DisksOf(VmName vm) => null;

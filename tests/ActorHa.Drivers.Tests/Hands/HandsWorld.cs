@@ -81,7 +81,8 @@ internal abstract class HandsWorld : IAsyncDisposable
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
-            if (await agent.Notices.ReadAsync(patience.Token) is var notice && notice.Vm == Vm) return notice;
+            if (await agent.Notices.ReadAsync(patience.Token) is { Kind: not VmNoticeKind.DisksChanged } notice && notice.Vm == Vm)
+                return notice;
     }
 
     protected virtual KernelCalls Kernel => Bench.Kernel;

@@ -49,6 +49,31 @@ public sealed class AdoptedDomainTests
         Assert.True(Bench.Runs(pid));
     }
 
+    /// <summary>An agent that has not read the journal yet takes every VM for one that has left, or has come.</summary>
+    [NeedsFact(OwnLibvirtd.Programs, root: true)]
+    public async Task Nothing_is_taken_out_or_given_back_while_the_list_of_vms_may_be_old()
+    {
+        await using var bench = new LibvirtBench();
+        Have(bench);
+        var first = bench.Agent(definition: Before(bench), isCurrent: false);
+        await first.DescribeAsync(None);
+        Assert.True(bench.Virsh(domain => domain!.IsPersistent && domain.StartsWithHost));
+        first.Confirm(true);
+        await first.DescribeAsync(None);
+        Assert.False(bench.Virsh(domain => domain!.IsPersistent));
+        await first.DisposeAsync();
+
+        var second = bench.Agent(manages: false, isCurrent: false);
+        await second.DescribeAsync(None);
+        Assert.False(bench.Virsh(domain => domain!.IsPersistent));
+        bench.Manage(second, manages: true, Before(bench).Replace("as people had it", "as it was years ago", StringComparison.Ordinal));
+        await second.DescribeAsync(None);
+        bench.Manage(second, manages: false);
+        second.Confirm(true);
+        await second.DescribeAsync(None);
+        Assert.Contains("as people had it", bench.Virsh(domain => domain!.Definition()));
+    }
+
     /// <summary>It would be started a second time, on the other host.</summary>
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
     public async Task One_that_people_call_otherwise_is_taken_over_by_its_identity()
@@ -104,7 +129,6 @@ public sealed class AdoptedDomainTests
         var agent = bench.Agent(definition: Before(bench));
         await agent.DescribeAsync(None);
         bench.Manage(agent, manages: true, Before(bench).Replace("as people had it", "as the cluster has it", StringComparison.Ordinal));
-        await agent.DescribeAsync(None);
         bench.Manage(agent, manages: false);
         await agent.DescribeAsync(None);
         Assert.Contains("as the cluster has it", bench.Virsh(domain => domain!.Definition()));

@@ -85,7 +85,7 @@ public sealed class DaemonFaultTests
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await next.FindAsync(None));
         var stopped = await next.StopAsync(bench.Vm, TimeSpan.FromSeconds(1), None);
         Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), stopped);
-        Assert.Equal(VmNoticeKind.Exited, (await bench.NoticeAsync(agent)).Kind);
+        Assert.Equal(started.Pid, (await bench.NoticeAsync(agent, VmNoticeKind.Exited)).Pid);
 
         bench.Daemon.Begin();
         started = await next.StartAsync(bench.Order(8), None);

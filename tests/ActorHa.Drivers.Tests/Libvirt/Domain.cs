@@ -24,6 +24,12 @@ internal static class Domain
     public static string Disk(string path) =>
         $"<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='{path}'/><target dev='vda' bus='virtio'/></disk>";
 
+    public static string Qcow2(string path, string more = "") => $"""
+        <disk type='file' device='disk'>
+          <driver name='qemu' type='qcow2'/><source file='{path}'/><target dev='vda' bus='virtio'/>{more}
+        </disk>
+        """;
+
     /// <summary>The guest of <c>ops/build-guest</c>.</summary>
     public static string Guest(string kernel, string disk, string serial) => $$"""
         <domain type='qemu'>

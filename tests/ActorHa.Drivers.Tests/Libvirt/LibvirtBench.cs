@@ -8,11 +8,12 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Tests.Libvirt;
 
 /// <summary>A host with a libvirtd of its own, and agents that come and go on it.</summary>
-internal sealed class LibvirtBench : IAsyncDisposable
+/// <param name="ownsImages">See <see cref="OwnLibvirtd"/>.</param>
+internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
 {
     private readonly List<HostHypervisor> _agents = [];
 
-    public OwnLibvirtd Daemon { get; } = new();
+    public OwnLibvirtd Daemon { get; } = new(ownsImages);
 
     public VmName Vm { get; } = new($"t{Guid.NewGuid().ToString("n")[..10]}");
 
@@ -21,7 +22,8 @@ internal sealed class LibvirtBench : IAsyncDisposable
     /// <summary>Another life of the agent.</summary>
     /// <param name="manages">Whether the cluster manages the VM.</param>
     /// <param name="definition">As the journal has it.</param>
-    public HostHypervisor Agent(bool manages = true, string? definition = null)
+    /// <param name="isCurrent">Whether the agent has read the journal to its end.</param>
+    public HostHypervisor Agent(bool manages = true, string? definition = null, bool isCurrent = true)
     {
         var options = new HypervisorOptions
         {
@@ -30,6 +32,7 @@ internal sealed class LibvirtBench : IAsyncDisposable
         };
         var agent = new HostHypervisor(options, HandsRegistry.Make(options), Bench.Kernel);
         Manage(agent, manages, definition);
+        agent.Confirm(isCurrent);
         _agents.Add(agent);
         return agent;
     }
@@ -59,19 +62,37 @@ internal sealed class LibvirtBench : IAsyncDisposable
         return act(domain);
     });
 
-    public async Task<VmNotice> NoticeAsync(HostHypervisor agent)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (true)
-            if (await agent.Notices.ReadAsync(patience.Token) is var notice && notice.Vm == Vm) return notice;
-    }
-
     /// <summary>The next notice of that kind.</summary>
     public async Task<VmNotice> NoticeAsync(HostHypervisor agent, VmNoticeKind kind)
     {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
-            if (await NoticeAsync(agent) is var notice && notice.Kind == kind) return notice;
+            if (await agent.Notices.ReadAsync(patience.Token) is var notice && (notice.Vm, notice.Kind) == (Vm, kind)) return notice;
     }
+
+    /// <summary>The VM's disks once they are as expected. Only a notice makes it look again, as it does a supervisor.</summary>
+    public async Task<LiveDisks> DisksAsync(HostHypervisor agent, Func<LiveDisks, bool> isExpected)
+    {
+        while (true)
+        {
+            if (agent.DisksOf(Vm) is { } disks && isExpected(disks)) return disks;
+            await NoticeAsync(agent, VmNoticeKind.DisksChanged);
+        }
+    }
+
+    /// <summary>Runs a command of virsh on the VM.</summary>
+    public Task<string> VirshAsync(string command, params string[] arguments) => Daemon.VirshAsync([command, Vm.Value, .. arguments]);
+
+    /// <summary>Makes a small qcow2 image.</summary>
+    public string Image(string name, params string[] options)
+    {
+        var path = Path.Combine(Daemon.Dir, name);
+        Journal.Programs.Run("qemu-img", ["create", "-q", "-f", "qcow2", .. options, path, "4M"]);
+        return path;
+    }
+
+    public async Task<string> TroubleAsync(HostHypervisor agent) =>
+        Assert.Single(await agent.DescribeAsync(CancellationToken.None)).Trouble;
 
     /// <summary>A start that must succeed; its pid.</summary>
     public async Task<int> StartAsync(HostHypervisor agent, long epoch, string? definition = null, string records = "")

@@ -29,17 +29,18 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
 
     private Process? _process;
 
-    public OwnLibvirtd()
+    /// <param name="ownsImages">As libvirt is installed: QEMU runs as another user, who is given the images while it runs.</param>
+    public OwnLibvirtd(bool ownsImages = false)
     {
         foreach (var folder in new[] { "etc", "run", "lib", "log" }) Directory.CreateDirectory(Path.Combine(Dir, folder));
         Directory.CreateDirectory(Cache);
         File.WriteAllText(Path.Combine(Dir, "etc", "libvirtd.conf"), $"host_uuid = \"{Guid.NewGuid()}\"\n");
         // Files stay whose they are; output goes to a file, not to another daemon; processes stay in the control group that they are in.
-        File.WriteAllText(Path.Combine(Dir, "etc", "qemu.conf"), """
-            user = "root"
-            group = "root"
+        File.WriteAllText(Path.Combine(Dir, "etc", "qemu.conf"), $"""
+            user = "{(ownsImages ? "libvirt-qemu" : "root")}"
+            group = "{(ownsImages ? "libvirt-qemu" : "root")}"
             security_driver = "none"
-            dynamic_ownership = 0
+            {(ownsImages ? "#" : "")}dynamic_ownership = 0
             remember_owner = 0
             stdio_handler = "file"
             cgroup_controllers = []
@@ -56,7 +57,7 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         Uri = $"qemu+unix:///system?socket={Dir}/run/libvirt-sock",
         StateDirectory = Path.Combine(Dir, "taken"),
         RuntimeDirectory = Path.Combine(Dir, "run", "qemu"),
-        TouchAfter = TimeSpan.Zero,
+        QemuConfig = Path.Combine(Dir, "etc", "qemu.conf"),
         DaemonRuns = () => Runs,
     };
 

@@ -55,6 +55,23 @@ public sealed class MigrationTests
         Assert.Equal((true, true), (stopped.Drained, stopped.MayHaveMoved));
     }
 
+    [NeedsFact(Qemu)]
+    public async Task A_pause_is_told_to_this_agent_and_to_the_next()
+    {
+        await using var bench = new Bench();
+        var first = bench.Driver();
+        await StartAsync(bench, first);
+        await CommandAsync(bench, "stop");
+        Assert.Equal(VmNoticeKind.Paused, (await bench.NoticeAsync(first)).Kind);
+        await first.DisposeAsync();
+
+        var second = bench.Driver();
+        await second.FindAsync(None);
+        Assert.Equal(VmNoticeKind.Paused, (await bench.NoticeAsync(second)).Kind);
+        await CommandAsync(bench, "cont");
+        Assert.Equal(VmNoticeKind.Resumed, (await bench.NoticeAsync(second)).Kind);
+    }
+
     private static async Task<int> StartAsync(Bench bench, HostHypervisor driver)
     {
         string[] arguments = [.. Bench.Paused.Where(a => a != "-S"), "-qmp", $"unix:{bench.Dir}/own.sock,server=on,wait=off"];

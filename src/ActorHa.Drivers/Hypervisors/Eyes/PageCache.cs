@@ -16,8 +16,7 @@ internal static class PageCache
         foreach (var image in images)
         {
             if (image.StartsWith("/dev/", StringComparison.Ordinal) && !IsDisk(image)) continue;
-            var fd = Native.Open(image, Native.OReadOnly | Native.OCloseOnExec | Native.ONonBlock, 0);
-            var error = fd < 0 ? Marshal.GetLastPInvokeError() : 0;
+            var fd = FileOwner.Open(image, out var error);
             if (fd >= 0)
             {
                 if (Native.Fsync(fd) != 0) error = Marshal.GetLastPInvokeError();

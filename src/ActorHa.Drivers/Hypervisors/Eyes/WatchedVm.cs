@@ -190,6 +190,12 @@ internal sealed class WatchedVm : IDisposable
             case "watchdog":
                 Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog ran out", before);
                 break;
+            case "paused":
+                Stand(VmNoticeKind.Paused, "it was paused on a QEMU monitor (cont lets it continue)", before);
+                break;
+            case "postmigrate" or "finish-migrate" or "save-vm":
+                Stand(VmNoticeKind.Paused, "QEMU has paused it for a migration or a snapshot", before);
+                break;
         }
     }
 

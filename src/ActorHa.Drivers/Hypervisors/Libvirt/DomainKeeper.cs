@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Collections.Concurrent;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
@@ -7,11 +7,13 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// Sees to it that libvirt on this host keeps no definition of a VM that the cluster manages: it could be started from it, by people or
 /// with the host, while it runs elsewhere. What libvirt had it gets back when the VM leaves the cluster.
 /// </summary>
-internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, DomainIds ids)
+internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, DomainIds ids, DomainFollower follower)
 {
     private readonly TakenDefinitions? _taken = options.StateDirectory is { } folder ? new(folder) : null;
     private readonly Rehearsals _rehearsals = new(host);
-    private volatile Managed _managed = new(new Dictionary<VmName, string>(), Stopwatch.GetTimestamp());
+    private readonly ConcurrentDictionary<VmName, string> _newest = new();
+    private readonly ConcurrentDictionary<VmName, string?> _obstacles = new();
+    private volatile Managed _managed = new(new Dictionary<VmName, string>(), IsCurrent: false);
 
     /// <summary>The VMs that the cluster manages now, with their definitions.</summary>
     internal IReadOnlyDictionary<VmName, string> Vms => _managed.Vms;
@@ -20,12 +22,24 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
     internal bool IsIdle => Vms.Count == 0 && _taken?.All() is null or { Count: 0 };
 
     /// <summary>Takes in what the cluster manages.</summary>
-    internal void Know(IReadOnlyDictionary<VmName, string> vms)
+    internal void Know(IReadOnlyDictionary<VmName, string> vms) => Note(_managed with { Vms = vms });
+
+    /// <summary>Takes in whether that list is the newest: an agent that starts, or was cut off, reads lists of the past first.</summary>
+    internal void Confirm(bool isCurrent) => Note(_managed with { IsCurrent = isCurrent });
+
+    /// <summary>Why libvirt could not have started the VM at the last look; null where it could.</summary>
+    internal string? ObstacleTo(VmName vm) => _obstacles.GetValueOrDefault(vm);
+
+    private void Note(Managed managed)
     {
-        var before = _managed;
-        var isSame = vms.Count == before.Vms.Count && vms.Keys.All(before.Vms.ContainsKey);
-        _managed = new Managed(vms, isSame ? before.Since : Stopwatch.GetTimestamp());
+        // A VM's disks may change, and the VM leave, between two looks.
+        if (managed.IsCurrent)
+            foreach (var (vm, definition) in managed.Vms) _newest[vm] = definition;
+        _managed = managed;
     }
+
+    /// <summary>Asked right before each change: a look may have hung in libvirt for long.</summary>
+    private bool IsSurelyManaged(VmName vm, bool isManaged) => _managed is { IsCurrent: true } now && now.Vms.ContainsKey(vm) == isManaged;
 
     /// <summary>
     /// Compares libvirt's definitions with the cluster's VMs and sets them right; what people must know of each. May hang with libvirt.
@@ -33,43 +47,46 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
     /// <exception cref="IOException">libvirt does not answer.</exception>
     internal List<VmDescription> Look(LibvirtConnection connection)
     {
-        var managed = _managed;
-        // An agent that starts reads what the cluster managed years ago first.
-        var stands = Stopwatch.GetElapsedTime(managed.Since) >= options.TouchAfter;
+        // First: once its definition is taken out, a domain's records end with it.
+        follower.SyncRecords(connection);
         var defined = connection.Defined();
         var said = new List<VmDescription>();
-        foreach (var (vm, definition) in managed.Vms)
-            said.Add(Describe(vm, Look(connection, vm, definition, ids.DefinedAs(vm, defined), stands)));
-        if (!stands || _taken is null) return said;
-        foreach (var vm in _taken.All().Where(vm => !managed.Vms.ContainsKey(vm))) GiveBack(connection, vm);
+        foreach (var (vm, definition) in Vms)
+        {
+            var ofDefinition = Look(connection, vm, definition, ids.DefinedAs(vm, defined));
+            string[] troubles = [ofDefinition, WhyNoStart(connection, vm, definition), follower.TroubleOf(vm)];
+            said.Add(Describe(vm, string.Join("; ", troubles.Where(trouble => trouble.Length > 0))));
+        }
+
+        foreach (var vm in _taken?.All() ?? [])
+            if (IsSurelyManaged(vm, false)) GiveBack(connection, vm);
         return said;
     }
 
     /// <summary>The same of each VM: none can be started here.</summary>
-    internal List<VmDescription> DescribeAll(string why) => [.. Vms.Keys.Select(vm => Describe(vm, CannotStart(why)))];
+    internal List<VmDescription> DescribeAll(string why) => [.. Vms.Keys.Select(vm => Describe(vm, CannotStart(_obstacles[vm] = why)))];
 
     private string WhyNoStart(LibvirtConnection connection, VmName vm, string definition) =>
-        _rehearsals.WhyNot(connection, vm, definition) is { } why ? CannotStart(why) : "";
+        (_obstacles[vm] = _rehearsals.WhyNot(connection, vm, definition)) is { } why ? CannotStart(why) : "";
 
     private string CannotStart(string why) => $"it cannot be started on {host}: {why}";
 
     private static VmDescription Describe(VmName vm, string trouble) => new(vm, 0, null, trouble) { IsOfThisHost = true };
 
-    private string Look(LibvirtConnection connection, VmName vm, string definition, string? definedAs, bool stands)
+    private string Look(LibvirtConnection connection, VmName vm, string definition, string? definedAs)
     {
         try
         {
-            if (_taken is null) return WhyNoStart(connection, vm, definition);
+            if (_taken is null) return "";
             var taken = _taken.Of(vm);
             if (taken is { IsOut: true })
             {
-                // Given back it would be older than what it has run with.
-                if (taken.Definition != definition) _taken.Keep(vm, taken with { Definition = definition, Xml = null });
-                return definedAs is null ? WhyNoStart(connection, vm, definition) : SayChanged(connection, definedAs);
+                if (Newest(vm, taken) is var newest && newest != taken) _taken.Keep(vm, newest);
+                return definedAs is null ? "" : SayChanged(connection, vm, definedAs);
             }
 
-            if (stands) TakeOut(connection, vm, taken, definition, definedAs);
-            return WhyNoStart(connection, vm, definition);
+            if (IsSurelyManaged(vm, true)) TakeOut(connection, vm, taken, _newest.GetValueOrDefault(vm, definition), definedAs);
+            return "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -79,10 +96,16 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
         }
     }
 
+    /// <summary>libvirt's own definition, given back, would be older than what the VM has run with.</summary>
+    private TakenDefinition Newest(VmName vm, TakenDefinition taken) =>
+        _newest.TryGetValue(vm, out var newest) && newest != taken.Definition ? taken with { Definition = newest, Xml = null } : taken;
+
     private void TakeOut(LibvirtConnection connection, VmName vm, TakenDefinition? begun, string definition, string? definedAs)
     {
         using var domain = definedAs is null ? null : connection.Find(definedAs);
-        var taken = begun ?? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false);
+        var taken = begun is null
+            ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false)
+            : Newest(vm, begun);
         if (domain is not null)
         {
             _taken!.Keep(vm, taken);
@@ -99,11 +122,11 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
     /// <summary>
     /// People have changed it in libvirt. That is theirs: nothing of it is undone, but that it would start beside ours with the host.
     /// </summary>
-    private string SayChanged(LibvirtConnection connection, string definedAs)
+    private string SayChanged(LibvirtConnection connection, VmName vm, string definedAs)
     {
         using var domain = connection.Find(definedAs);
         if (domain is null) return "";
-        if (domain.StartsWithHost) domain.StartsWithHost = false;
+        if (domain.StartsWithHost && IsSurelyManaged(vm, true)) domain.StartsWithHost = false;
         return $"it was defined in libvirt on {host} (virsh edit, virsh define), which counts for nothing while ActorHa manages it: "
             + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
     }
@@ -111,14 +134,17 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
     /// <summary>It is not made to start with this host again: nobody knows here whether it still runs elsewhere.</summary>
     private void GiveBack(LibvirtConnection connection, VmName vm)
     {
-        if (_taken!.Of(vm) is not { } taken) return;
+        if (_taken!.Of(vm) is not { } kept) return;
+        var taken = Newest(vm, kept);
         try
         {
             using var domain = connection.Find(vm.Value);
             var isKept = domain?.IsPersistent == true;
             // Where it was never defined, and does not run now, it is as unknown as before.
             var isToKeep = taken.WasDefined || domain?.IsActive == true;
-            if (isToKeep && !isKept) connection.Define(taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
+            if (isToKeep && !isKept) Define(connection, vm, taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
+            // libvirt never forgot its own, which knows nothing of what the VM did on another host.
+            else if (isKept && taken is { IsOut: false, Xml: null }) Define(connection, vm, WithDisksOf(taken, vm, domain!.Definition()));
             _taken.Forget(vm);
         }
         catch (Exception e) when (e is IOException or FormatException)
@@ -127,5 +153,21 @@ internal sealed class DomainKeeper(LibvirtOptions options, MemberName host, Doma
         }
     }
 
-    private sealed record Managed(IReadOnlyDictionary<VmName, string> Vms, long Since);
+    private string WithDisksOf(TakenDefinition taken, VmName vm, string xml) =>
+        DomainDisks.Follow(xml, DomainText.Read(taken.Definition, vm, host, Epoch.None), text => text);
+
+    /// <summary>With the disks and records of its last process here: the journal does not follow a VM that has left the cluster.</summary>
+    private void Define(LibvirtConnection connection, VmName vm, string xml)
+    {
+        var last = follower.Of(vm) is { RanLast: true } followed ? followed : null;
+        var status = DomainStatus.Read(options.RuntimeDirectory, vm.Value) ?? last?.Status;
+        connection.Define(status is null ? xml : DomainDisks.Follow(xml, status.Domain, text => text));
+        using var domain = connection.Find(vm.Value);
+        if (domain is null || last is null) return;
+        var present = domain.Records();
+        foreach (var record in DomainRecord.Unpack(last.Records.Known) ?? [])
+            if (!present.Exists(record.IsSame)) domain.Redefine(record);
+    }
+
+    private sealed record Managed(IReadOnlyDictionary<VmName, string> Vms, bool IsCurrent);
 }

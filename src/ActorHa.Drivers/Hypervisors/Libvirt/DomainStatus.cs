@@ -1,5 +1,6 @@
 using System.Xml;
 using System.Xml.Linq;
+using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
@@ -15,7 +16,23 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed record DomainStatus(int Pid, string State, string Reason, string Job, XElement Domain)
 {
     /// <summary>Whether another host may have the guest, or be about to get it.</summary>
-    internal bool MayBeMoving => Job == "migration out" || (State == "paused" && Reason != "shutdown");
+    internal bool MayBeMoving => Job == "migration out" || (State == "paused" && Reason is not ("shutdown" or "starting up"));
+
+    /// <summary>libvirt has not let the guest run yet.</summary>
+    internal bool IsStarting => (State, Reason) is ("paused", "starting up") or ("shutoff", _);
+
+    /// <summary>Why the guest does nothing though its process lives; null where it runs, starts or shuts down.</summary>
+    internal (VmNoticeKind Kind, string Why)? Standstill => (State, Reason) switch
+    {
+        ("crashed", _) or ("paused", "panicked") => (VmNoticeKind.GuestPanicked, "the guest panicked"),
+        ("paused", "ioerror") => (VmNoticeKind.Stopped, "libvirt has stopped the guest: I/O error on a disk"),
+        ("paused", "watchdog") => (VmNoticeKind.Stopped, "libvirt has stopped the guest: its watchdog ran out"),
+        ("paused", "starting up" or "shutdown") => null,
+        ("paused", "user" or "unknown") => (VmNoticeKind.Paused, "it was paused in libvirt (virsh resume lets it continue)"),
+        ("paused", _) => (VmNoticeKind.Paused, $"libvirt has paused it ({Reason})"),
+        ("pmsuspended", _) => (VmNoticeKind.Paused, "the guest has suspended itself (virsh dompmwakeup wakes it)"),
+        _ => null,
+    };
 
     /// <summary>The file of a domain.</summary>
     internal static string FileOf(string directory, string domain) => Path.Combine(directory, $"{domain}.xml");

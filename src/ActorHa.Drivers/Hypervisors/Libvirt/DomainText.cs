@@ -34,6 +34,12 @@ internal static class DomainText
     internal static string ForKeeping(string definition, VmName vm, MemberName host) =>
         Read(definition, vm, host, Epoch.None).ToString(SaveOptions.DisableFormatting);
 
+    /// <summary>A text of a definition with its placeholders filled in.</summary>
+    internal static string Filled(string text, VmName vm, MemberName host, Epoch epoch) => text
+        .Replace("{vm}", vm.Value, StringComparison.Ordinal)
+        .Replace("{host}", host.Value, StringComparison.Ordinal)
+        .Replace("{epoch}", $"{epoch.Number}", StringComparison.Ordinal);
+
     /// <summary>Whether the guest has a TPM whose store libvirt keeps beside the definition.</summary>
     internal static bool HasTpm(string xml) => LibvirtDomain.Read(xml, out _) is { } domain && EmulatedTpms(domain.Element).Any();
 
@@ -44,15 +50,14 @@ internal static class DomainText
     private static IEnumerable<XElement> EmulatedTpms(XElement domain) =>
         domain.Descendants("tpm").Elements("backend").Where(b => (string?)b.Attribute("type") == "emulator");
 
-    private static XElement Read(string definition, VmName vm, MemberName host, Epoch epoch)
+    /// <summary>The domain as it is on this host.</summary>
+    /// <exception cref="FormatException">The definition is no domain.</exception>
+    internal static XElement Read(string definition, VmName vm, MemberName host, Epoch epoch)
     {
         if (LibvirtDomain.Read(definition, out var why) is not { } read)
             throw new FormatException($"the definition is no libvirt domain, but {why}");
         var domain = read.Element;
-        Fill(domain, text => text
-            .Replace("{vm}", vm.Value, StringComparison.Ordinal)
-            .Replace("{host}", host.Value, StringComparison.Ordinal)
-            .Replace("{epoch}", $"{epoch.Number}", StringComparison.Ordinal));
+        Fill(domain, text => Filled(text, vm, host, epoch));
         // Taken from a domain that ActorHa had started.
         domain.Elements("sysinfo").Elements("entry").Where(e => (string?)e.Attribute("name") == EpochEntry).Remove();
         domain.Elements("sysinfo").Where(s => !s.HasElements).Remove();

@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// death more VMs than that start at once. Its calls wait for the daemon, and hang while that stands still; they end with an error when it
 /// dies.
 /// </summary>
-internal sealed class LibvirtConnection : IDisposable
+internal sealed partial class LibvirtConnection : IDisposable
 {
     private readonly ConnectionHandle _handle;
     private IDisposable? _hearing;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Xml.Linq;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
@@ -7,6 +8,12 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed class LibvirtDomainRef(DomainHandle handle) : IDisposable
 {
     private const int UuidLength = 36;
+
+    // VIR_DOMAIN_SNAPSHOT_CREATE_REDEFINE (the same for checkpoints), VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT
+    private const uint OnlyRecord = 1, AsCurrent = 2;
+
+    // VIR_DOMAIN_CHECKPOINT_XML_NO_DOMAIN
+    private const uint WithoutDomain = 2;
 
     /// <summary>It has a process, or is about to have one.</summary>
     internal bool IsActive
@@ -46,13 +53,33 @@ internal sealed class LibvirtDomainRef(DomainHandle handle) : IDisposable
     }
 
     /// <summary>The definition that its next start would take, with its passwords.</summary>
-    internal unsafe string Definition()
+    internal string Definition() =>
+        LibvirtCalls.Text(LibvirtCalls.virDomainGetXMLDesc(handle, LibvirtCalls.AsDefined | LibvirtCalls.WithSecrets));
+
+    /// <summary>libvirt's records of its snapshots and checkpoints.</summary>
+    internal unsafe List<DomainRecord> Records()
     {
-        var text = LibvirtCalls.virDomainGetXMLDesc(handle, LibvirtCalls.AsDefined | LibvirtCalls.WithSecrets);
-        if (text == 0) throw LibvirtException.Last();
-        var xml = Marshal.PtrToStringUTF8(text)!;
-        NativeMemory.Free((void*)text);
-        return xml;
+        var count = Check(LibvirtCalls.virDomainListAllSnapshots(handle, out var snapshots, 0));
+        var records = Read(snapshots, count, LibvirtCalls.virDomainSnapshotFree, snapshot => Record(
+            DomainRecord.Snapshot,
+            LibvirtCalls.Text(LibvirtCalls.virDomainSnapshotGetXMLDesc(snapshot, LibvirtCalls.WithSecrets)),
+            Check(LibvirtCalls.virDomainSnapshotIsCurrent(snapshot, 0)) == 1));
+        count = Check(LibvirtCalls.virDomainListAllCheckpoints(handle, out var checkpoints, 0));
+        records.AddRange(Read(checkpoints, count, LibvirtCalls.virDomainCheckpointFree, checkpoint => Record(
+            DomainRecord.Checkpoint, LibvirtCalls.Text(LibvirtCalls.virDomainCheckpointGetXMLDesc(checkpoint, WithoutDomain)), false)));
+        return records;
+    }
+
+    /// <summary>Gives libvirt a record back, after its parent. No image is touched.</summary>
+    internal void Redefine(DomainRecord record)
+    {
+        var isSnapshot = record.Kind == DomainRecord.Snapshot;
+        var flags = record.IsCurrent ? OnlyRecord | AsCurrent : OnlyRecord;
+        var made = isSnapshot
+            ? LibvirtCalls.virDomainSnapshotCreateXML(handle, record.Xml, flags)
+            : LibvirtCalls.virDomainCheckpointCreateXML(handle, record.Xml, flags);
+        if (made == 0) throw LibvirtException.Last();
+        _ = isSnapshot ? LibvirtCalls.virDomainSnapshotFree(made) : LibvirtCalls.virDomainCheckpointFree(made);
     }
 
     /// <summary>Presses its power button, by the guest's agent where that listens.</summary>
@@ -81,6 +108,26 @@ internal sealed class LibvirtDomainRef(DomainHandle handle) : IDisposable
     }
 
     public void Dispose() => handle.Dispose();
+
+    private static DomainRecord Record(string kind, string xml, bool isCurrent)
+    {
+        var root = XElement.Parse(xml);
+        return new DomainRecord(kind, root.Element("name")!.Value, root.Element("parent")?.Element("name")?.Value, isCurrent, xml);
+    }
+
+    private static unsafe List<DomainRecord> Read(nint* list, int count, Func<nint, int> free, Func<nint, DomainRecord> read)
+    {
+        var objects = new ReadOnlySpan<nint>(list, count).ToArray();
+        NativeMemory.Free(list);
+        try
+        {
+            return [.. objects.Select(read)];
+        }
+        finally
+        {
+            foreach (var one in objects) _ = free(one);
+        }
+    }
 
     private static int Check(int answer) => answer >= 0 ? answer : throw LibvirtException.Last();
 }

@@ -24,6 +24,8 @@ internal enum DomainEventKind
     Sleeps = 7,
     Crashed = 8,
     IoError = 100,
+    BlockJob = 101,
+    Device = 102,
 }
 
 /// <summary>
@@ -33,7 +35,7 @@ internal enum DomainEventKind
 internal static unsafe class LibvirtEvents
 {
     // virDomainEventID
-    private const int Lifecycle = 0, IoErrorWithReason = 6;
+    private const int Lifecycle = 0, IoErrorWithReason = 6, DeviceRemoved = 15, BlockJob = 16, DeviceAdded = 19;
 
     private const int TickMilliseconds = 1000;
 
@@ -54,7 +56,14 @@ internal static unsafe class LibvirtEvents
         var hearing = new Hearing(connection, id);
         delegate* unmanaged[Cdecl]<nint, nint, int, int, nint, int> life = &OnLife;
         delegate* unmanaged[Cdecl]<nint, nint, nint, nint, int, nint, nint, void> ioError = &OnIoError;
-        foreach (var (kind, callback) in new[] { (Lifecycle, (nint)life), (IoErrorWithReason, (nint)ioError) })
+        delegate* unmanaged[Cdecl]<nint, nint, nint, int, int, nint, void> blockJob = &OnBlockJob;
+        delegate* unmanaged[Cdecl]<nint, nint, nint, nint, void> device = &OnDevice;
+        (int, nint)[] callbacks =
+        [
+            (Lifecycle, (nint)life), (IoErrorWithReason, (nint)ioError), (BlockJob, (nint)blockJob),
+            (DeviceAdded, (nint)device), (DeviceRemoved, (nint)device),
+        ];
+        foreach (var (kind, callback) in callbacks)
         {
             var number = LibvirtCalls.virConnectDomainEventRegisterAny(connection, 0, kind, callback, id, 0);
             if (number >= 0)
@@ -123,6 +132,13 @@ internal static unsafe class LibvirtEvents
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void OnIoError(nint connection, nint domain, nint path, nint alias, int action, nint reason, nint hearer) =>
         Tell(hearer, domain, DomainEventKind.IoError, action, $"{Marshal.PtrToStringUTF8(path)} {Marshal.PtrToStringUTF8(reason)}".Trim());
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnBlockJob(nint connection, nint domain, nint disk, int type, int status, nint hearer) =>
+        Tell(hearer, domain, DomainEventKind.BlockJob, status);
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnDevice(nint connection, nint domain, nint alias, nint hearer) => Tell(hearer, domain, DomainEventKind.Device, 0);
 
     private sealed class Hearing(ConnectionHandle connection, nint id) : IDisposable
     {

@@ -21,9 +21,6 @@ internal sealed class LibvirtHands : IHands
 
     private const string Silent = "libvirt does not answer (\"systemctl restart libvirtd\" leaves its VMs running)";
 
-    // virDomainEventSuspendedDetailType; the others are people's doing.
-    private const int SuspendedByIoError = 2, SuspendedByWatchdog = 3;
-
     private static readonly TimeSpan Again = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
 
@@ -33,9 +30,9 @@ internal sealed class LibvirtHands : IHands
     private readonly LibvirtLine _line;
     private readonly DomainIds _ids = new();
     private readonly DomainKeeper _keeper;
+    private readonly DomainFollower _follower;
     private readonly DomainEnds _ends = new();
     private readonly ConcurrentDictionary<VmName, bool> _ours = new();
-    private readonly ConcurrentDictionary<VmName, bool> _stand = new();
     private readonly ConcurrentDictionary<VmName, StickyWork<string?>> _held = new();
     private readonly StickyWork<IReadOnlyList<VmDescription>> _look;
     private IEyes _eyes = null!;
@@ -50,7 +47,9 @@ internal sealed class LibvirtHands : IHands
         _host = host;
         _permits = new Permits(runtimeDirectory);
         _line = new LibvirtLine(options.Uri, Hear);
-        _keeper = new DomainKeeper(options, host, _ids);
+        _follower = new DomainFollower(
+            new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, kind, why) => _eyes.Tell(vm, kind, why)));
+        _keeper = new DomainKeeper(options, host, _ids, _follower);
         _look = new StickyWork<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
     }
 
@@ -70,8 +69,21 @@ internal sealed class LibvirtHands : IHands
         // One that has left may still run, and be stopped.
         foreach (var vm in definitions.Keys) _ours[vm] = true;
         _ids.Know(definitions);
+        _follower.Know(definitions);
         _keeper.Know(definitions);
     }
+
+    /// <inheritdoc/>
+    public void Confirm(bool isCurrent) => _keeper.Confirm(isCurrent);
+
+    /// <inheritdoc/>
+    public LiveDisks? DisksOf(VmName vm) => _follower.Of(vm)?.Disks;
+
+    /// <inheritdoc/>
+    public Task RefreshAsync(VmProcess process) => _follower.RefreshAsync(process);
+
+    /// <inheritdoc/>
+    public void KeepHouse(VmProcess process) => _follower.Poll(process);
 
     /// <inheritdoc/>
     public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
@@ -95,12 +107,16 @@ internal sealed class LibvirtHands : IHands
     }
 
     /// <inheritdoc/>
-    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
     {
         _ours[order.Vm] = true;
         var xml = DomainText.ForStart(order.Definition, order.Vm, _host, order.Epoch);
         var asked = Stopwatch.GetTimestamp();
-        return _starts.RunAsync(order, () => Create(order, xml, asked, mayGoOn), mayGoOn);
+        var answer = await _starts.RunAsync(order, () => Create(order, xml, asked, mayGoOn), mayGoOn);
+        if (!answer.Started) return ImageLocks.Judge(answer);
+        // The guest runs: a failover does not wait for its records.
+        _ = _follower.RefreshAsync(new VmProcess(order.Vm, order.Epoch, answer.Pid, null, []));
+        return answer;
     }
 
     private string? Create(StartOrder order, string xml, long asked, CancellationToken mayGoOn) => _line.Ask(connection =>
@@ -109,6 +125,7 @@ internal sealed class LibvirtHands : IHands
         if (mayGoOn.IsCancellationRequested) return "the start was called off";
         if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
         _ends.Begin(order.Vm);
+        _follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
         using var permit = _permits.Lay(Driver, order.Vm.Value, order.Epoch);
         Create(connection, xml);
         return (string?)null;
@@ -171,8 +188,9 @@ internal sealed class LibvirtHands : IHands
     public Task<bool> MayHaveMovedAsync(VmProcess process)
     {
         // libvirt notes a migration there before it begins one, and removes the file only when it has dealt with the end.
-        var status = DomainStatus.Read(_options.RuntimeDirectory, process.Id ?? process.Vm.Value);
-        if (status?.Pid == process.Pid) return Task.FromResult(status.MayBeMoving);
+        var (status, isFinal) = _follower.End(process);
+        if (status is { MayBeMoving: true }) return Task.FromResult(true);
+        if (isFinal) return Task.FromResult(false);
         return _line.Hears ? _ends.MayHaveMovedAsync(process.Vm) : Task.FromResult(true);
     }
 
@@ -204,9 +222,14 @@ internal sealed class LibvirtHands : IHands
         }
         catch (IOException e)
         {
-            return _options.DaemonRuns() ? $"{e.Message}: it may still start it" : null;
+            if (_options.DaemonRuns()) return $"{e.Message}: it may still start it";
+            if (ImageOwnership.StillToChange(_options, NameOf(vm)) is not { } image) return null;
+            return $"libvirt's daemon is not running, and would change the owner of {image} when it returns, "
+                + "even if the VM ran on another host by then (dynamic_ownership): start libvirtd";
         }
     }
+
+    private string NameOf(VmName vm) => _follower.Of(vm)?.Name ?? vm.Value;
 
     private string? WhyHeld(LibvirtConnection connection, VmName vm)
     {
@@ -214,7 +237,7 @@ internal sealed class LibvirtHands : IHands
         // What it had for a dead process it clears away within milliseconds.
         for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(Soon))
         {
-            using var domain = connection.Find(vm.Value);
+            using var domain = connection.Find(NameOf(vm));
             if (domain is null || !domain.IsActive) return null;
         }
 
@@ -240,42 +263,43 @@ internal sealed class LibvirtHands : IHands
         }
     }
 
+    /// <inheritdoc/>
+    public string Lacks(VmName vm, string definition)
+    {
+        var (needs, obstacle) = (new HostNeeds(), _keeper.ObstacleTo(vm));
+        LibvirtConnection? connection = null;
+        try
+        {
+            var domain = DomainText.Read(definition, vm, _host, Epoch.None);
+            new DomainNeeds(needs, () => obstacle == Silent ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            obstacle = e.Message;
+        }
+        finally
+        {
+            connection?.Dispose();
+        }
+
+        // libvirt's own refusal often has the same cause as what was found, in less clear words.
+        return needs.AreMet && obstacle is not null ? $"a libvirt that can start it ({obstacle})" : needs.ToString();
+    }
+
     /// <summary>On libvirt's own thread.</summary>
     private void Hear(DomainEvent told)
     {
         var vm = _ids.VmOf(told.Domain);
         if (!_ours.ContainsKey(vm)) return;
-        switch (told.Kind)
-        {
-            case DomainEventKind.IoError:
-                _eyes.Tell(vm, VmNoticeKind.IoError, $"I/O error on {told.Text}");
-                break;
-            case DomainEventKind.Crashed:
-                Stand(vm, VmNoticeKind.GuestPanicked, "the guest panicked");
-                break;
-            case DomainEventKind.Suspended when told.Detail == SuspendedByIoError:
-                Stand(vm, VmNoticeKind.Stopped, "libvirt has stopped the guest: I/O error on a disk");
-                break;
-            case DomainEventKind.Suspended when told.Detail == SuspendedByWatchdog:
-                Stand(vm, VmNoticeKind.Stopped, "libvirt has stopped the guest: its watchdog ran out");
-                break;
-            case DomainEventKind.Resumed when _stand.TryRemove(vm, out _):
-                _eyes.Tell(vm, VmNoticeKind.Resumed, "the guest goes on");
-                break;
-        }
-
+        if (told.Kind == DomainEventKind.IoError) _eyes.Tell(vm, VmNoticeKind.IoError, $"I/O error on {told.Text}");
+        else _follower.Changed(told.Domain);
         _ends.Hear(vm, told);
-    }
-
-    private void Stand(VmName vm, VmNoticeKind kind, string why)
-    {
-        _stand[vm] = true;
-        _eyes.Tell(vm, kind, why);
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
+        _follower.Dispose();
         _line.Close();
         return ValueTask.CompletedTask;
     }

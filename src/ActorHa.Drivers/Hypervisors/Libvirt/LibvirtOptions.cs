@@ -21,14 +21,21 @@ public sealed record LibvirtOptions
     /// <summary>Patience with a question: it takes milliseconds.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>
-    /// How long a VM must have been in the cluster's configuration, or out of it, before its definition in libvirt is touched: an agent
-    /// that starts reads configurations of the past first.
-    /// </summary>
-    public TimeSpan TouchAfter { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>Where libvirt keeps a pid file and a status file for each QEMU process.</summary>
+    internal string RuntimeDirectory
+    {
+        get => field ?? (Uri.Contains("/session", StringComparison.Ordinal) ? $"{UserDirectory}/libvirt/qemu/run" : "/run/libvirt/qemu");
+        init;
+    }
 
-    /// <summary>Where libvirt keeps a pid file for each QEMU process.</summary>
-    internal string RuntimeDirectory { get; init; } = "/run/libvirt/qemu";
+    /// <summary>The settings of libvirt's QEMU driver.</summary>
+    internal string QemuConfig { get; init; } = "/etc/libvirt/qemu.conf";
+
+    /// <summary>Where a user's own daemon keeps what it needs at run time.</summary>
+    private static string UserDirectory =>
+        Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR")
+        ?? Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
+        ?? $"{Environment.GetEnvironmentVariable("HOME")}/.cache";
 
     /// <summary>Whether libvirt's daemon has a process.</summary>
     internal Func<bool> DaemonRuns { get; init; } = LibvirtDaemon.Runs;

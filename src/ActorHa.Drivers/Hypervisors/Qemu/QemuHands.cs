@@ -55,7 +55,7 @@ internal sealed class QemuHands : IHands
         if (mayGoOn.IsCancellationRequested) return No(order, "the start was called off");
         if (_eyes.Execute(order.Vm, program, arguments, plan.Log) is not { } vm)
             return No(order, "the process could not be watched: killed");
-        return await GreetAsync(order, vm, plan, asked, mayGoOn);
+        return ImageLocks.Judge(await GreetAsync(order, vm, plan, asked, mayGoOn));
     }
 
     private async Task<StartAnswer> GreetAsync(StartOrder order, WatchedVm vm, StartPlan plan, long asked, CancellationToken mayGoOn)
@@ -92,8 +92,10 @@ internal sealed class QemuHands : IHands
     {
         try
         {
-            var missing = Arguments.Images(CommandLine.Build(PlanOf(vm, default), definition)).Where(file => !File.Exists(file));
-            return string.Join(", ", missing);
+            var (needs, plan) = (new HostNeeds(), PlanOf(vm, default));
+            if (_binary is null || !File.Exists(_binary)) needs.Lack($"the program {_options.Binary}");
+            new QemuNeeds(needs, plan.Directory).Check(CommandLine.Build(plan, definition));
+            return needs.ToString();
         }
         catch (FormatException e)
         {

@@ -1,0 +1,135 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>One process of libvirt's: its disks, its records and whether its guest runs. That is kept after its end.</summary>
+internal sealed class FollowedDomain
+{
+    private readonly Lock _gate = new();
+    private readonly VmProcess _process;
+    private readonly FollowingParts _parts;
+    private readonly StickyWork<bool> _sync;
+    private volatile DomainStatus _status;
+    private volatile LiveDisks _disks;
+    private volatile bool _hasEnded;
+    private DateTime _written;
+    private (VmNoticeKind Kind, string Why)? _standstill;
+
+    internal FollowedDomain(VmProcess process, DomainStatus status, string definition, RecordKeeper records, FollowingParts parts)
+    {
+        (_process, _status, _parts, Records) = (process, status, parts, records);
+        _disks = new LiveDisks(process.Pid, definition, definition);
+        _sync = new StickyWork<bool>(SyncRecords);
+    }
+
+    internal int Pid => _process.Pid;
+
+    /// <summary>What libvirt calls it.</summary>
+    internal string Name => _process.Id ?? _process.Vm.Value;
+
+    internal RecordKeeper Records { get; }
+
+    internal DomainStatus Status => _status;
+
+    internal LiveDisks Disks => _disks;
+
+    internal bool HasEnded => _hasEnded;
+
+    /// <summary>It still ran when its VM left the cluster: nobody has newer disks or records.</summary>
+    internal bool RanLast { get; set; }
+
+    /// <summary>Takes in the cluster's newest definition.</summary>
+    internal void Rebase(string definition)
+    {
+        lock (_gate)
+            if (definition != _disks.BasedOn) Announce(definition);
+    }
+
+    /// <summary>Reads the status file; false where it is no longer this process's.</summary>
+    internal bool Read()
+    {
+        // Under the lock: of two readers the one with the older file must not come last.
+        lock (_gate)
+        {
+            _written = File.GetLastWriteTimeUtc(DomainStatus.FileOf(_parts.StatusDirectory, Name));
+            var status = DomainStatus.Read(_parts.StatusDirectory, Name);
+            if (status?.Pid == Pid) _status = status;
+            Announce(_disks.BasedOn);
+            if (!_hasEnded) TellStandstill();
+            return status?.Pid == Pid;
+        }
+    }
+
+    /// <summary>The same, where the file is new.</summary>
+    internal void Poll()
+    {
+        lock (_gate)
+            if (File.GetLastWriteTimeUtc(DomainStatus.FileOf(_parts.StatusDirectory, Name)) != _written) Read();
+    }
+
+    /// <summary>Its process has ended; whether libvirt's last word on it could still be read.</summary>
+    internal bool End()
+    {
+        _hasEnded = true;
+        return Read();
+    }
+
+    /// <summary>Has the records restored and read, on a thread of its own: that needs libvirt's daemon.</summary>
+    internal Task SyncRecordsAsync() => _hasEnded || _status.IsStarting ? Task.CompletedTask : _sync.Ask();
+
+    /// <summary>The same on a connection that is open.</summary>
+    /// <exception cref="IOException">libvirt does not answer.</exception>
+    internal bool SyncRecords(LibvirtConnection connection)
+    {
+        if (_hasEnded || _status.IsStarting) return false;
+        using var domain = connection.Find(Name);
+        if (domain is null) return false;
+        Records.Sync(domain, () => !_hasEnded);
+        lock (_gate)
+            if (Records.Known != _disks.Records) Announce(_disks.BasedOn);
+        return true;
+    }
+
+    private bool SyncRecords()
+    {
+        try
+        {
+            return _parts.Line.Ask(SyncRecords);
+        }
+        catch (IOException)
+        {
+            // With the next look, which also reports a daemon that does not answer.
+            return false;
+        }
+    }
+
+    private void Announce(string basedOn)
+    {
+        var definition = DomainDisks.Follow(basedOn, _status.Domain, text => DomainText.Filled(text, _process.Vm, _parts.Host, Epoch));
+        var disks = new LiveDisks(Pid, basedOn, definition) { Records = Records.Known, Unsettled = DomainDisks.Unsettled(_status.Domain) };
+        if (disks == _disks) return;
+        _disks = disks;
+        if (!_hasEnded) _parts.Tell(_process.Vm, VmNoticeKind.DisksChanged, "its disks or their records have changed");
+    }
+
+    private Epoch Epoch => _process.Epoch ?? Epoch.None;
+
+    private void TellStandstill()
+    {
+        var now = _status.Standstill;
+        if (now == _standstill) return;
+        _standstill = now;
+        _parts.Tell(_process.Vm, now?.Kind ?? VmNoticeKind.Resumed, now?.Why ?? "the guest goes on");
+    }
+}
+
+/// <summary>What following a domain needs.</summary>
+/// <param name="Host">This host's name.</param>
+/// <param name="StatusDirectory">Where libvirt keeps its status files.</param>
+/// <param name="RuntimeDirectory">Where this host's VMs have their folders.</param>
+/// <param name="Line">This host's libvirt.</param>
+/// <param name="Tell">Hears what happens to a running VM; must not block.</param>
+internal sealed record FollowingParts(
+    MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtLine Line, Action<VmName, VmNoticeKind, string> Tell);

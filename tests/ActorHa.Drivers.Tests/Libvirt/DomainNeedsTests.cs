@@ -1,0 +1,102 @@
+using ActorHa.Ports;
+using ActorHa.Testing;
+using static System.Threading.CancellationToken;
+
+namespace ActorHa.Drivers.Tests.Libvirt;
+
+/// <summary>What a domain needs and this host lacks is named before a failover would find out.</summary>
+[Collection("vms of this host")]
+[Trait("Needs", "root")]
+public sealed class DomainNeedsTests
+{
+    private const string Secret = "0a81f5b2-8403-7b23-c8d6-21ccc2f80d6f";
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task Each_thing_that_is_missing_is_named_and_nothing_else()
+    {
+        await using var bench = new LibvirtBench();
+        var (agent, dir) = (bench.Agent(), bench.Daemon.Dir);
+        bench.Image("middle.qcow2", "-u", "-b", "base.raw", "-F", "raw");
+        var top = bench.Image("top.qcow2", "-u", "-b", $"{dir}/middle.qcow2", "-F", "qcow2");
+        (string Device, string Missing)[] cases =
+        [
+            (Domain.Disk($"{dir}/{{vm}}.raw"), $"{dir}/{bench.Vm}.raw"),
+            (Domain.Qcow2(top), $"the backing file {dir}/base.raw"),
+            (Domain.Qcow2(top, "<backingStore type='file'><format type='raw'/><source file='/no/base'/></backingStore>"), "/no/base"),
+            // What looks like a header in a raw image is the guest's.
+            (Domain.Disk(top), ""),
+            ("<disk type='block'><source dev='/dev/vg/mail'/></disk>", "/dev/vg/mail"),
+            ("<disk type='file' device='cdrom'><source file='/no/install.iso'/></disk>", "/no/install.iso"),
+            ("<disk type='file' device='cdrom'><source file='/no/install.iso' startupPolicy='optional'/></disk>", ""),
+            ("<disk type='file' device='cdrom'><target dev='hdc'/></disk>", ""),
+            ("<filesystem><source dir='/no/share'/></filesystem>", "/no/share"),
+            ("<interface type='bridge'><source bridge='br-none'/></interface>", "the bridge br-none"),
+            ("<interface type='direct'><source dev='lo'/></interface>", ""),
+            ("<interface type='user'><filterref filter='none'/></interface>", "the network filter none"),
+            ("<graphics type='vnc'><listen type='address' address='192.0.2.11'/></graphics>", "the listen address 192.0.2.11"),
+            ("<graphics type='vnc' listen='127.0.0.1'/><graphics type='spice' listen='0.0.0.0'/>", ""),
+            ("<hostdev type='pci'><source><address domain='0xfff0' bus='0x03' slot='0x1f'/></source></hostdev>",
+                "the PCI device fff0:03:1f.0"),
+            ("<hostdev type='usb'><source><vendor id='0xfff1'/><product id='0x2'/></source></hostdev>", "the USB device fff1:0002"),
+            ("<serial type='dev'><source path='/dev/ttyNONE'/></serial>", "/dev/ttyNONE"),
+            ("<disk type='network'><auth><secret type='ceph' usage='client.vms'/></auth></disk>", "the secret for client.vms"),
+        ];
+        foreach (var (device, missing) in cases)
+            Assert.Equal(missing, await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", Domain.Empty(device)), None));
+
+        var uefi = Domain.Empty().Replace("</os>", "<loader>/no/CODE.fd</loader><nvram>/no/vars/mail.fd</nvram></os>");
+        Assert.Equal("/no/CODE.fd, the directory /no/vars", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", uefi), None));
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task Pools_networks_and_secrets_are_missing_until_libvirt_could_use_them()
+    {
+        await using var bench = new LibvirtBench();
+        var (agent, daemon) = (bench.Agent(), bench.Daemon);
+        Task<string> LacksAsync(string device) => agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", Domain.Empty(device)), None);
+        async Task DefineAsync(string command, string xml)
+        {
+            await File.WriteAllTextAsync(Path.Combine(daemon.Dir, "object.xml"), xml);
+            await daemon.VirshAsync(command, Path.Combine(daemon.Dir, "object.xml"));
+        }
+
+        const string volume = "<disk type='volume'><source pool='images' volume='mail.qcow2'/></disk>";
+        Assert.Equal("the storage pool images", await LacksAsync(volume));
+        await daemon.VirshAsync("pool-define-as", "images", "dir", "--target", Directory.CreateDirectory($"{daemon.Dir}/pool").FullName);
+        Assert.Equal("the storage pool images (it is not started)", await LacksAsync(volume));
+        await daemon.VirshAsync("pool-start", "images");
+        Assert.StartsWith("the volume mail.qcow2 in the storage pool images", await LacksAsync(volume));
+        await daemon.VirshAsync("vol-create-as", "images", "mail.qcow2", "1M", "--format", "qcow2");
+        Assert.Equal("", await LacksAsync(volume));
+
+        const string card = "<interface type='network'><source network='office'/></interface>";
+        Assert.Equal("the network office", await LacksAsync(card));
+        await DefineAsync("net-define", "<network><name>office</name><forward mode='bridge'/><bridge name='br-none'/></network>");
+        Assert.Equal("the network office (it is not started)", await LacksAsync(card));
+        await daemon.VirshAsync("net-start", "office");
+        Assert.Equal("the bridge br-none", await LacksAsync(card));
+
+        const string encrypted = $"<disk><encryption format='luks'><secret type='passphrase' uuid='{Secret}'/></encryption></disk>";
+        Assert.Equal($"the secret {Secret}", await LacksAsync(encrypted));
+        await DefineAsync("secret-define", $"<secret private='yes'><uuid>{Secret}</uuid></secret>");
+        Assert.Equal("", await LacksAsync(encrypted));
+    }
+
+    [NeedsFact(OwnLibvirtd.Programs, root: true)]
+    public async Task A_machine_type_that_is_unknown_here_and_a_daemon_that_is_away_are_named()
+    {
+        await using var bench = new LibvirtBench();
+        var newer = new VmDefinition("libvirt", Domain.Empty().Replace("q35", "pc-q35-99.0", StringComparison.Ordinal));
+        var agent = bench.Agent(definition: newer.Text);
+        await agent.DescribeAsync(None);
+        Assert.Contains("pc-q35-99.0", await agent.LacksAsync(bench.Vm, newer, None));
+
+        var well = new VmDefinition("libvirt", Domain.Empty());
+        bench.Manage(agent, manages: true);
+        await agent.DescribeAsync(None);
+        Assert.Equal("", await agent.LacksAsync(bench.Vm, well, None));
+        await bench.Daemon.KillAsync();
+        await agent.DescribeAsync(None);
+        Assert.StartsWith("a libvirt that can start it (", await agent.LacksAsync(bench.Vm, well, None));
+    }
+}
