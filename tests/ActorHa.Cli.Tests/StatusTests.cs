@@ -120,6 +120,9 @@ public sealed class StatusTests
     [InlineData("degraded", ExitCodes.NotWell)]
     [InlineData("no-host-left", ExitCodes.NotWell)]
     [InlineData("guest-stands-still", ExitCodes.NotWell)]
+    [InlineData("failover-would-fail", ExitCodes.NotWell)]
+    [InlineData("local-disk", ExitCodes.NotWell)]
+    [InlineData("vm-disks", ExitCodes.NotWell)]
     [InlineData("slow-disk", ExitCodes.Ok)]
     [InlineData("certificate", ExitCodes.Ok)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)
@@ -127,6 +130,15 @@ public sealed class StatusTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Alarms = [new(alarm, "a sentence")] };
         Assert.Equal(code, (await Run.Plain(agent, "status")).Code);
+    }
+
+    [Fact]
+    public async Task A_paused_guest_is_shown_as_paused()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        var vm = Samples.Well.Vms[0] with { Paused = true };
+        agent.Answers["GET /status"] = Samples.Well with { Vms = [vm] };
+        Assert.Matches($@"{vm.Name}\s+paused", (await Run.Plain(agent, "status")).Out);
     }
 
     [Fact]

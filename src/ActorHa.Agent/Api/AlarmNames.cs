@@ -10,7 +10,8 @@ public static class AlarmNames
     private static readonly string[] OfTheAgent =
     [
         "mailbox-full", "late-beats", "state-not-kept", "history-not-kept", "etcd-silent", "nobody-is-told", "not-in-site", "slow-disk",
-        "etcd-full", "disk-full", "disk-read-only", "large-packets", "certificate", "heartbeat-key", "guest-stands-still", "other",
+        "etcd-full", "disk-full", "disk-read-only", "large-packets", "certificate", "heartbeat-key", "guest-stands-still",
+        "failover-would-fail", "other",
     ];
 
     /// <summary>The name of a page that a rule has named.</summary>

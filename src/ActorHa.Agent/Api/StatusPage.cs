@@ -25,6 +25,9 @@ public sealed class StatusPage(
     public Func<IReadOnlyDictionary<MemberName, StoreFigures>> Stores { get; init; } =
         () => ImmutableDictionary<MemberName, StoreFigures>.Empty;
 
+    /// <summary>Whether a host says that a VM's guest is paused there.</summary>
+    public Func<MemberName, VmName, bool> IsPaused { get; init; } = (_, _) => false;
+
     /// <summary>The page now.</summary>
     public StatusDto Page()
     {
@@ -44,8 +47,15 @@ public sealed class StatusPage(
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
             Members: [.. new MemberWords(s, v, ledger, Stores()).All],
-            Vms: [.. new VmWords(s, v, ledger).All],
+            Vms: [.. new VmWords(s, v, ledger).All.Select(WithPause)],
             Beats: Beats(beats()));
+    }
+
+    /// <summary>Its state stays "active", which clients of earlier versions know: they show the reason.</summary>
+    private VmDto WithPause(VmDto vm)
+    {
+        if (vm is not { State: Ports.Api.VmState.Active, Host: { } host } || !IsPaused(new(host), new(vm.Name))) return vm;
+        return vm with { Paused = true, Reason = "its guest is paused" + (vm.Reason.Length > 0 ? $"; {vm.Reason}" : "") };
     }
 
     private StatusDto Unread() =>

@@ -41,6 +41,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     private readonly Watching.DiskWatch _disks;
     private readonly Watching.CertificateWatch _papers;
     private readonly Watching.PulseNotes _notes;
+    private readonly Vms.FailoverCheck? _failover;
     private readonly SeenHead _seen;
     private readonly CopyRoom _copy;
     private readonly Site.SiteSystem _site;
@@ -106,7 +107,9 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         }
         _disks = new Watching.DiskWatch(who.Name, Needed(settings));
         _papers = new Watching.CertificateWatch(who.Name, settings.Etcd.Tls, () => parts.Figures.Certificates, TimeProvider.System);
-        _notes = new Watching.PulseNotes(who.Name, () => [.. _disks.Alarms, .. _papers.Own, .. crew.Troubles.Alarms], TimeProvider.System);
+        if (parts.Hypervisor is not null) _failover = new Vms.FailoverCheck(who.Name, parts.Hypervisor, Ledger, TimeProvider.System);
+        IEnumerable<Ports.Api.AlarmDto> Own() => [.. _disks.Alarms, .. _papers.Own, .. _failover?.Alarms ?? [], .. crew.Troubles.Alarms];
+        _notes = new Watching.PulseNotes(who.Name, Own, TimeProvider.System) { PausedHere = () => crew.Troubles.Paused };
         var quorumParts = new QuorumParts(parts.Journal, crew, Desk, Ledger, Learned, Turned, () => DateTimeOffset.UtcNow)
         {
             Notes = _notes,
@@ -125,6 +128,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         {
             WhyNobodyAnswers = () => _papers.WhyNobodyAnswers,
             Stores = () => parts.Figures.Members,
+            IsPaused = _notes.IsPaused,
         };
         _notices = new NoticeRoom(
             settings, who, Ledger, () => Ledger.Now is { } now ? Alarms(now).Concat(words.Alarms()) : [], logs.CreateLogger("notices"));
@@ -174,6 +178,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _tasks.Add(new Watching.AlarmDiary(Trouble, _log).RunAsync(_stop.Token));
         if (_parts.Hypervisor is { } hypervisor)
             _tasks.Add(new Vms.LackWatch(_who.Name, hypervisor, Ledger, Quorum.Tell, TimeProvider.System).RunAsync(_stop.Token));
+        if (_failover is not null) _tasks.Add(_failover.RunAsync(_stop.Token));
         _tasks.Add(_notices.Office.RunAsync(_stop.Token));
         if (_hooks is not null) _tasks.AddRange(_hooks.RunAsync(_stop.Token), _finisher.RunAsync(_stop.Token));
         _site.Start();
@@ -216,6 +221,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     {
         var (store, voters) = (_parts.Figures, _settings.Peers.Count(p => p.Value.Etcd is not null));
         var all = Watching.StoreAlarms.Of(store.Members).Concat(_disks.Alarms).Concat(_papers.All).Concat(_notes.Alarms);
+        all = all.Concat(_failover?.Alarms ?? []);
         if (Watching.StoreAlarms.Behind(_who.Name, voters, store.LargeLost) is { } behind) all = all.Append(behind);
         // A member says of itself what others see of it, too.
         return all.Concat(BeatAlarms.OfKeys(_who.Name, _beats.OtherKeys)).Distinct();
@@ -302,13 +308,15 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     {
         var started = MonotonicClock.System.Now;
         var guard = new MindGuard(StuckAfter);
+        var allowance = new StartupAllowance(new ProcessorWait().SinceLastCall);
         return Watching.Rounds.RunAsync(TimeSpan.FromSeconds(1), TimeProvider.System, Look, _stop.Token, atOnce: false);
 
         void Look()
         {
-            var age = _hub.MindAge;
+            var uptime = MonotonicClock.System.Now - started;
+            var age = allowance.Stalled(uptime, _hub.MindAge);
             if (age < StuckAfter) _systemd.Notify(Works);
-            if (!guard.IsStuck(age) || MonotonicClock.System.Now - started <= StuckAfter * 2) return;
+            if (!guard.IsStuck(age) || uptime <= StuckAfter * 2) return;
             // The log may be what the mind is stuck on.
             var reason = $"the mind has not turned for {age.TotalSeconds:0} s";
             var said = new Thread(() => AgentLog.Escalated(_log, reason)) { IsBackground = true };

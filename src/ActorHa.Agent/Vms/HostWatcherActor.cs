@@ -119,16 +119,30 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
                 break;
             case Noticed n:
                 Listen();
-                VmLog.Notice(log, n.Notice.Vm, n.Notice.Kind, n.Notice.Detail);
-                troubles?.Hear(n.Notice);
-                if (n.Notice.Kind is VmNoticeKind.Exited or VmNoticeKind.GuestShutdown && _supervisors.TryGetValue(n.Notice.Vm, out var to))
-                    to.Tell(new VmEnded(n.Notice.Pid, n.Notice.Kind == VmNoticeKind.GuestShutdown, n.Notice.Detail));
+                PassOn(n.Notice);
                 break;
             case KillEverything:
                 _killAll = true;
                 Kill(_supervisors.Keys);
                 break;
         }
+    }
+
+    private void PassOn(VmNotice notice)
+    {
+        var supervisor = _supervisors.GetValueOrDefault(notice.Vm);
+        if (notice.Kind == VmNoticeKind.DisksChanged)
+        {
+            // It reads the disks with every message; what has changed is said by the journal's entry.
+            supervisor?.Tell(new VmTick());
+            return;
+        }
+
+        VmLog.Notice(log, notice.Vm, notice.Kind, notice.Detail);
+        troubles?.Hear(notice);
+        if (notice.Kind is not (VmNoticeKind.Exited or VmNoticeKind.GuestShutdown)) return;
+        var ended = new VmEnded(notice.Pid, notice.Kind == VmNoticeKind.GuestShutdown, notice.Detail);
+        supervisor?.Tell(ended with { MayHaveMoved = notice.MayHaveMoved });
     }
 
     private void Kill(IEnumerable<VmName> vms)

@@ -30,17 +30,18 @@ public sealed class LackWatch(MemberName self, IHypervisor hypervisor, Ledger le
         var missing = ImmutableSortedDictionary.CreateBuilder<VmName, string>();
         foreach (var (vm, config) in s.Config.Vms)
             if (s.Vm(vm) is { Wanted: true } state && state.GaveUpOn.Contains(self) && !s.IsOwned(vm))
-                missing[vm] = await LacksAsync(vm, config, cancel);
+                missing[vm] = await LacksAsync(hypervisor, vm, new VmDefinition(config.Driver, config.Definition), cancel);
         // Told once more when there is nothing left to look for.
         if (missing.Count > 0 || _told) tell(new LacksSaid(missing.ToImmutable()));
         _told = missing.Count > 0;
     }
 
-    private async Task<string> LacksAsync(VmName vm, VmConfig config, CancellationToken cancel)
+    /// <summary>What a VM lacks here; a look that fails is an answer, too.</summary>
+    internal static async Task<string> LacksAsync(IHypervisor hypervisor, VmName vm, VmDefinition definition, CancellationToken cancel)
     {
         try
         {
-            return await hypervisor.LacksAsync(vm, new VmDefinition(config.Driver, config.Definition), cancel);
+            return await hypervisor.LacksAsync(vm, definition, cancel);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

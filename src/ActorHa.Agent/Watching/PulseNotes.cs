@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
@@ -16,6 +17,7 @@ public sealed class PulseNotes(MemberName self, Func<IEnumerable<AlarmDto>> own,
 {
     private const int Most = 8;
     private const int Longest = 400;
+    private const int MostPaused = 100;
 
     /// <summary>A member's pulse stays when it dies; then others tell of it.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
@@ -36,10 +38,24 @@ public sealed class PulseNotes(MemberName self, Func<IEnumerable<AlarmDto>> own,
         }
     }
 
+    /// <summary>The VMs whose guests are paused on this member.</summary>
+    public Func<IEnumerable<VmName>> PausedHere { get; init; } = () => [];
+
+    /// <summary>Whether a host says that this VM's guest is paused there.</summary>
+    public bool IsPaused(MemberName host, VmName vm)
+    {
+        if (host == self) return PausedHere().Contains(vm);
+        lock (_door)
+            return _heard.TryGetValue(host, out var note) && time.GetElapsedTime(note.At) < Fresh && note.Paused.Contains(vm.Value);
+    }
+
     /// <summary>A pulse: when it was sent, and what is wrong here.</summary>
     public byte[] Write(Instant sent)
     {
-        var notes = own().Take(Most).Select(a => a with { Because = PlainText.Short(a.Because, Longest) }).ToList();
+        // Each kind of alarm gets a place before any gets a second.
+        var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
+        var notes = inTurn.Take(Most).Select(a => new Item(a.Name, PlainText.Short(a.Because, Longest), a.Since)).ToList();
+        if (PausedHere().Take(MostPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
@@ -60,19 +76,24 @@ public sealed class PulseNotes(MemberName self, Func<IEnumerable<AlarmDto>> own,
                 // Another machine of a member's name has its own alarm.
                 if (member == self || Namesakes.MemberOf(member) is not null) continue;
                 var sign = SignOf(pulse);
-                if (_heard.GetValueOrDefault(member)?.Sign != sign) _heard[member] = new Note(sign, time.GetTimestamp(), Parse(pulse));
+                if (_heard.GetValueOrDefault(member)?.Sign != sign) _heard[member] = NoteOf(sign, Parse(pulse));
             }
         }
     }
 
+    private Note NoteOf(string sign, List<Item> items)
+    {
+        var alarms = items.Where(n => n is { Name: not null, Because: not null }).Select(n => new AlarmDto(n.Name!, n.Because!, n.Since));
+        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)]);
+    }
+
     /// <summary>What cannot be read says nothing: another version may have written it.</summary>
-    private static IReadOnlyList<AlarmDto> Parse(ReadOnlyMemory<byte> pulse)
+    private static List<Item> Parse(ReadOnlyMemory<byte> pulse)
     {
         if (pulse.Length <= sizeof(long)) return [];
         try
         {
-            var notes = JsonSerializer.Deserialize<List<AlarmDto?>>(pulse.Span[sizeof(long)..], ApiContract.Json) ?? [];
-            return [.. notes.OfType<AlarmDto>().Where(n => n is { Name: not null, Because: not null }).Take(Most)];
+            return [.. (JsonSerializer.Deserialize<List<Item?>>(pulse.Span[sizeof(long)..], ApiContract.Json) ?? []).OfType<Item>()];
         }
         catch (JsonException)
         {
@@ -80,5 +101,12 @@ public sealed class PulseNotes(MemberName self, Func<IEnumerable<AlarmDto>> own,
         }
     }
 
-    private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms);
+    private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused);
+
+    /// <summary>An alarm, or the list of paused VMs: that has no name, so that members of earlier versions skip it.</summary>
+    private sealed record Item(
+        string? Name = null,
+        string? Because = null,
+        DateTimeOffset? Since = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null);
 }

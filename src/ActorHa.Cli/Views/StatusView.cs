@@ -106,8 +106,9 @@ internal static class StatusView
         foreach (var v in status.Vms)
             table.AddRow(
                 Cell(v.Name),
-                Cell(v is { State: VmState.Waiting, Host: not null } ? "lost" : v.State.ToString().ToLowerInvariant(), v.State switch
+                Cell(StateOf(v), v.State switch
                 {
+                    VmState.Active when v.Paused => Odd,
                     VmState.Active => Good,
                     VmState.Failed or VmState.Waiting => Bad,
                     VmState.Stopped => Style.Plain,
@@ -120,6 +121,13 @@ internal static class StatusView
                 Wrapping(Why(v)));
         canvas.Write(table);
     }
+
+    private static string StateOf(VmDto v) => v switch
+    {
+        { State: VmState.Waiting, Host: not null } => "lost",
+        { Paused: true } => "paused",
+        _ => v.State.ToString().ToLowerInvariant(),
+    };
 
     private static string Why(VmDto v)
     {

@@ -240,7 +240,12 @@ public sealed record VmDto(
     DateTimeOffset? Since,
     string Reason,
     long MemoryMb,
-    bool Failover);
+    bool Failover)
+{
+    /// <summary>It is active, and its guest is paused. Left out of the JSON where it is not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Paused { get; init; }
+}
 
 /// <summary>Where a VM stands.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<VmState>))]

@@ -11,6 +11,24 @@ public sealed class GuestTroublesTests
 
     private void Hears(VmNoticeKind kind) => troubles.Hear(new VmNotice(Mail, new Epoch(3), 7, kind, "internal error"));
 
+    [Fact]
+    public void A_pause_is_shown_at_once_and_is_an_alarm_after_a_minute()
+    {
+        var time = new TestKit.FakeTimeProvider();
+        var guests = new GuestTroubles(new("a"), time);
+        void Hear(VmNoticeKind kind) => guests.Hear(new VmNotice(Mail, new Epoch(3), 7, kind, "by a person"));
+        Hear(VmNoticeKind.Paused);
+        time.Advance(TimeSpan.FromSeconds(59));
+        Hear(VmNoticeKind.DisksChanged);
+        Hear(VmNoticeKind.Paused);
+        Assert.Equal([Mail], guests.Paused);
+        Assert.Empty(guests.Alarms);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal("mail has been paused on a for more than a minute: by a person", Assert.Single(guests.Alarms).Because);
+        Hear(VmNoticeKind.Resumed);
+        Assert.Empty(guests.Paused);
+    }
+
     /// <summary>The cluster takes it for running: nothing else would tell.</summary>
     [Fact]
     public void A_guest_that_stands_still_is_an_alarm_until_it_goes_on_or_is_gone()

@@ -64,6 +64,22 @@ public sealed class HostWatcherActorTests
         Assert.Equal(1, hypervisor.Searches);
     }
 
+    [Fact]
+    public async Task A_supervisor_hears_of_changed_disks_and_of_an_end_that_may_be_a_migration()
+    {
+        await using var hypervisor = new Stuck();
+        using var stage = new MindStage(new FakeTimeProvider());
+        var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
+        var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
+        watcher.Tell(new Enlist(Mail, supervisor));
+        await Searched(hypervisor, 1);
+
+        hypervisor.Notice(new VmNotice(Mail, new Epoch(3), 77, VmNoticeKind.DisksChanged, ""));
+        await supervisor.NextAsync<VmTick>();
+        hypervisor.Notice(new VmNotice(Mail, new Epoch(3), 77, VmNoticeKind.Exited, "") { MayHaveMoved = true });
+        Assert.True((await supervisor.NextAsync<VmEnded>()).MayHaveMoved);
+    }
+
     private static async Task Searched(Stuck hypervisor, int times) => await Eventually.True(() => hypervisor.Searches == times, $"search {times}");
 
     /// <summary>Its searches end when the test says so, its VMs never.</summary>
@@ -77,6 +93,8 @@ public sealed class HostWatcherActorTests
         public int Searches => Volatile.Read(ref _searches);
 
         public ChannelReader<VmNotice> Notices => _notices.Reader;
+
+        public void Notice(VmNotice notice) => _notices.Writer.TryWrite(notice);
 
         public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel)
         {

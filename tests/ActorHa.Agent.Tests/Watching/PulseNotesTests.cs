@@ -32,6 +32,28 @@ public sealed class PulseNotesTests
     }
 
     [Fact]
+    public void A_paused_guest_is_known_to_all_and_is_no_alarm_for_an_earlier_version()
+    {
+        var (here, mail) = (Notes(Own), new VmName("mail"));
+        var pulse = new PulseNotes(Other, () => [], _time) { PausedHere = () => [mail] }.Write(new Instant(1));
+        here.Read(Pulse(Other, pulse));
+        Assert.Equal((true, false), (here.IsPaused(Other, mail), here.IsPaused(Own, mail)));
+        Assert.Empty(here.Alarms);
+        var asEarlier = System.Text.Json.JsonSerializer.Deserialize<List<AlarmDto>>(pulse.AsSpan(sizeof(long)), ApiContract.Json)!;
+        Assert.Null(Assert.Single(asEarlier).Name);
+    }
+
+    [Fact]
+    public void Many_alarms_of_one_kind_leave_room_for_another()
+    {
+        for (var i = 0; i < 20; i++) _trouble.Add(new("guest-stands-still", $"vm{i}"));
+        _trouble.Add(new("failover-would-fail", "mail"));
+        var here = Notes(Own);
+        here.Read(Pulse(Other, Notes(Other).Write(new Instant(1))));
+        Assert.Contains(here.Alarms, alarm => alarm.Name == "failover-would-fail");
+    }
+
+    [Fact]
     public void A_pulse_that_stays_the_same_is_a_dead_members()
     {
         var (here, pulse) = (Notes(Own), Notes(Other).Write(new Instant(1)));

@@ -1,0 +1,87 @@
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Vms;
+
+/// <summary>
+/// Checks whether this host has what the VMs need that it might have to take over, while their hosts are well. Nothing is decided by it,
+/// and nothing waits for it: a failover is tried whatever it has found.
+/// </summary>
+/// <param name="self">This host.</param>
+/// <param name="hypervisor">Knows what a definition needs.</param>
+/// <param name="ledger">The cluster's state.</param>
+/// <param name="time">The clock.</param>
+public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Ledger ledger, TimeProvider time)
+{
+    private const string Alarm = "failover-would-fail";
+
+    /// <summary>Alarms travel with the pulses, which have room for few. One missing mount is the same news of every VM.</summary>
+    private const int MostAlarms = 3;
+
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WhileWell = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<VmName, Result> _results = [];
+    private volatile IReadOnlyList<AlarmDto> _alarms = [];
+
+    /// <summary>What this host lacks for a failover.</summary>
+    public IReadOnlyList<AlarmDto> Alarms => _alarms;
+
+    /// <summary>Checks again and again, until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancel) => Rounds.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);
+
+    /// <summary>Checks the VMs that are due: those that are new or changed, that lacked something, or were last checked long ago.</summary>
+    public async Task CheckAsync(CancellationToken cancel)
+    {
+        if (ledger.Now is not { State: var s }) return;
+        foreach (var gone in _results.Keys.Where(vm => !MayHaveToTake(s, vm)).ToList()) _results.Remove(gone);
+        Publish();
+        foreach (var (vm, config) in s.Config.Vms.Where(vm => MayHaveToTake(s, vm.Key)))
+        {
+            var definition = new VmDefinition(config.Driver, config.Definition);
+            var before = _results.GetValueOrDefault(vm);
+            if (before is not null && !IsDue(before, definition)) continue;
+            var missing = await LackWatch.LacksAsync(hypervisor, vm, definition, cancel);
+            // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
+            var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
+            _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());
+            if (isConfirmed || before is { IsConfirmed: true }) Publish();
+        }
+    }
+
+    private bool MayHaveToTake(ClusterState s, VmName vm)
+    {
+        if (!s.Config.Vms.TryGetValue(vm, out var config) || !s.MayMove(vm)) return false;
+        if (!config.Hosts.IsEmpty && !config.Hosts.Contains(self)) return false;
+        return s.Vm(vm).Wanted && s.IsOwned(vm) && !s.Owns(self, vm);
+    }
+
+    private bool IsDue(Result before, VmDefinition definition)
+    {
+        if (before.Missing.Length > 0 || before.Definition != definition) return true;
+        return time.GetElapsedTime(before.At) >= WhileWell;
+    }
+
+    private void Publish()
+    {
+        var lacks = _results.Where(vm => vm.Value.IsConfirmed).OrderBy(vm => vm.Key).GroupBy(vm => vm.Value.Missing, vm => vm.Key).ToList();
+        var alarms = lacks.Take(MostAlarms)
+            .Select(vms => new AlarmDto(Alarm, $"{Names(vms)} could not fail over to {self}, which lacks {vms.Key}"))
+            .ToList();
+        if (lacks.Count > MostAlarms)
+            alarms.Add(new(Alarm, $"{Names(lacks.Skip(MostAlarms).SelectMany(vms => vms))} could not fail over to {self} either"));
+        _alarms = alarms;
+    }
+
+    private static string Names(IEnumerable<VmName> vms)
+    {
+        const int most = 4;
+        var all = vms.ToList();
+        return string.Join(", ", all.Take(most)) + (all.Count > most ? $" and {all.Count - most} more" : "");
+    }
+
+    private sealed record Result(VmDefinition Definition, string Missing, bool IsConfirmed, long At);
+}

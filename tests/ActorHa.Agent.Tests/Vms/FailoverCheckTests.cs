@@ -1,0 +1,112 @@
+using System.Threading.Channels;
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Agent.Vms;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.TestKit;
+
+namespace ActorHa.Agent.Tests.Vms;
+
+/// <summary>Which VMs a host checks before it must take them, how often, and what it says.</summary>
+public sealed class FailoverCheckTests
+{
+    private static readonly MemberName Self = new("rainbowdash"), Owner = new("applejack");
+    private static readonly VmConfig Movable = new(0, 64, true, [], 3, default, default, "", "");
+    private readonly FakeTimeProvider _time = new();
+    private readonly Ledger _ledger = new();
+    private readonly Dictionary<string, string> _lacks = [];
+    private readonly List<string> _asked = [];
+    private readonly FailoverCheck _check;
+    private ClusterState _state = PowerOnly.Site(Owner, "192.0.2.7");
+
+    public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _ledger, _time);
+
+    [Fact]
+    public async Task Only_what_it_might_have_to_take_is_checked_and_seldom_while_all_is_there()
+    {
+        Runs("mail", Movable);
+        Runs("pinned", Movable with { Failover = false });
+        Runs("elsewhere", Movable with { Hosts = [Owner] });
+        Runs("here", Movable, Self);
+        Runs("stopped", Movable, isWanted: false);
+        await ChecksAsync(6);
+        Assert.Equal(["mail"], _asked);
+        await ChecksAsync(1);
+        Runs("mail", Movable with { Definition = "another" });
+        await ChecksAsync(1);
+        Assert.Equal(["mail", "mail", "mail"], _asked);
+        Assert.Empty(_check.Alarms);
+    }
+
+    [Fact]
+    public async Task What_is_missing_twice_in_a_row_is_an_alarm_until_it_is_there_or_not_needed()
+    {
+        Runs("mail", Movable);
+        Runs("lists", Movable);
+        _lacks["mail"] = _lacks["lists"] = "the bridge br7";
+        await ChecksAsync(1);
+        Assert.Empty(_check.Alarms);
+        await ChecksAsync(1);
+        const string because = "lists, mail could not fail over to rainbowdash, which lacks the bridge br7";
+        Assert.Equal(new("failover-would-fail", because), Assert.Single(_check.Alarms));
+        _lacks.Remove("lists");
+        await ChecksAsync(1);
+        Assert.StartsWith("mail could not", Assert.Single(_check.Alarms).Because);
+        Runs("mail", Movable, isWanted: false);
+        await ChecksAsync(1);
+        Assert.Empty(_check.Alarms);
+    }
+
+    [Fact]
+    public async Task A_missing_mount_is_few_alarms_for_many_vms()
+    {
+        for (var i = 10; i < 30; i++)
+        {
+            Runs($"vm{i}", Movable);
+            _lacks[$"vm{i}"] = $"/srv/vm{i}.img";
+        }
+
+        await ChecksAsync(2);
+        Assert.Equal(4, _check.Alarms.Count);
+        Assert.Equal("vm13, vm14, vm15, vm16 and 13 more could not fail over to rainbowdash either", _check.Alarms[^1].Because);
+    }
+
+    private void Runs(string name, VmConfig config, MemberName? on = null, bool isWanted = true)
+    {
+        var (vm, host) = (new VmName(name), on ?? Owner);
+        _state = _state.With(host, h => h with { Joined = new Incarnation(1), Admitted = new Incarnation(1) });
+        _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(vm, config) } };
+        _state = _state.With(vm, v => v with { Owner = new Owner(host, new Incarnation(1)), Active = true, Wanted = isWanted });
+        _ledger.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+    }
+
+    private async Task ChecksAsync(int rounds)
+    {
+        for (var i = 0; i < rounds; i++)
+        {
+            await _check.CheckAsync(CancellationToken.None);
+            _time.Advance(TimeSpan.FromSeconds(5));
+        }
+    }
+
+    /// <summary>Only looks: whatever else is asked of it is a mistake.</summary>
+    private sealed class Looking(Dictionary<string, string> lacks, List<string> asked) : IHypervisor
+    {
+        public ChannelReader<VmNotice> Notices => throw new NotSupportedException();
+
+        public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+        {
+            asked.Add(vm.Value);
+            return Task.FromResult(lacks.GetValueOrDefault(vm.Value, ""));
+        }
+
+        public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => throw new NotSupportedException();
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
