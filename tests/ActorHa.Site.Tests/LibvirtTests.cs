@@ -95,4 +95,67 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
         await RecoveredAsync(fault, TimeSpan.FromMinutes(2));
         await EndAsync();
     }
+
+    [SiteFact("libvirtd")]
+    [Trait("Length", "Long")]
+    public async Task After_an_external_snapshot_a_power_loss_is_recovered_on_the_overlay_with_its_record()
+    {
+        var image = await AttachAsync("lists");
+        await VirshAsync("applejack", "snapshot-create-as lists night --disk-only --atomic");
+        var overlay = Path.ChangeExtension(image, "night");
+        await RecordedAsync("VmDisksChanged", overlay);
+        await RecordedAsync("VmSnapshotsRecorded", "lists");
+        // The file that was applied before knows nothing of it.
+        var unchanged = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        await Site.ConfigureAsync(unchanged.Replace("priority = 60", "priority = 61", StringComparison.Ordinal));
+
+        await RecoveredAsync(await Lab.PowerOffAsync("applejack"));
+        Assert.Contains(overlay, await VirshAsync("rainbowdash", "domblklist lists"));
+        await UntilAsync("the snapshot's record", async () => (await VirshAsync("rainbowdash", "snapshot-list lists")).Contains("night"));
+        await RenewAsync();
+    }
+
+    [SiteFact("libvirtd")]
+    [Trait("Length", "Long")]
+    public async Task A_disk_that_was_attached_live_is_checked_on_the_other_host_and_is_there_after_a_power_loss()
+    {
+        var image = await AttachAsync("mail");
+        File.Move(image, $"{image}.away");
+        await UntilAsync("the witness to name the image", async () => (await Running.StatusAsync("witness"))!.Alarms.Any(alarm =>
+            alarm.Name == "failover-would-fail" && alarm.Because == $"mail could not fail over to rainbowdash, which lacks {image}"));
+        File.Move($"{image}.away", image);
+        await UntilAsync("the alarm to end", async () =>
+            (await Running.StatusAsync("witness"))!.Alarms.All(alarm => alarm.Name != "failover-would-fail"));
+
+        await RecoveredAsync(await Lab.PowerOffAsync("applejack"));
+        Assert.Contains(image, await VirshAsync("rainbowdash", "domblklist mail"));
+        await RenewAsync();
+    }
+
+    [SiteFact("libvirtd")]
+    [Trait("Length", "Long")]
+    public async Task A_paused_guest_is_shown_as_paused_on_the_other_members()
+    {
+        await VirshAsync("applejack", "suspend mail");
+        await UntilAsync("the pause to be shown", async () => await Site.VmAsync("mail") is { State: VmState.Active, Paused: true });
+        await VirshAsync("applejack", "resume mail");
+        await UntilAsync("the pause to be over", async () => await Site.VmAsync("mail") is { Paused: false });
+        await EndAsync();
+    }
+
+    /// <summary>Gives a VM on applejack another disk, and waits until the journal has it.</summary>
+    private async Task<string> AttachAsync(string vm)
+    {
+        var image = Path.Combine(Site.Paths.Shared, $"{vm}-data.raw");
+        await File.WriteAllBytesAsync(image, new byte[1 << 20]);
+        await VirshAsync("applejack", $"attach-disk {vm} {image} vdb --live");
+        await RecordedAsync("VmDisksChanged", image);
+        return image;
+    }
+
+    private Task RecordedAsync(string name, string text) => UntilAsync($"{name} with {text}", async () =>
+        (await EventsAsync("witness")).Any(e => e.Name == name && e.Json.GetRawText().Contains(text, StringComparison.Ordinal)));
+
+    private async Task<string> VirshAsync(string host, string command) =>
+        (await Lab.AskAsync("inside", [host, "virsh", "-c", "qemu:///system", .. command.Split(' ')])).Text;
 }
