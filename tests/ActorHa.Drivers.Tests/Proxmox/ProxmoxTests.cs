@@ -151,6 +151,27 @@ public sealed class ProxmoxTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_paused_guest_is_reported_and_is_resumed_for_its_shutdown()
+    {
+        await using var cluster = new StandInCluster(true, "hostb");
+        var vm = cluster.Add("hostb", "args: -no-reboot");
+        var agent = cluster.Agent("hostb", [vm]);
+        await StartAsync(agent, vm, 7);
+        async Task<VmNoticeKind> NextNoticeAsync()
+        {
+            await UntilAsync(async () => (await agent.FindAsync(None)).Any(f => f.Vm == vm.Vm) && agent.Notices.Count > 0);
+            return (await agent.Notices.ReadAsync()).Kind;
+        }
+
+        Assert.Equal(0, cluster.Call("hostb", "qm", "suspend", vm.Id).Code);
+        Assert.Equal(VmNoticeKind.Paused, await NextNoticeAsync());
+        var stop = agent.StopAsync(vm.Vm, TimeSpan.FromMinutes(5), None);
+        Assert.Equal(VmNoticeKind.Resumed, await NextNoticeAsync());
+        Assert.True((await KillAsync(agent, vm.Vm)).Drained);
+        await stop;
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task A_vm_is_known_by_its_number_and_never_by_its_name()
     {
         await using var cluster = new StandInCluster(true, "hostb");

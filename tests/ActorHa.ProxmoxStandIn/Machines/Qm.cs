@@ -30,6 +30,9 @@ internal sealed class Qm(StandInNode node)
                 options.MustBe(node, command, "--timeout", "--forceStop");
                 Configuration.Read(node, id);
                 return new Tasks(node).Run("qmshutdown", id, rest);
+            case "suspend":
+                options.MustBe(node, command);
+                return new Machine(node, id).Ask("stop") is null ? throw new PveException($"VM {id} not running") : 0;
             case "resume":
                 options.MustBe(node, command, "--skiplock", "--nocheck");
                 return new Machine(node, id).Ask("cont") is null ? throw new PveException($"VM {id} not running") : 0;

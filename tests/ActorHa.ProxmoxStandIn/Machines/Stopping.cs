@@ -34,6 +34,7 @@ internal sealed class Stopping(StandInNode node, string id)
             Console.WriteLine($"VM {id} not running");
             return;
         }
+        if (_vm.State == "paused") throw new PveException("VM is paused - cannot shutdown");
         _vm.Ask("system_powerdown");
         if (!_vm.HasEndedWithin(Patience(options)))
         {

@@ -46,6 +46,7 @@ internal sealed class ProxmoxHands : IHands
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
     private CalledStart _starts = null!;
+    private GuestStates _guests = null!;
     private IEyes _eyes = null!;
 
     internal ProxmoxHands(HypervisorOptions options)
@@ -77,6 +78,7 @@ internal sealed class ProxmoxHands : IHands
     public void Begin(IEyes eyes)
     {
         _eyes = eyes;
+        _guests = new GuestStates(_options.RuntimeDirectory, eyes);
         _starts = new CalledStart(eyes, _options.StartPatience);
     }
 
@@ -142,7 +144,11 @@ internal sealed class ProxmoxHands : IHands
             {
                 // It waits for the guest, and longer than any grace: what it killed after a time-out of its own would not be our doing.
                 var pressed = _programs.RunAsync(_options.Qm, $"{id}.shutdown", ["shutdown", id, "--timeout", "7200"], []);
-                if ((await pressed.WaitAsync(cancel)).Done) return true;
+                var end = await pressed.WaitAsync(cancel);
+                if (end.Done) return true;
+                // A paused guest cannot shut down, and would be killed after its grace period.
+                if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
+                    await _programs.RunAsync(_options.Qm, $"{id}.resume", ["resume", id], []).WaitAsync(cancel);
             }
             catch (Exception e) when (e is IOException or Win32Exception)
             {
@@ -333,7 +339,9 @@ internal sealed class ProxmoxHands : IHands
     /// </summary>
     public void KeepHouse(VmProcess process)
     {
-        if (process is { Epoch: not null, Id: { } id }) _here[id] = Stopwatch.GetTimestamp();
+        if (process.Id is not { } id) return;
+        if (process.Epoch is not null) _here[id] = Stopwatch.GetTimestamp();
+        _guests.Look(process, id);
     }
 
     /// <summary>Whether a VM of ours runs here now: of one that went elsewhere since the configuration must not be fetched back.</summary>

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Qemu;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// Finds guests that are paused while their processes live. A VM's monitor serves one client at a time and belongs to Proxmox, so it is
+/// used as Proxmox's own status daemon uses it: connect, ask, disconnect.
+/// </summary>
+/// <param name="runtimeDirectory">Where the monitors' sockets are.</param>
+/// <param name="eyes">Told of each change.</param>
+internal sealed class GuestStates(string runtimeDirectory, IEyes eyes)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private readonly ConcurrentDictionary<string, Task> _asking = new();
+    private readonly ConcurrentDictionary<string, (int Pid, string Status)> _paused = new();
+
+    /// <summary>Asks in the background, unless the last question is still open.</summary>
+    internal void Look(VmProcess process, string id)
+    {
+        lock (_asking)
+            if (_asking.GetValueOrDefault(id) is not { IsCompleted: false }) _asking[id] = Task.Run(() => LookAsync(process, id));
+    }
+
+    private async Task LookAsync(VmProcess process, string id)
+    {
+        if (await StatusAsync(id) is not { } status) return;
+        if (status == "running" && _paused.TryRemove(id, out var before) && before.Pid == process.Pid)
+            eyes.Tell(process.Vm, VmNoticeKind.Resumed, "the guest goes on");
+        if (NoticeOf(status, id) is not var (kind, why) || _paused.GetValueOrDefault(id) == (process.Pid, status)) return;
+        _paused[id] = (process.Pid, status);
+        eyes.Tell(process.Vm, kind, why);
+    }
+
+    private static (VmNoticeKind Kind, string Why)? NoticeOf(string status, string id) => status switch
+    {
+        "paused" => (VmNoticeKind.Paused, $"it was paused in Proxmox (qm resume {id} lets it continue)"),
+        "io-error" => (VmNoticeKind.Stopped, "QEMU has stopped the guest: I/O error on a disk"),
+        "internal-error" => (VmNoticeKind.Stopped, "QEMU has stopped the guest: internal error"),
+        "watchdog" => (VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog ran out"),
+        "guest-panicked" => (VmNoticeKind.GuestPanicked, "the guest panicked"),
+        _ => null,
+    };
+
+    /// <summary>Null where the monitor is busy or gone: what was last known stands.</summary>
+    private async Task<string?> StatusAsync(string id)
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        try
+        {
+            using var qmp = await Qmp.ConnectAsync(Path.Combine(runtimeDirectory, $"{id}.qmp"), timeout.Token);
+            _ = qmp.ListenAsync((_, _) => { });
+            await qmp.AskAsync("qmp_capabilities", timeout.Token);
+            var answer = await qmp.AskAsync("query-status", timeout.Token);
+            return answer is { } state && state.TryGetProperty("status", out var status) ? status.GetString() : null;
+        }
+        catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
