@@ -10,6 +10,9 @@ namespace ActorHa.Drivers.Hypervisors.Eyes;
 [SuppressMessage("Design", "CA1001", Justification = "Lives as long as the driver; a semaphore without a wait handle holds nothing.")]
 internal sealed class Desk
 {
+    /// <summary>The follower of a process accounts for its end within two seconds, unless it has failed.</summary>
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Lock _learning = new();
     private readonly Lock _voiding = new();
     private readonly StickyWork<string?> _flush;
@@ -56,7 +59,12 @@ internal sealed class Desk
     }
 
     /// <summary>Whether a process has ended by a possible migration since the last start. Every stop repeats it.</summary>
-    internal async Task<bool> MayHaveMovedAsync() => (await Task.WhenAll(Volatile.Read(ref _ends))).Contains(true);
+    internal async Task<bool> MayHaveMovedAsync()
+    {
+        var all = Task.WhenAll(Volatile.Read(ref _ends));
+        await Task.WhenAny(all, Task.Delay(EndTimeout));
+        return !all.IsCompletedSuccessfully || all.Result.Contains(true);
+    }
 
     /// <summary>Flushes all images, beginning after this call. A flush may be stuck for ever, and stops are given again each second.</summary>
     internal Task<string?> FlushAsync() => _flush.Ask();
