@@ -51,6 +51,8 @@ public static class DirectedDisks
             w.Storage.BeginCopy(A(w), Vm, "copy");
             In(w, 2, () =>
             {
+                // Too early for its agent to record it.
+                A(w).KillAgent();
                 w.Storage.Replace(A(w), Vm, "copy");
                 A(w).Machine.PowerOff(fence: false);
             });

@@ -71,14 +71,17 @@ internal static class DiskFaults
         return f.Salt / 4 % 2 == 0 ? () => End(w, vm) : () => m.Command(new MoveVm(vm, null, Name));
     }
 
-    /// <summary>In one of four the host loses its power just as the VM changes to the copy.</summary>
+    /// <summary>In one of four the host loses its power just as the VM changes to the copy, before its agent has seen that.</summary>
     private static Action? BlockCopy(WorldModel w, SimMember m, Fault f)
     {
         if (One(m, f) is not { } vm) return null;
         w.Storage.BeginCopy(m, vm, $"copy{f.Salt}");
         return () =>
         {
-            if (Pivot(w, m, vm, $"copy{f.Salt}") && f.Salt / 4 % 4 == 0) Reboot(m);
+            var isLost = f.Salt / 4 % 4 == 0 && m.Machine.Runs;
+            if (isLost) m.KillAgent();
+            Pivot(w, m, vm, $"copy{f.Salt}");
+            if (isLost) Reboot(m);
         };
     }
 
@@ -93,9 +96,11 @@ internal static class DiskFaults
         return () => Pivot(w, m, vm, image);
     }
 
-    private static bool Pivot(WorldModel w, SimMember m, VmName vm, string to) =>
-        m.Machine.Processes.Exists(p => p.Vm == vm && p.Guest.BlockJob.Contains($" {to} ", StringComparison.Ordinal))
-        && w.Storage.Replace(m, vm, to) is not null;
+    private static void Pivot(WorldModel w, SimMember m, VmName vm, string to)
+    {
+        var isReady = m.Machine.Processes.Exists(p => p.Vm == vm && p.Guest.BlockJob.Contains($" {to} ", StringComparison.Ordinal));
+        if (isReady) w.Storage.Replace(m, vm, to);
+    }
 
     /// <summary>As vzdump does it: the guest is shut down, and started again by the tool.</summary>
     private static void StopBackup(WorldModel w, SimMember m, Fault f)
