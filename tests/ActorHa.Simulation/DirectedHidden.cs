@@ -299,7 +299,7 @@ public static class DirectedHidden
             foreach (var vm in w.Journal.State.Config.Vms.Keys.Where(vm => w.Journal.State.Owns(A(w).Name, vm))) Witness(w).Command(new MoveVm(vm, B(w).Name, Op));
             In(w, 10, () => A(w).Machine.Spawn(new("vm3"), epoch: null, byHand: true));
             After(w, A(w), "stray", () => A(w).Machine.PowerOff(fence: false));
-            In(w, 15, () => B(w).Machine.End(new("vm3")));
+            In(w, 15, () => B(w).Machine.Processes.FindAll(p => p.Vm.Value == "vm3").ForEach(p => WorldModel.EndVm(B(w), p, byGuest: false)));
         }, 40, Fate: Fate.Off),
         // Its SET strikes just as the target has said that it lives; the last beats reach the mind after the next order.
         new("a starved executor goes by one false off, and hears its target when that is dark", w =>
