@@ -123,6 +123,7 @@ public sealed class StatusTests
     [InlineData("failover-would-fail", ExitCodes.NotWell)]
     [InlineData("local-disk", ExitCodes.NotWell)]
     [InlineData("vm-disks", ExitCodes.NotWell)]
+    [InlineData("vm-search", ExitCodes.NotWell)]
     [InlineData("slow-disk", ExitCodes.Ok)]
     [InlineData("certificate", ExitCodes.Ok)]
     public async Task An_alarm_exits_4_where_another_loss_could_not_be_recovered(string alarm, int code)

@@ -57,7 +57,7 @@ internal static class StatusCommand
         // Nothing is recovered meanwhile, and a VM that has ended still counts as active.
         if (status.Maintenance.On) return false;
         if (status.Alarms.Any(alarm => alarm.Name == "guest-stands-still")) return false;
-        if (status.Alarms.Any(alarm => alarm.Name is "failover-would-fail" or "local-disk" or "vm-disks")) return false;
+        if (status.Alarms.Any(alarm => alarm.Name is "failover-would-fail" or "local-disk" or "vm-disks" or "vm-search")) return false;
         if (status.Vms.Any(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed })) return false;
         if (status.Alarms.Any(EndsTolerance)) return false;
         var hosts = status.Members.Where(m => m.Role == "host").ToList();
