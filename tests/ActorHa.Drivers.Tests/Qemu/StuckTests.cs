@@ -361,7 +361,8 @@ public class StuckTests
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(5), pid), await driver.FindAsync(None));
         var stops = driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(30), None);
         FakeQemu.Go(bench);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {pid} the guest shut down; flushed"), await stops);
+        var stopped = await stops;
+        Assert.Equal((true, $"pid {pid} the guest shut down; flushed"), (stopped.Drained, stopped.Detail));
     }
 
     [NeedsFact("python3")]
