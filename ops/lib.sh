@@ -49,6 +49,8 @@ package_of() {
     timeout) echo coreutils ;;
     spin) echo spin ;;
     strace) echo strace ;;
+    as | ld) echo binutils ;;
+    shellcheck) echo shellcheck ;;
     cc) echo 'gcc libc6-dev' ;;
     *) fail "no package is known for the program $1" ;;
   esac
