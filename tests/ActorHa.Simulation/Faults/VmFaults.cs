@@ -27,14 +27,23 @@ internal static class VmFaults
             return null;
         }),
         new("storage stalls", "vm", 4, Whom.Host, (_, m, _) => { m.Machine.StorageStalls = true; return () => m.Machine.StorageStalls = false; }),
+        new(FailedFailover, "vm", 0, Whom.Host, (w, m, f) =>
+        {
+            var repair = For(w, f, w.Members[1 - m.Number].Machine.CannotStart);
+            m.Machine.PowerOff(fence: false);
+            return repair + m.Machine.PowerOn;
+        }),
     ];
 
     private const string ByHand = "migrated by hand";
+    private const string FailedFailover = "power lost, and starts fail on the other host";
 
-    /// <summary>A migration by hand in one of six plans.</summary>
+    /// <summary>A migration by hand in one of six plans, and a failover whose starts fail in one of twelve.</summary>
     public static IEnumerable<Fault> Draw(Random own, double within)
     {
         if (own.Next(6) == 0) yield return new Fault(own.NextDouble() * within, ByHand, own.Next(2), own.NextDouble() * 12, own.Next(1 << 20));
+        if (own.Next(12) == 0)
+            yield return new Fault(own.NextDouble() * within, FailedFailover, own.Next(2), own.NextDouble() * 40, own.Next(1 << 20));
     }
 
     /// <summary>The VM that a fault's salt chooses.</summary>
