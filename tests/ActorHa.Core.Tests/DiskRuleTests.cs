@@ -7,6 +7,9 @@ public sealed class DiskRuleTests
 {
     private const string Copying = "a block copy is running";
 
+    /// <summary>Another definition with the same writable disks as <c>@base</c>.</summary>
+    private const string SameDisks = "@base@base";
+
     private static Case Site() => SiteOf("libvirt", (Mail, "@base")).As(A);
 
     private static Case Has(Case c, string definition, string unsettled = "", string records = "", long epoch = 1) => c.Sees(Mail, seen => seen with
@@ -51,6 +54,22 @@ public sealed class DiskRuleTests
     {
         var c = Site();
         Has(c.After(File(c, "@other")), "@base").Decides().ThenQuiet();
+    }
+
+    [Fact]
+    public void A_shorter_backing_chain_is_followed_and_the_same_file_does_not_undo_that()
+    {
+        var c = Followed(SameDisks);
+        Assert.Equal(SameDisks, InForce(c.After(File(c, "@base"))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_running_vm_does_not_undo_the_read_only_disk_that_a_file_gives_it(bool isAdopted)
+    {
+        var c = isAdopted ? Site().And(new VmAdopted(Mail, A, Site().State.Host(A).Joined, E(9), 7)) : Site();
+        Has(c.After(File(c, SameDisks)), "@base", epoch: isAdopted ? 9 : 1).Decides().ThenQuiet();
     }
 
     [Fact]

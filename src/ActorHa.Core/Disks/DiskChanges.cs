@@ -65,8 +65,11 @@ internal sealed class DiskChanges
     /// <summary>The disks that the VM's process goes on writing to; null where the new configuration names the same.</summary>
     private VmDisksKept? Kept(VmName vm)
     {
-        if (!DiskUsers.MayWrite(_s, vm) || Before(vm).Equals(After(vm))) return null;
         var state = _s.Vm(vm);
+        if (!DiskUsers.MayWrite(_s, vm)) return null;
+        // An adopted process has no start at which its older definition could be noted.
+        var isRedefined = state.Adopted != 0 && Config.Vms.GetValueOrDefault(vm)?.Definition != _s.Config.Vms[vm].Definition;
+        if (Before(vm).Equals(After(vm)) && !isRedefined) return null;
         // One that is being started may get either definition.
         if (state is { Active: true, Writes: not null }) return null;
         return new(vm, Before(vm).Union(state.Writes).Union(_v.Described.GetValueOrDefault(vm)?.Disks));
