@@ -113,21 +113,25 @@ find_dotnet() {
   fail "needs the .NET SDK 10 (https://dotnet.microsoft.com/download); none was found on PATH, in DOTNET_ROOT or at the usual places"
 }
 
+# folder_of PROJECT: what ships is in src/, the lab is in tests/.
+folder_of() { if [ -d "$repository/tests/$1" ]; then echo "$repository/tests/$1"; else echo "$repository/src/$1"; fi; }
+
 # build PROJECT…: builds programs (ActorHa.Lab, …) into $artifacts, those whose sources have changed since.
 build() {
-  local project stamp
+  local project folder stamp
   find_dotnet
   mkdir -p "$artifacts"
   for project in "$@"; do
-    [ -e "$repository/src/$project/$project.csproj" ] || fail "there is no project $project"
+    folder=$(folder_of "$project")
+    [ -e "$folder/$project.csproj" ] || fail "there is no project $project"
     stamp=$artifacts/.built-$project
-    if [ -e "$stamp" ] && [ -z "$(find "$repository"/src "$repository"/hocon "$repository"/Directory.* -newer "$stamp" \
+    if [ -e "$stamp" ] && [ -z "$(find "$folder" "$repository"/src "$repository"/hocon "$repository"/Directory.* -newer "$stamp" \
       -not -path '*/obj/*' -not -path '*/bin/*' -type f -print -quit)" ]; then
       continue
     fi
     printf 'building %s\n' "$project" >&2
     touch "$stamp.new"
-    "$dotnet" build "$repository/src/$project" -c Release --nologo -v q -maxcpucount:1 >"$artifacts/$project.log" 2>&1 ||
+    "$dotnet" build "$folder" -c Release --nologo -v q -maxcpucount:1 >"$artifacts/$project.log" 2>&1 ||
       { cat "$artifacts/$project.log" >&2; fail "$project does not build"; }
     collect "$project"
     mv "$stamp.new" "$stamp"
@@ -156,5 +160,5 @@ test_program() {
 # that runs from there has them mapped.
 collect() {
   mkdir -p "$artifacts"
-  cp -R --remove-destination "$repository/src/$1/bin/Release/net10.0/." "$artifacts"
+  cp -R --remove-destination "$(folder_of "$1")/bin/Release/net10.0/." "$artifacts"
 }

@@ -17,7 +17,7 @@ public sealed record ClusterConfigResult(ClusterConfig? Config, IReadOnlyList<Ho
     public bool WithoutComments { get; init; }
 
     /// <summary>Keys that members of earlier versions do not read.</summary>
-    public IReadOnlyList<NewWord> NewKeys { get; init; } = [];
+    public IReadOnlyList<SchemaAddition> NewKeys { get; init; } = [];
 
     /// <summary>
     /// What is found beside errors: a configuration that is in force goes on with it, a new one may not begin with its faults.
@@ -82,7 +82,7 @@ public static class ClusterConfigReader
         return new(config, errors, text)
         {
             WithoutComments = tooLong,
-            NewKeys = NewKeys.In(document.Root, NewWords.ConfigurationKeys),
+            NewKeys = NewKeys.In(document.Root, SchemaAdditions.ConfigurationKeys),
             Doubts = doubts,
         };
     }

@@ -10,9 +10,9 @@ public static class NewKeys
 {
     /// <summary>Those that the file sets, by their whole path.</summary>
     /// <param name="root">The file.</param>
-    /// <param name="known">All new keys, see <see cref="NewWords.ConfigurationKeys"/>.</param>
-    public static IReadOnlyList<NewWord> In(HoconObject root, IEnumerable<NewWord> known) =>
-        [.. known.SelectMany(key => Find(root, key.Name.Split('.'), "").Select(path => new NewWord(path, key.Since)))];
+    /// <param name="known">All new keys, see <see cref="SchemaAdditions.ConfigurationKeys"/>.</param>
+    public static IReadOnlyList<SchemaAddition> In(HoconObject root, IEnumerable<SchemaAddition> known) =>
+        [.. known.SelectMany(key => Find(root, key.Name.Split('.'), "").Select(path => new SchemaAddition(path, key.Since)))];
 
     private static IEnumerable<string> Find(HoconValue value, ReadOnlyMemory<string> rest, string path)
     {

@@ -81,7 +81,7 @@ public static class ClusterDecider
         {
             if (rule(s, v, no) is not { Acts: true } decision) continue;
             // Neither keeps the later rules from their turn.
-            if (Readers.WhyNot(s, decision.Events.SelectMany(NewWords.In)) is { } unread)
+            if (Readers.WhyNot(s, decision.Events.SelectMany(SchemaAdditions.In)) is { } unread)
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
             else if (ScarceRoom.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
             else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)

@@ -30,7 +30,7 @@ public sealed record ReleaseHost(MemberName Host, string Operator) : Command(Ope
 public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Config, long? Expected, string Operator) : Command(Operator)
 {
     /// <summary>New keys that the text sets, to whatever: the file, too, is read on every member.</summary>
-    public IReadOnlyList<NewWord> NewKeys { get; init; } = [];
+    public IReadOnlyList<SchemaAddition> NewKeys { get; init; } = [];
 
     /// <summary>VMs that get the disks which the file names, also where they have written to newer ones.</summary>
     public IReadOnlyList<VmName> AllowOldDisks { get; init; } = [];
@@ -59,11 +59,11 @@ public static class CommandDecider
     {
         var decision = Choose(s, v, command);
         if (!decision.Acts) return decision;
-        var why = WhyUnread(s, command, decision.Events.SelectMany(NewWords.In)) ?? ScarceRoom.WhyNot(v, decision.Events);
+        var why = WhyUnread(s, command, decision.Events.SelectMany(SchemaAdditions.In)) ?? ScarceRoom.WhyNot(v, decision.Events);
         return why is null ? decision : No(why);
     }
 
-    private static string? WhyUnread(ClusterState s, Command command, IEnumerable<NewWord> words)
+    private static string? WhyUnread(ClusterState s, Command command, IEnumerable<SchemaAddition> words)
     {
         if (command is not ApplyConfig c) return Readers.WhyNot(s, words);
         // To take a member out is the way on without it.
@@ -95,7 +95,7 @@ public static class CommandDecider
         _ => No($"unknown command {command}"),
     };
 
-    private static Decision No(string because) => Decision.Nothing("refused", PlainText.Short(because, Outside.MostSentence));
+    private static Decision No(string because) => Decision.Nothing("refused", PlainText.Short(because, InputSanitizer.MostSentence));
 
     private static Decision NotHere(string because) => Decision.Nothing(Elsewhere, because);
 
@@ -235,7 +235,7 @@ public static class CommandDecider
         var isOn = c.Host == v.Self || v.Peer(c.Host).Verdict == Verdict.Alive;
         if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Done($"{c.Host} is alive");
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return No(why);
-        var wait = Math.Ceiling(Strikes.Left(s, v, c.Host).TotalSeconds);
+        var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
         var when = wait > 0 ? $" in {wait:0} s, when no order to switch it off can take effect any more" : "";
         var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
         return Decision.Record("power on", $"{c.Operator} switches {c.Host} on{when}", order);

@@ -93,14 +93,14 @@ public sealed record Orders(
         // Who is being switched off is not switched on.
         if (h.IsClosed) return false;
         if (PowerRules.IsOvertaken(v, host, on)) return false;
-        return !Strikes.MayCome(s, v, host);
+        return !PendingPowerOff.MayCome(s, v, host);
     }
 
     /// <summary>The one order that rests on no entry: the host may be what is missing for a majority.</summary>
     private static bool MaySwitchOnAlone(ClusterState s, View v, MemberName host) =>
         !v.Quorate
         && v.OnWithoutQuorum.ContainsKey(host)
-        && !Strikes.MayCome(s, v, host)
+        && !PendingPowerOff.MayCome(s, v, host)
         && PowerRules.WhyNotWithoutQuorum(s, v, host) is null;
 
     private static FenceOrder Off(FenceRequest request, View v) => new(

@@ -42,10 +42,10 @@ public sealed class NewKeysTests
     public void A_new_key_is_found_where_a_file_sets_it_whatever_it_says()
     {
         Version one = new(7, 1, 0), two = new(7, 2, 0);
-        NewWord[] later = [new("cluster.choir", one), new("cluster.vms.*.tone", two), new("cluster.hosts.*.tone", two)];
+        SchemaAddition[] later = [new("cluster.choir", one), new("cluster.vms.*.tone", two), new("cluster.hosts.*.tone", two)];
         const string text = "cluster { choir {}, vms { mail { tone = calm }, lists { memory = 1M }, news.tone = calm }, hosts = [ tone ] }";
         var root = HoconDocument.Parse(text, "site.conf").Whole();
-        NewWord[] found = [new("cluster.choir", one), new("cluster.vms.mail.tone", two), new("cluster.vms.news.tone", two)];
+        SchemaAddition[] found = [new("cluster.choir", one), new("cluster.vms.mail.tone", two), new("cluster.vms.news.tone", two)];
         Assert.Equal(found, NewKeys.In(root, later));
         Assert.Empty(NewKeys.In(root, []));
     }
@@ -61,7 +61,7 @@ public sealed class NewKeysTests
     private static bool IsNamed(string key, string[] words) =>
         Known.TryGetValue(key, out var before) ? words.Except(before).All(IsNamedWord) : IsNamedKey(key);
 
-    private static bool IsNamedKey(string key) => NewWords.ConfigurationKeys.Select(k => k.Name.Split('.')).Any(named =>
+    private static bool IsNamedKey(string key) => SchemaAdditions.ConfigurationKeys.Select(k => k.Name.Split('.')).Any(named =>
         key.Split('.') is var parts && parts.Length >= named.Length && named.Zip(parts).All(p => p.First == "*" || p.First == p.Second));
 
     /// <summary>A word that a text field names, or an enum's value.</summary>

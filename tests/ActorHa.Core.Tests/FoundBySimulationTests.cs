@@ -49,7 +49,7 @@ public sealed class FoundBySimulationTests
     [Fact]
     public void A_watcher_says_of_which_life_it_speaks()
     {
-        var host = new PeerWatch(A, isHost: true, new Timers(), At(100));
+        var host = new PeerFailureDetector(A, isHost: true, new Timers(), At(100));
         Assert.Equal(7UL, host.Receive(new LifeKnown(7, new Timers()), At(100)).News?.Life);
         Assert.Equal(8UL, host.Receive(new LifeKnown(8, new Timers()), At(101)).News?.Life);
         Assert.Null(new WatchBench(isHost: false).Beat(boot: 7).View.Life);
@@ -114,7 +114,7 @@ public sealed class FoundBySimulationTests
         for (var i = 0; i < 20 && walk.Said.Count == 0; i++)
         {
             walk.Reads(Power.On);
-            Assert.DoesNotContain(walk.Effects, e => e is SendOff);
+            Assert.DoesNotContain(walk.Effects, e => e is SendPowerOff);
             walk.Later(0.2).Hear(new FenceTick());
         }
         Assert.Equal(FencerOutcome.StoodDown, Assert.Single(walk.Said).Outcome);

@@ -207,7 +207,7 @@ public sealed partial class KernelRules
         Assert.True(new ClusterState().IsOver(A, I(0)));
     }
 
-    // (6) readings younger than the join: see also FenceWalkTests
+    // (6) readings younger than the join: see also FenceExecutorTests
 
     [Fact]
     public void Rule_6_readings_younger_than_the_join_an_off_asked_before_it_counts_for_nothing()
@@ -336,9 +336,9 @@ public sealed partial class KernelRules
         var walk = new WalkBench();
         walk.Hear(new TargetSeen(Hears(Verdict.Silent, null))).Hear(new FenceTick());
         walk.Off();
-        Assert.DoesNotContain(walk.All, e => e is SendOff or SendOn);
+        Assert.DoesNotContain(walk.All, e => e is SendPowerOff or SendPowerOn);
         walk.Hear(new FenceOrdered(WalkBench.Order(switching: 21)));
-        Assert.Equal([new SendOff(0, 21)], walk.Effects);
+        Assert.Equal([new SendPowerOff(0, 21)], walk.Effects);
     }
 
     // (10) joined is not admitted

@@ -41,7 +41,7 @@ public sealed class OlderJournalTests
     public void They_hold_every_kind_of_event_that_there_was()
     {
         var kinds = Files.SelectMany(Lines).SelectMany(l => JournalCodec.Decode(l).Events).Select(e => e.GetType()).Distinct();
-        var were = JournalCodec.EventTypes.Values.Where(t => NewWordsTests.VersionOf(t) != Readers.Today);
+        var were = JournalCodec.EventTypes.Values.Where(t => SchemaAdditionsTests.VersionOf(t) != Readers.Today);
         Assert.Equal(were.OrderBy(t => t.Name), kinds.OrderBy(t => t.Name));
     }
 

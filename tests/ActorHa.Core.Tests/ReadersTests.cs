@@ -53,7 +53,7 @@ public sealed class ReadersTests
         return run is { } r ? c.And(new AgentStarted(member, r, "")) : c.With(s => s with { Agents = s.Agents.Remove(member) });
     }
 
-    private static string[] Found(Event e) => [.. NewWords.In(e).Select(w => $"{w.Name} {w.Since}")];
+    private static string[] Found(Event e) => [.. SchemaAdditions.In(e).Select(w => $"{w.Name} {w.Since}")];
 
     [Fact]
     public void What_is_new_in_an_event_is_found_wherever_it_stands()
@@ -76,7 +76,7 @@ public sealed class ReadersTests
 
     /// <summary>A journal may hold an entry that lacks a field: whoever folds it in must not stumble.</summary>
     [Fact]
-    public void A_list_that_is_missing_holds_nothing_new() => Assert.Empty(NewWords.In(new HostReported(A, I(1), default)));
+    public void A_list_that_is_missing_holds_nothing_new() => Assert.Empty(SchemaAdditions.In(new HostReported(A, I(1), default)));
 
     [Fact]
     public void A_new_field_of_the_state_is_not_written_while_it_has_its_default()
@@ -99,7 +99,7 @@ public sealed class ReadersTests
     [Fact]
     public void Nothing_new_is_recorded_before_every_member_reads_it()
     {
-        var sang = NewWords.In(new VmSang(Mail));
+        var sang = SchemaAdditions.In(new VmSang(Mail));
         AgentRun later = AgentRun.Of(new Version(7, 1, 0), "x"), before = AgentRun.Of(new Version(7, 0, 9), "x");
         Case Site(AgentRun a, AgentRun b, AgentRun w) =>
             Case.TheSite().And(new AgentStarted(A, a, ""), new AgentStarted(B, b, ""), new AgentStarted(W, w, ""));

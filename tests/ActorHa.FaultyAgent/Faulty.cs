@@ -34,19 +34,19 @@ public static class Faulty
 
 internal sealed class MortalJournal(IJournalStore inner, DeathWish wish) : IJournalStore
 {
-    public async Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan patience, CancellationToken cancel)
+    public async Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan timeout, CancellationToken cancel)
     {
         var events = JournalCodec.Decode(entry.Span).Events.Select(e => e.GetType().Name).ToList();
         foreach (var name in events) wish.At($"before-append:{name}");
-        var outcome = await inner.AppendAsync(expected, next, entry, patience, cancel);
+        var outcome = await inner.AppendAsync(expected, next, entry, timeout, cancel);
         if (outcome is AppendCommitted)
             foreach (var name in events) wish.At($"after-append:{name}");
         return outcome;
     }
 
-    public Task<JournalTail> ReadAsync(long after, TimeSpan patience, CancellationToken cancel) => inner.ReadAsync(after, patience, cancel);
+    public Task<JournalTail> ReadAsync(long after, TimeSpan timeout, CancellationToken cancel) => inner.ReadAsync(after, timeout, cancel);
 
-    public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel) => inner.PulseAsync(member, payload, patience, cancel);
+    public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancel) => inner.PulseAsync(member, payload, timeout, cancel);
 
     public Task WatchAsync(Action wake, CancellationToken cancel) => inner.WatchAsync(wake, cancel);
 
@@ -60,29 +60,29 @@ internal sealed class MortalDevice(IFenceDevice inner, DeathWish wish) : IFenceD
 
     public string Name => inner.Name;
 
-    public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<PowerReading> ReadAsync(TimeSpan timeout, CancellationToken cancel)
     {
         // The proof's second reading: one that read off was there just now.
         if (_readOff is { } at && Stopwatch.GetElapsedTime(at) < OneRecovery) wish.At("before-second-reading");
-        var reading = await inner.ReadAsync(patience, cancel);
+        var reading = await inner.ReadAsync(timeout, cancel);
         _readOff = reading.Power == Power.Off ? Stopwatch.GetTimestamp() : null;
         return reading;
     }
 
     public SwitchStamp? Stamp() => inner.Stamp();
 
-    public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
+    public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan timeout, CancellationToken cancel)
     {
         wish.FreezeAt("freeze-before-set");
         wish.At("before-set");
-        var answer = await inner.ForceOffAsync(stamp, patience, cancel);
+        var answer = await inner.ForceOffAsync(stamp, timeout, cancel);
         wish.At("after-set");
         return answer;
     }
 
-    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) => inner.PowerOnAsync(patience, cancel);
+    public Task<SwitchAnswer> PowerOnAsync(TimeSpan timeout, CancellationToken cancel) => inner.PowerOnAsync(timeout, cancel);
 
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) => inner.CheckAsync(hostMacs, patience, cancel);
+    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) => inner.CheckAsync(hostMacs, timeout, cancel);
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace ActorHa.Mutants;
 
 /// <summary>A member of a type, as it stands in its file.</summary>
-/// <param name="Name">Its types and its own name: QuorumMind.Receive. What a type begins with is named as a constructor: Beat.Beat.</param>
+/// <param name="Name">Its types and its own name: DecisionEngine.Receive. What a type begins with is named as a constructor: Beat.Beat.</param>
 /// <param name="File">The file.</param>
 /// <param name="Tokens">Its text, cut into words and signs.</param>
 public sealed record Member(string Name, string File, IReadOnlyList<SyntaxToken> Tokens)

@@ -29,5 +29,5 @@ public static class Eventually
     public static Task Done(Task task) => task.WaitAsync(Limit);
 
     /// <summary>Waits until no actor has anything to do before time moves on.</summary>
-    public static Task Settled(MindSystem mind) => True(() => mind.Unfinished == 0, "all actors have nothing to do");
+    public static Task Settled(LocalActorSystem engine) => True(() => engine.Unfinished == 0, "all actors have nothing to do");
 }

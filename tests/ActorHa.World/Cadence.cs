@@ -5,7 +5,7 @@ namespace ActorHa.World;
 /// them; the simulation keeps the agent's.
 /// </summary>
 /// <param name="Beat">Between two heartbeats.</param>
-/// <param name="Watch">Between two looks of a watcher, which hears every sighting; null = when its logic asks for it, like NodeWatcherActor, and it hears what is news, as BeatHub tells it.</param>
+/// <param name="Watch">Between two looks of a watcher, which hears every sighting; null = when its logic asks for it, like NodeWatcherActor, and it hears what is news, as HeartbeatRouter tells it.</param>
 /// <param name="Mind">Between two ticks of the mind; null = when its logic asks for it, like QuorumActor.</param>
 /// <param name="Look">Between two searches for VM processes, like HostWatcherActor.</param>
 /// <param name="SearchTakes">Longest time of such a search.</param>

@@ -29,7 +29,7 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
         var moved = s.Config.Hosts.Keys.Any(h => Arming.Fingerprint(s, h) != Arming.Fingerprint(_state, h));
         _state = s;
         foreach (var host in s.Config.Hosts.Keys.Where(h => h != member.Name && !_fencers.ContainsKey(h)))
-            _fencers[host] = new FenceBox(world, member, world.Member(host), new FenceWalk(new Timers(), member.Machine.Now));
+            _fencers[host] = new FenceBox(world, member, world.Member(host), new FenceExecutor(new Timers(), member.Machine.Now));
         foreach (var (host, box) in _fencers)
             member.Post(box, FenceTarget.Of(s, host));
         if (moved && world.Cadence.ChecksAtOnce) Check();
@@ -70,8 +70,8 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
     }
 }
 
-/// <summary>The hands of <see cref="FenceWalk"/> for one host.</summary>
-internal sealed class FenceBox(WorldModel world, SimMember member, SimMember target, FenceWalk walk) : ILetterBox
+/// <summary>The hands of <see cref="FenceExecutor"/> for one host.</summary>
+internal sealed class FenceBox(WorldModel world, SimMember member, SimMember target, FenceExecutor walk) : ILetterBox
 {
     private static readonly FenceTick Tick = new();
     private FenceOrder? _order;
@@ -91,11 +91,11 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
                 case SayFence s: member.Tell(new FencerSaid(target.Name, s.Report)); break;
                 case WakeFencer w: member.PostLater(w.After, this, Tick); break;
                 case ReadPower: Read(null); break;
-                case SendOff s:
+                case SendPowerOff s:
                     world.Audit.SetSent(member, target.Name, s.Switch);
                     world.Step(member, StepKind.Set, target.Name.Value, () => world.Chassis.Set(member, target.Machine, member.Fencers.StampOf(target.Name), d => Answer(StepKind.Set, d)));
                     break;
-                case SendOn:
+                case SendPowerOn:
                     world.Audit.OnSent(member, target.Name, _order);
                     world.Chassis.On(member, target.Machine, d => Answer(StepKind.Set, d));
                     break;

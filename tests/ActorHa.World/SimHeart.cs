@@ -54,7 +54,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     {
         if (_watches.Length == 0 && s.ConfigNumber > 0)
         {
-            _watches = [.. _peers.Select(p => new WatchBox(world, member, p, new PeerWatch(p.Name, s.Config.Hosts.ContainsKey(p.Name), s.Config.Timers, member.Machine.Now)))];
+            _watches = [.. _peers.Select(p => new WatchBox(world, member, p, new PeerFailureDetector(p.Name, s.Config.Hosts.ContainsKey(p.Name), s.Config.Timers, member.Machine.Now)))];
             foreach (var watch in _watches) watch.Rest();
         }
         foreach (var watch in _watches) member.Post(watch, LifeKnown.Of(s, watch.Peer.Name));
@@ -151,7 +151,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
 }
 
 /// <summary>The watcher of one peer: asks the world what its logic asks for, and tells the mind.</summary>
-internal sealed class WatchBox(WorldModel world, SimMember member, SimMember peer, PeerWatch watch) : ILetterBox
+internal sealed class WatchBox(WorldModel world, SimMember member, SimMember peer, PeerFailureDetector watch) : ILetterBox
 {
     /// <summary>Time has passed.</summary>
     public static readonly WatchTick Tick = new();
@@ -166,7 +166,7 @@ internal sealed class WatchBox(WorldModel world, SimMember member, SimMember pee
     /// <summary>What was heard of the peer itself.</summary>
     public DirectBeat Newest { get; } = new();
 
-    public PeerWatch Watch => watch;
+    public PeerFailureDetector Watch => watch;
 
     /// <summary>Beats wake it by themselves: it looks by the clock only when they may be missing, as the agent's watcher does.</summary>
     public void Rest()

@@ -87,7 +87,7 @@ public sealed class SimMember : ILetterBox
     public bool AgentHeldDown { get; set; }
 
     /// <summary>Its mind; null while the agent is down.</summary>
-    public QuorumMind? Mind { get; private set; }
+    public DecisionEngine? Mind { get; private set; }
 
     /// <summary>Number of this agent's life: whatever was meant for another is dropped.</summary>
     internal int Life { get; private set; }
@@ -143,7 +143,7 @@ public sealed class SimMember : ILetterBox
         Life++;
         _runs++;
         (Turned, Began, IsFirst, _firstOf) = (null, _world.Time.Now, _firstOf != Machine.Boot, Machine.Boot);
-        Mind = new QuorumMind(new View
+        Mind = new DecisionEngine(new View
         {
             Self = Name,
             Run = Run,

@@ -31,7 +31,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (!member.IsHost) return;
         foreach (var vm in s.Vms.Keys.Where(vm => !_boxes.ContainsKey(vm)))
         {
-            _boxes[vm] = new VmBox(world, member, vm, new VmWatch(member.Machine.Now, s.Config.Timers.RetryFirst));
+            _boxes[vm] = new VmBox(world, member, vm, new VmLifecycle(member.Machine.Now, s.Config.Timers.RetryFirst));
             Look();
         }
     }
@@ -124,8 +124,8 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     }
 }
 
-/// <summary>The hands of <see cref="VmWatch"/> for one VM on one host.</summary>
-internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmWatch watch) : ILetterBox
+/// <summary>The hands of <see cref="VmLifecycle"/> for one VM on one host.</summary>
+internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLifecycle watch) : ILetterBox
 {
     private static readonly VmTick Tick = new();
     private readonly SimMachine _machine = member.Machine;

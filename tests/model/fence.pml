@@ -1,4 +1,4 @@
-/* Fencing of t by m: request, switching, SETs, readings, proof, end, withdrawal (FenceRules, FenceWalk). */
+/* Fencing of t by m: request, switching, SETs, readings, proof, end, withdrawal (FenceRules, FenceExecutor). */
 #define FENCE(m,t) \
   /* Request: kernel rule 8 stands in both conditions */ \
   :: d_step { member(m) && !k[m] && (!calm || t != g) && reqs > CALM - calm && !rq[t] && join[t] > over[t] \

@@ -23,7 +23,7 @@ public sealed class EscalatingStrategy : SupervisorStrategyConfigurator
             IReadOnlyCollection<ChildRestartStats> children)
         {
             base.ProcessFailure(context, restart, child, cause, stats, children);
-            MindRoom.Of(context.System).Fail(child.Path.Name, cause);
+            ActorRuntime.Of(context.System).Fail(child.Path.Name, cause);
         }
     }
 }

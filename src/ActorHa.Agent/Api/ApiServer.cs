@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorHa.Agent.Copy;
+using ActorHa.Agent.History;
 using ActorHa.Agent.Quorum;
 using ActorHa.Configuration;
 using ActorHa.Core;
@@ -30,10 +30,10 @@ public sealed class ApiServer : IAsyncDisposable
         string socket,
         string cluster,
         StatusPage page,
-        Ledger ledger,
-        CommandDesk desk,
+        ClusterReadModel readModel,
+        CommandGateway gateway,
         ILoggerFactory logs,
-        HistoryDesk? history = null)
+        HistoryQueryService? history = null)
     {
         _socket = socket;
         // Empty: the usual builders look for appsettings.json below the working directory and watch it, which is "/" for a
@@ -50,13 +50,13 @@ public sealed class ApiServer : IAsyncDisposable
         _app = builder.Build();
         var log = logs.CreateLogger("interface");
         _app.Use((context, next) => AnswerAsync(context, next, log));
-        Map(cluster, page, ledger, desk, history ?? new HistoryDesk(ledger, null));
+        Map(cluster, page, readModel, gateway, history ?? new HistoryQueryService(readModel, null));
     }
 
     /// <summary>Listens. A socket left by an earlier agent is replaced (one agent per host is held by a lock).</summary>
     public async Task StartAsync()
     {
-        Os.Private.MakeFolder(Path.GetDirectoryName(_socket)!);
+        Os.PrivateFiles.MakeFolder(Path.GetDirectoryName(_socket)!);
         File.Delete(_socket);
         await _app.StartAsync();
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(_socket, UnixFileMode.UserRead | UnixFileMode.UserWrite);
@@ -65,30 +65,30 @@ public sealed class ApiServer : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
-    private void Map(string cluster, StatusPage page, Ledger ledger, CommandDesk desk, HistoryDesk history)
+    private void Map(string cluster, StatusPage page, ClusterReadModel readModel, CommandGateway gateway, HistoryQueryService history)
     {
         _app.MapGet(ApiContract.Status, () => Json(page.Page()));
-        HistoryRoute.Map(_app, history, ledger);
-        _app.MapGet(ApiContract.Config, () => ledger.Now is { } now
+        HistoryRoute.Map(_app, history, readModel);
+        _app.MapGet(ApiContract.Config, () => readModel.Now is { } now
             ? Json(new ConfigDto(now.State.ConfigNumber, now.State.ConfigSha256, now.State.ConfigText))
             : Problem(StatusCodes.Status503ServiceUnavailable, "the journal is not read yet"));
-        _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationWords.Of(host, ledger) is { } dto
+        _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationStatusMapper.Of(host, readModel) is { } dto
             ? Json(dto)
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
-        Post<ApplyConfigCommand>(ApiContract.ConfigApply, desk, c => ConfigCommand(cluster, c));
-        Post<VmCommand>(ApiContract.Vm, desk, c => c.Action switch
+        Post<ApplyConfigCommand>(ApiContract.ConfigApply, gateway, c => ConfigCommand(cluster, c));
+        Post<VmCommand>(ApiContract.Vm, gateway, c => c.Action switch
         {
             VmAction.Start => new WantVm(new(c.Vm), true, c.Operator),
             VmAction.Stop => new WantVm(new(c.Vm), false, c.Operator),
             _ => new MoveVm(new(c.Vm), c.Target is { } t ? new MemberName(t) : null, c.Operator),
         });
-        Post<MaintenanceCommand>(ApiContract.Maintenance, desk, c => new SetMaintenance(c.On, LengthOf(c), c.Operator));
-        Post<PowerCommand>(ApiContract.Power, desk, c => new PowerHost(new(c.Host), c.Action == PowerAction.On, c.Force, c.Operator));
-        Post<FenceConfirmCommand>(ApiContract.FenceConfirm, desk, c => new ConfirmFence(new(c.Host), c.TypedName, c.Operator));
-        Post<FenceDrillCommand>(ApiContract.FenceDrill, desk, c => new DrillHost(new(c.Host), c.Operator));
-        Post<HostReleaseCommand>(ApiContract.HostRelease, desk, c => new ReleaseHost(new(c.Host), c.Operator));
-        Post<StandbyCommand>(ApiContract.Standby, desk, c => new SetStandby(new(c.Host), c.On, c.Operator));
-        Post<JournalAcceptCommand>(ApiContract.JournalAccept, desk, c => new AcceptJournal(c.TypedName, c.Operator));
+        Post<MaintenanceCommand>(ApiContract.Maintenance, gateway, c => new SetMaintenance(c.On, LengthOf(c), c.Operator));
+        Post<PowerCommand>(ApiContract.Power, gateway, c => new PowerHost(new(c.Host), c.Action == PowerAction.On, c.Force, c.Operator));
+        Post<FenceConfirmCommand>(ApiContract.FenceConfirm, gateway, c => new ConfirmFence(new(c.Host), c.TypedName, c.Operator));
+        Post<FenceDrillCommand>(ApiContract.FenceDrill, gateway, c => new DrillHost(new(c.Host), c.Operator));
+        Post<HostReleaseCommand>(ApiContract.HostRelease, gateway, c => new ReleaseHost(new(c.Host), c.Operator));
+        Post<StandbyCommand>(ApiContract.Standby, gateway, c => new SetStandby(new(c.Host), c.On, c.Operator));
+        Post<JournalAcceptCommand>(ApiContract.JournalAccept, gateway, c => new AcceptJournal(c.TypedName, c.Operator));
     }
 
     private static TimeSpan? LengthOf(MaintenanceCommand c) => c.ForSeconds switch
@@ -131,14 +131,14 @@ public sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    private void Post<TBody>(string path, CommandDesk desk, Func<TBody, Command> command)
+    private void Post<TBody>(string path, CommandGateway gateway, Func<TBody, Command> command)
     {
         _orders[path] = json => JsonSerializer.Deserialize<TBody>(json, Whole) is { } body
             ? Order(body)
             : throw new BadCommandException("an empty request");
         Take<TBody>(path, body => Give is { } give
             ? give(path, JsonSerializer.Serialize(body, ApiContract.Json), Order(body))
-            : desk.IssueAsync(Order(body)));
+            : gateway.IssueAsync(Order(body)));
 
         Command Order(TBody body) => command(body) is { } order && !string.IsNullOrWhiteSpace(order.Operator)
             ? order

@@ -1,4 +1,4 @@
-using ActorHa.Agent.Copy;
+using ActorHa.Agent.History;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
@@ -14,13 +14,13 @@ internal static class HistoryRoute
     private const int Most = 1000;
 
     /// <summary>Adds it.</summary>
-    public static void Map(WebApplication app, HistoryDesk desk, Ledger ledger) => app.MapGet(ApiContract.History,
+    public static void Map(WebApplication app, HistoryQueryService gateway, ClusterReadModel readModel) => app.MapGet(ApiContract.History,
         (long? after, long? behind, int? limit, string? vm, string? host, string? kind, DateTimeOffset? since, DateTimeOffset? until) =>
         {
             if (limit is < 1 or > Most) return ApiServer.Problem(StatusCodes.Status400BadRequest, $"limit: 1 to {Most}");
             var kinds = kind is null ? [] : KindsOf(kind);
             if (kind is not null && kinds.Count == 0) return ApiServer.Problem(StatusCodes.Status400BadRequest, WhichKinds(kind));
-            var question = new HistoryQuestion(limit ?? Usual)
+            var question = new HistoryQuery(limit ?? Usual)
             {
                 Vm = vm,
                 Host = host,
@@ -31,13 +31,13 @@ internal static class HistoryRoute
                 After = behind is null ? after : null,
             };
             // What is committed while we look is the next question's.
-            var head = ledger.Now?.Head ?? JournalHead.Empty;
-            return ApiServer.Json(Answer(question, desk.Find(question), head));
+            var head = readModel.Now?.Head ?? JournalHead.Empty;
+            return ApiServer.Json(Answer(question, gateway.Find(question), head));
         });
 
-    private static HistoryDto Answer(HistoryQuestion question, HistoryAnswer answer, JournalHead head)
+    private static HistoryDto Answer(HistoryQuery question, HistoryAnswer answer, JournalHead head)
     {
-        var end = answer.Entries.Count > 0 ? HistoryQuestion.PositionOf(answer.Entries[^1].Entry) : 0;
+        var end = answer.Entries.Count > 0 ? HistoryQuery.PositionOf(answer.Entries[^1].Entry) : 0;
         var next = question.IsForward && answer.More ? end : Math.Max(end, head.Position);
         return new HistoryDto([.. answer.Entries.Select(Entry)], head.Index, next, answer.More, answer.Missing, question.Chooses);
     }

@@ -8,17 +8,17 @@ namespace ActorHa.Agent.Api;
 public static class RefusalAlarms
 {
     /// <summary>One alarm for each refusal that has a page.</summary>
-    public static IEnumerable<AlarmDto> Of(Snapshot now, Ledger ledger)
+    public static IEnumerable<AlarmDto> Of(Snapshot now, ClusterReadModel readModel)
     {
         foreach (var refusal in now.Refusals)
             if (refusal.Page is { } page)
-                yield return new AlarmDto(AlarmNames.Of(page), refusal.Because + WhyNotOff(now.State, refusal, ledger));
+                yield return new AlarmDto(AlarmNames.Of(page), refusal.Because + WhyNotOff(now.State, refusal, readModel));
     }
 
     /// <summary>Of a host that is not proven off: what its device has answered.</summary>
-    private static string WhyNotOff(ClusterState s, Refusal refusal, Ledger ledger)
+    private static string WhyNotOff(ClusterState s, Refusal refusal, ClusterReadModel readModel)
     {
         if (refusal.Page != AlarmPage.NotProvenOff) return "";
-        return FenceRequestWords.FailureOf(s.Host(new(refusal.Subject)), ledger) is { } why ? $"; {why}" : "";
+        return FenceRequestStatusMapper.FailureOf(s.Host(new(refusal.Subject)), readModel) is { } why ? $"; {why}" : "";
     }
 }

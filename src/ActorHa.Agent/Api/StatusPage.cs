@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorHa.Agent.Composition;
-using ActorHa.Agent.Copy;
+using ActorHa.Agent.History;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
@@ -11,12 +11,12 @@ namespace ActorHa.Agent.Api;
 
 /// <summary>Turns what the mind knows into what an operator reads.</summary>
 /// <param name="who">This member.</param>
-/// <param name="ledger">What the mind knows.</param>
+/// <param name="readModel">What the mind knows.</param>
 /// <param name="beats">What the heartbeat has seen.</param>
 /// <param name="alarms">What needs a person.</param>
 /// <param name="copy">What there is to say of the copy of the journal.</param>
 public sealed class StatusPage(
-    MemberIdentity who, Ledger ledger, Func<HeartbeatCounters> beats, Func<Snapshot, IEnumerable<AlarmDto>> alarms, CopyWords? copy = null)
+    MemberIdentity who, ClusterReadModel readModel, Func<HeartbeatCounters> beats, Func<Snapshot, IEnumerable<AlarmDto>> alarms, HistoryStatusMapper? copy = null)
 {
     /// <summary>What of this member's, or of others', keeps the journal from answering; null = that is not known.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
@@ -31,7 +31,7 @@ public sealed class StatusPage(
     /// <summary>The page now.</summary>
     public StatusDto Page()
     {
-        if (ledger.Now is not { } now) return Unread();
+        if (readModel.Now is not { } now) return Unread();
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
         return new StatusDto(
@@ -43,11 +43,11 @@ public sealed class StatusPage(
             Lineage: now.Head.Lineage,
             Index: now.Head.Index,
             ConfigNumber: s.ConfigNumber,
-            Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, ledger.EndOf(m)) : new MaintenanceDto(false),
+            Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
-            Members: [.. new MemberWords(s, v, ledger, Stores()).All],
-            Vms: [.. new VmWords(s, v, ledger).All.Select(WithPause)],
+            Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
+            Vms: [.. new VmStatusMapper(s, v, readModel).All.Select(WithPause)],
             Beats: Beats(beats()));
     }
 

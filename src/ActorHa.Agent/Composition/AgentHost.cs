@@ -1,10 +1,10 @@
 using ActorHa.Agent.Actors;
 using ActorHa.Agent.Api;
-using ActorHa.Agent.Copy;
+using ActorHa.Agent.History;
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Hooks;
-using ActorHa.Agent.Notices;
+using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
 using ActorHa.Configuration;
@@ -31,23 +31,23 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     private readonly MemberIdentity _who;
     private readonly AgentParts _parts;
     private readonly ILogger _log;
-    private readonly MindSystem _mind;
+    private readonly LocalActorSystem _engine;
     private readonly HeartbeatThread _beats;
-    private readonly BeatHub _hub;
-    private readonly FenceBench _bench;
-    private readonly Crew _crew;
+    private readonly HeartbeatRouter _hub;
+    private readonly FencePlugs _bench;
+    private readonly WorkerActors _workers;
     private readonly Watching.ChassisTraps _traps;
-    private readonly Watching.VoterSight _voters;
-    private readonly Watching.DiskWatch _disks;
-    private readonly Watching.CertificateWatch _papers;
-    private readonly Watching.PulseNotes _notes;
+    private readonly Watching.EtcdHealthMonitor _voters;
+    private readonly Watching.DiskMonitor _disks;
+    private readonly Watching.CertificateMonitor _certificates;
+    private readonly Watching.PeerAlarmExchange _notes;
     private readonly Vms.FailoverCheck? _failover;
     private readonly SeenHead _seen;
-    private readonly CopyRoom _copy;
-    private readonly Site.SiteSystem _site;
-    private readonly NoticeRoom _notices;
-    private readonly HookKeeper? _hooks;
-    private readonly HookFinisher _finisher;
+    private readonly HistoryModule _copy;
+    private readonly Clustering.ClusterSystemHost _site;
+    private readonly NotificationModule _notices;
+    private readonly ManagedListWriter? _hooks;
+    private readonly HookInstaller _finisher;
     private readonly ApiServer _api;
     private readonly ISystemdNotifier _systemd;
     private readonly IHostApplicationLifetime _process;
@@ -66,17 +66,17 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         (_settings, _who, _parts, _systemd, _process) = (settings, who, parts, systemd, process);
         _log = logs.CreateLogger("agent");
         var clock = MonotonicClock.System;
-        _mind = new MindSystem(logs.CreateLogger("actors"), TimeProvider.System);
-        Ledger = new Ledger();
-        Desk = new CommandDesk();
-        _bench = new FenceBench(parts.MakeDevice);
-        _hub = new BeatHub(who.Name, Core.Wire.WireIds.Of(who.Boot), clock, Ledger);
+        _engine = new LocalActorSystem(logs.CreateLogger("actors"), TimeProvider.System);
+        ClusterReadModel = new ClusterReadModel();
+        Commands = new CommandGateway();
+        _bench = new FencePlugs(parts.MakeDevice);
+        _hub = new HeartbeatRouter(who.Name, Core.Wire.WireIds.Of(who.Boot), clock, ClusterReadModel);
         _beats = new HeartbeatThread(
             new HeartbeatOptions(who.Name, who.Boot, who.Run, who.Cluster, settings.Heartbeat.Key.Reveal().ToArray(), settings.Heartbeat.Listen, new Timers().Beat),
             _hub, _hub, logs.CreateLogger("heartbeat"), clock);
         _traps = new Watching.ChassisTraps(TimeProvider.System, logs.CreateLogger("traps"));
-        _voters = new Watching.VoterSight(parts.Probe, [who.Name, .. settings.Peers.Where(p => p.Value.Etcd is not null).Select(p => p.Key)], TimeProvider.System);
-        var crew = new Crew(who, _mind.Actors, _bench, parts.Hypervisor, parts.Probe, _hub, _beats, clock, _traps, logs);
+        _voters = new Watching.EtcdHealthMonitor(parts.Probe, [who.Name, .. settings.Peers.Where(p => p.Value.Etcd is not null).Select(p => p.Key)], TimeProvider.System);
+        var workers = new WorkerActors(who, _engine.Actors, _bench, parts.Hypervisor, parts.Probe, _hub, _beats, clock, _traps, logs);
         _seen = new SeenHead(settings.StateDir);
         var view = new View
         {
@@ -91,58 +91,58 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
             Started = clock.Now,
             Now = clock.Now,
         };
-        var mind = new QuorumMind(view, _seen.Read());
-        _copy = new CopyRoom(settings, _mind.Actors, parts.Journal, Ledger, logs);
+        var engine = new DecisionEngine(view, _seen.Read());
+        _copy = new HistoryModule(settings, _engine.Actors, parts.Journal, ClusterReadModel, logs);
         void Learned(JournalHead head)
         {
             _ = _seen.Keep(head);
             _copy.Journal.Wake();
         }
         var hooks = AllHooks.Of(Host.This);
-        if (who.IsHost) _hooks = new HookKeeper(who.Name, Ledger, FoldersOf(settings), hooks);
+        if (who.IsHost) _hooks = new ManagedListWriter(who.Name, ClusterReadModel, FoldersOf(settings), hooks);
         void Turned(Instant at)
         {
             _hub.Turned(at);
             _hooks?.Turned();
         }
-        _disks = new Watching.DiskWatch(who.Name, Needed(settings));
-        _papers = new Watching.CertificateWatch(who.Name, settings.Etcd.Tls, () => parts.Figures.Certificates, TimeProvider.System);
-        if (parts.Hypervisor is not null) _failover = new Vms.FailoverCheck(who.Name, parts.Hypervisor, Ledger, TimeProvider.System);
-        IEnumerable<Ports.Api.AlarmDto> Own() => [.. _disks.Alarms, .. _papers.Own, .. _failover?.Alarms ?? [], .. crew.Troubles.Alarms];
-        _notes = new Watching.PulseNotes(who.Name, Own, TimeProvider.System) { PausedHere = () => crew.Troubles.Paused };
-        var quorumParts = new QuorumParts(parts.Journal, crew, Desk, Ledger, Learned, Turned, () => DateTimeOffset.UtcNow)
+        _disks = new Watching.DiskMonitor(who.Name, Needed(settings));
+        _certificates = new Watching.CertificateMonitor(who.Name, settings.Etcd.Tls, () => parts.Figures.Certificates, TimeProvider.System);
+        if (parts.Hypervisor is not null) _failover = new Vms.FailoverCheck(who.Name, parts.Hypervisor, ClusterReadModel, TimeProvider.System);
+        IEnumerable<Ports.Api.AlarmDto> Own() => [.. _disks.Alarms, .. _certificates.Own, .. _failover?.Alarms ?? [], .. workers.Troubles.Alarms];
+        _notes = new Watching.PeerAlarmExchange(who.Name, Own, TimeProvider.System) { PausedHere = () => workers.Troubles.Paused };
+        var quorumParts = new QuorumParts(parts.Journal, workers, Commands, ClusterReadModel, Learned, Turned, () => DateTimeOffset.UtcNow)
         {
             Notes = _notes,
             NearlyFull = () => Watching.StoreAlarms.WhyNearlyFull(parts.Figures.Members),
         };
-        var quorum = _mind.Actors.ActorOf(Props.Create(() => new QuorumActor(mind, quorumParts, logs.CreateLogger("quorum"))), "quorum");
-        Desk.Quorum = quorum;
-        crew.Begin(quorum, settings.Peers.Keys, parts.MakeWatchdog);
-        _crew = crew;
-        var own = new Site.OwnWord(who.Version, () => Ledger.Now, parts.Figures, settings.Etcd.Tls?.CertificateFile)
+        var quorum = _engine.Actors.ActorOf(Props.Create(() => new QuorumActor(engine, quorumParts, logs.CreateLogger("quorum"))), "quorum");
+        Commands.Quorum = quorum;
+        workers.Begin(quorum, settings.Peers.Keys, parts.MakeWatchdog);
+        _workers = workers;
+        var own = new Clustering.LocalStatusProvider(who.Version, () => ClusterReadModel.Now, parts.Figures, settings.Etcd.Tls?.CertificateFile)
         {
             Hooks = () => _hooks?.Say(),
         };
-        var words = new Site.SiteWords(who.Name, own, () => Ledger.Now, () => _site!.Now, settings.Etcd.Tls is not null);
-        var page = new StatusPage(who, Ledger, () => _beats.Counters, Alarms, _copy.Words)
+        var words = new Clustering.MemberStatusCollector(who.Name, own, () => ClusterReadModel.Now, () => _site!.Now, settings.Etcd.Tls is not null);
+        var page = new StatusPage(who, ClusterReadModel, () => _beats.Counters, Alarms, _copy.Words)
         {
-            WhyNobodyAnswers = () => _papers.WhyNobodyAnswers,
+            WhyNobodyAnswers = () => _certificates.WhyNobodyAnswers,
             Stores = () => parts.Figures.Members,
             IsPaused = _notes.IsPaused,
         };
-        _notices = new NoticeRoom(
-            settings, who, Ledger, () => Ledger.Now is { } now ? Alarms(now).Concat(words.Alarms()) : [], logs.CreateLogger("notices"));
-        bool IsHost(MemberName member) => Ledger.Now?.State.Config.Hosts.ContainsKey(member) == true;
-        var orders = new Site.SiteOrders(Desk, (path, json) => _api!.Read(path, json), () => _site!.Now, IsHost);
+        _notices = new NotificationModule(
+            settings, who, ClusterReadModel, () => ClusterReadModel.Now is { } now ? Alarms(now).Concat(words.Alarms()) : [], logs.CreateLogger("notices"));
+        bool IsHost(MemberName member) => ClusterReadModel.Now?.State.Config.Hosts.ContainsKey(member) == true;
+        var orders = new Clustering.CommandForwarder(Commands, (path, json) => _api!.Read(path, json), () => _site!.Now, IsHost);
         // What lives in the site system.
-        Site.ISiteTenant[] tenants = [words, orders, _notices.Office];
-        var siteSettings = Site.SiteSettings.Of(settings, who.Run);
-        _site = new Site.SiteSystem(siteSettings, parts.Register, () => Ledger.Now, tenants, logs.CreateLogger("site"));
-        var history = new HistoryDesk(Ledger, _copy.Database);
-        _api = new ApiServer(settings.ApiSocket, who.Cluster, page, Ledger, Desk, logs, history) { Give = orders.GiveAsync };
+        Clustering.IClusterService[] services = [words, orders, _notices.Office];
+        var siteSettings = Clustering.ClusterSystemSettings.Of(settings, who.Run);
+        _site = new Clustering.ClusterSystemHost(siteSettings, parts.Register, () => ClusterReadModel.Now, services, logs.CreateLogger("site"));
+        var history = new HistoryQueryService(ClusterReadModel, _copy.Database);
+        _api = new ApiServer(settings.ApiSocket, who.Cluster, page, ClusterReadModel, Commands, logs, history) { Give = orders.GiveAsync };
         _api.Show(Ports.Api.ApiContract.Site, words.GatherAsync);
-        IEnumerable<MemberName> Hosts() => _hooks is { IsFresh: true } && Ledger.Now is { } now ? now.State.Config.Hosts.Keys : [];
-        _finisher = new HookFinisher(FoldersOf(settings).List, hooks, Hosts, words.GatherAsync, logs.CreateLogger("hooks"));
+        IEnumerable<MemberName> Hosts() => _hooks is { IsFresh: true } && ClusterReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];
+        _finisher = new HookInstaller(FoldersOf(settings).List, hooks, Hosts, words.GatherAsync, logs.CreateLogger("hooks"));
         _api.Take<Ports.Api.NotifyTestCommand>(Ports.Api.ApiContract.NotifyTest, _notices.TestAsync);
         Quorum = quorum;
     }
@@ -151,10 +151,10 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         new(ManagedList.FolderIn(settings.StateDir), Path.Combine(settings.Qemu.RuntimeDir, StartPermits.Folder));
 
     /// <summary>What the mind knows.</summary>
-    public Ledger Ledger { get; }
+    public ClusterReadModel ClusterReadModel { get; }
 
     /// <summary>Where commands are given.</summary>
-    public CommandDesk Desk { get; }
+    public CommandGateway Commands { get; }
 
     /// <summary>The mind's mailbox.</summary>
     public IActorRef Quorum { get; }
@@ -174,10 +174,10 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _tasks.Add(GuardAsync());
         _tasks.Add(_voters.RunAsync(_stop.Token));
         _tasks.Add(_disks.RunAsync(_stop.Token));
-        _tasks.Add(_papers.RunAsync(_stop.Token));
-        _tasks.Add(new Watching.AlarmDiary(Trouble, _log).RunAsync(_stop.Token));
+        _tasks.Add(_certificates.RunAsync(_stop.Token));
+        _tasks.Add(new Watching.AlarmLogger(Trouble, _log).RunAsync(_stop.Token));
         if (_parts.Hypervisor is { } hypervisor)
-            _tasks.Add(new Vms.LackWatch(_who.Name, hypervisor, Ledger, Quorum.Tell, TimeProvider.System).RunAsync(_stop.Token));
+            _tasks.Add(new Vms.VmPrerequisiteMonitor(_who.Name, hypervisor, ClusterReadModel, Quorum.Tell, TimeProvider.System).RunAsync(_stop.Token));
         if (_failover is not null) _tasks.Add(_failover.RunAsync(_stop.Token));
         _tasks.Add(_notices.Office.RunAsync(_stop.Token));
         if (_hooks is not null) _tasks.AddRange(_hooks.RunAsync(_stop.Token), _finisher.RunAsync(_stop.Token));
@@ -195,7 +195,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         {
             await _api.StartAsync();
         }
-        catch (Exception e) when (Unwritable.IsSaidBy(e))
+        catch (Exception e) when (WriteErrors.IsSaidBy(e))
         {
             AgentLog.Unheard(_log, _settings.ApiSocket, e.Message);
         }
@@ -204,27 +204,27 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     /// <summary>All that needs a person, as this member knows it: the status page and notices tell it.</summary>
     private IEnumerable<Ports.Api.AlarmDto> Alarms(Snapshot now) =>
     [
-        .. RefusalAlarms.Of(now, Ledger),
-        .. _mind.Alarms,
+        .. RefusalAlarms.Of(now, ClusterReadModel),
+        .. _engine.Alarms,
         .. _seen.Alarms,
         .. _copy.Words.Alarms,
         .. _voters.Alarms(now.View),
         .. Trouble(),
         .. _notices.Alarms,
-        .. _crew.Troubles.Alarms,
+        .. _workers.Troubles.Alarms,
         .. _hooks?.Alarms ?? [],
-        .. BeatAlarms.OfLate(_beats.Counters),
+        .. HeartbeatAlarms.OfLate(_beats.Counters),
     ];
 
     /// <summary>The part of them that the log is told of, too: what is wrong with machines, disks, networks and keys.</summary>
     private IEnumerable<Ports.Api.AlarmDto> Trouble()
     {
         var (store, voters) = (_parts.Figures, _settings.Peers.Count(p => p.Value.Etcd is not null));
-        var all = Watching.StoreAlarms.Of(store.Members).Concat(_disks.Alarms).Concat(_papers.All).Concat(_notes.Alarms);
+        var all = Watching.StoreAlarms.Of(store.Members).Concat(_disks.Alarms).Concat(_certificates.All).Concat(_notes.Alarms);
         all = all.Concat(_failover?.Alarms ?? []);
         if (Watching.StoreAlarms.Behind(_who.Name, voters, store.LargeLost) is { } behind) all = all.Append(behind);
         // A member says of itself what others see of it, too.
-        return all.Concat(BeatAlarms.OfKeys(_who.Name, _beats.OtherKeys)).Distinct();
+        return all.Concat(HeartbeatAlarms.OfKeys(_who.Name, _beats.OtherKeys)).Distinct();
     }
 
     /// <summary>Folders that this member cannot do without.</summary>
@@ -247,10 +247,10 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     /// <summary>What the cluster needs of an agent ends with it alone: where it has ended before, a new agent is started.</summary>
     private async Task EndWithTheMindAsync(Task[] keeping)
     {
-        var first = await Task.WhenAny([_mind.Escalated, _beats.Completion, .. keeping, Task.Delay(Timeout.Infinite, _stop.Token)]);
+        var first = await Task.WhenAny([_engine.Escalated, _beats.Completion, .. keeping, Task.Delay(Timeout.Infinite, _stop.Token)]);
         if (_stop.IsCancellationRequested) return;
         var reason = first == _beats.Completion ? "the heartbeat has ended" : "nobody keeps the journal's store in order any more";
-        if (first == _mind.Escalated) reason = (await _mind.Escalated).Reason;
+        if (first == _engine.Escalated) reason = (await _engine.Escalated).Reason;
         AgentLog.Escalated(_log, reason);
         ExitCode = 70;
         _process.StopApplication();
@@ -283,19 +283,19 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         await _site.LeaveAsync();
         // The watchdog's promise is taken back before the thread that keeps it ends; without a quorum it stays.
         var disarmed = MonotonicClock.System.Now + DisarmWithin;
-        while (MonotonicClock.System.Now < disarmed && Ledger.Now is { } seen && seen.State.Host(_who.Name).Watchdog is not null) await Task.Delay(50);
+        while (MonotonicClock.System.Now < disarmed && ClusterReadModel.Now is { } seen && seen.State.Host(_who.Name).Watchdog is not null) await Task.Delay(50);
     }
 
     /// <summary>A stop may take so much longer from now on, whatever the unit says.</summary>
     private void WaitLonger(TimeSpan more) => _systemd.Notify(new ServiceState($"EXTEND_TIMEOUT_USEC={(long)more.TotalMicroseconds}"));
 
-    private Held? Owned() => Ledger.Now is { } now ? Held.By(_who.Name, now.State, now.View) : null;
+    private OwnedVms? Owned() => ClusterReadModel.Now is { } now ? OwnedVms.By(_who.Name, now.State, now.View) : null;
 
     private async Task<Ports.Api.CommandResult> SayAsync(Command command)
     {
         try
         {
-            return await Desk.IssueAsync(command);
+            return await Commands.IssueAsync(command);
         }
         catch (TimeoutException e)
         {
@@ -307,9 +307,9 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
     private Task GuardAsync()
     {
         var started = MonotonicClock.System.Now;
-        var guard = new MindGuard(StuckAfter);
+        var guard = new StallDetector(StuckAfter);
         var allowance = new StartupAllowance(new ProcessorWait().SinceLastCall);
-        return Watching.Rounds.RunAsync(TimeSpan.FromSeconds(1), TimeProvider.System, Look, _stop.Token, atOnce: false);
+        return Watching.PeriodicLoop.RunAsync(TimeSpan.FromSeconds(1), TimeProvider.System, Look, _stop.Token, atOnce: false);
 
         void Look()
         {
@@ -334,8 +334,8 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         await _stop.CancelAsync();
         await _site.DisposeAsync();
         await _api.DisposeAsync();
-        await _mind.DisposeAsync();
-        _crew.Dispose();
+        await _engine.DisposeAsync();
+        _workers.Dispose();
         _beats.Dispose();
         await _bench.DisposeAsync();
         await Task.WhenAny(Task.WhenAll(_tasks), Task.Delay(TimeSpan.FromSeconds(2)));

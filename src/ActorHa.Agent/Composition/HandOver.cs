@@ -6,10 +6,10 @@ namespace ActorHa.Agent.Composition;
 /// <summary>What a host that goes down still owns.</summary>
 /// <param name="HandsOff">Nothing is stopped or given up: maintenance, or no majority is left that could record it.</param>
 /// <param name="Vms">Its VMs, each with the time for its guest's own shutdown.</param>
-public sealed record Held(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
+public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
 {
     /// <summary>What a host owns by what its mind knows.</summary>
-    public static Held By(MemberName host, ClusterState s, View v) =>
+    public static OwnedVms By(MemberName host, ClusterState s, View v) =>
         new(
             s.Maintenance is not null || !v.Quorate,
             [.. s.Vms.Keys.Where(vm => s.Owns(host, vm)).Select(vm => (vm, s.StopGraceOf(vm)))]);
@@ -23,7 +23,7 @@ public sealed record Held(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan Grac
 /// <param name="hypervisor">Null on a witness.</param>
 /// <param name="wait">Told each second how much longer the init system must have patience.</param>
 /// <param name="time">Monotonic clock.</param>
-public sealed class HandOver(Func<Held?> look, IHypervisor? hypervisor, Action<TimeSpan> wait, TimeProvider time)
+public sealed class HandOver(Func<OwnedVms?> look, IHypervisor? hypervisor, Action<TimeSpan> wait, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

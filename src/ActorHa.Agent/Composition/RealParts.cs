@@ -23,7 +23,7 @@ public static class RealParts
         var tls = settings.Etcd.Tls is { } t ? new EtcdTls(t.CaFile, t.CertificateFile, t.KeyFile) : null;
         EtcdEndpoint[] others =
             [.. settings.Peers.Where(p => p.Value.Etcd is not null).Select(p => new EtcdEndpoint(p.Key, p.Value.Etcd!))];
-        var figures = new EtcdFigures(own, tls, others);
+        var figures = new EtcdMetrics(own, tls, others);
         var members = new EtcdMembers(new EtcdOptions { Members = [own, .. others], Tls = tls });
         var hypervisor = settings.Role == MemberRole.Host
             ? new HostHypervisor(HypervisorsOf(settings, logs.CreateLogger("hypervisors")))

@@ -8,27 +8,27 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Fencing;
 
 /// <summary>What the Fencer's mailbox takes.</summary>
-public abstract record FencerLetter;
+public abstract record FencerMessage;
 
 /// <summary>A message for its logic.</summary>
-public sealed record Walk(FenceMessage Message) : FencerLetter;
+public sealed record Walk(FenceMessage Message) : FencerMessage;
 
 /// <summary>The NodeWatcher wants to know the power.</summary>
-public sealed record PowerWanted(IActorRef Watcher) : FencerLetter;
+public sealed record PowerWanted(IActorRef Watcher) : FencerMessage;
 
 /// <summary>A reading has come.</summary>
-public sealed record ReadingCame(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerLetter;
+public sealed record ReadingCame(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerMessage;
 
 /// <summary>Look whether fencing would work.</summary>
-public sealed record CheckProtection : FencerLetter;
+public sealed record CheckProtection : FencerMessage;
 
 /// <summary>The check has ended.</summary>
-public sealed record ProtectionCame(Protection Protection) : FencerLetter;
+public sealed record ProtectionCame(Protection Protection) : FencerMessage;
 
 /// <summary>A moment has passed while an order stands.</summary>
-public sealed record StillAwake : FencerLetter;
+public sealed record StillAwake : FencerMessage;
 
-/// <summary>The hands of <see cref="FenceWalk"/> for one host: talks to the plugs of its level, one question at a time per device.</summary>
+/// <summary>The hands of <see cref="FenceExecutor"/> for one host: talks to the plugs of its level, one question at a time per device.</summary>
 /// <param name="host">The host.</param>
 /// <param name="walk">Its logic.</param>
 /// <param name="bench">The plugs.</param>
@@ -37,11 +37,11 @@ public sealed record StillAwake : FencerLetter;
 /// <param name="newest">What the host's watcher has seen last, whatever of it still waits in the mailbox; null before it has seen anything.</param>
 public sealed class FencerActor(
     MemberName host,
-    FenceWalk walk,
-    FenceBench bench,
+    FenceExecutor walk,
+    FencePlugs bench,
     IActorRef quorum,
     ILogger log,
-    Func<PeerView?>? newest = null) : Trade<FencerLetter>
+    Func<PeerView?>? newest = null) : StateMachineActor<FencerMessage>
 {
     // An answer that this process slept over is dated as it is heard, and tells nothing of the sleep: what was due meanwhile does. So
     // while an order stands something always is.
@@ -66,10 +66,10 @@ public sealed class FencerActor(
     }
 
     /// <inheritdoc/>
-    protected override void Take(FencerLetter letter)
+    protected override void Take(FencerMessage message)
     {
         if (_turned is { } last) (_turned, _slept) = (Now, Longer(_slept, Now - last));
-        switch (letter)
+        switch (message)
         {
             case Walk w:
                 if (w.Message is FenceTarget t) Target(t);
@@ -152,12 +152,12 @@ public sealed class FencerActor(
                     _level = r.Level;
                     Read(r.Level, null);
                     break;
-                case SendOff s:
+                case SendPowerOff s:
                     _level = s.Level;
                     FencerLog.Set(log, host, s.Level + 1);
                     Pipe(async ct => new Walk(await bench.OffAsync(host, s.Level, _timers.DevicePatience, ct)), Unanswered);
                     break;
-                case SendOn s:
+                case SendPowerOn s:
                     _level = s.Level;
                     Pipe(async ct => new Walk(await bench.OnAsync(host, s.Level, _timers.DevicePatience, ct)), Unanswered);
                     break;

@@ -13,7 +13,7 @@ public sealed class WatchdogThread : IDisposable
     private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(2);
 
-    private readonly WatchdogHand _hand;
+    private readonly WatchdogController _hand;
     private readonly Action<WatchdogReport> _say;
     private readonly ILogger _log;
     private readonly AutoResetEvent _wake = new(false);
@@ -29,7 +29,7 @@ public sealed class WatchdogThread : IDisposable
     public WatchdogThread(Func<WatchdogConfig, IWatchdogDevice> make, Action<WatchdogReport> say, Func<Instant> now, ILogger log)
     {
         (_say, _log) = (say, log);
-        _hand = new WatchdogHand(make, () => Volatile.Read(ref _order), now);
+        _hand = new WatchdogController(make, () => Volatile.Read(ref _order), now);
         _thread = new Thread(Run) { Name = "watchdog", IsBackground = true };
         _thread.Start();
     }

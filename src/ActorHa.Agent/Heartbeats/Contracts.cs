@@ -5,7 +5,7 @@ using ActorHa.Core.Wire;
 namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>What this member says of itself.</summary>
-public interface IBeatSource
+public interface IHeartbeatSource
 {
     /// <summary>
     /// Fills in incarnation, health, mind age, configuration number and journal index. Called on the beat thread before each
@@ -15,7 +15,7 @@ public interface IBeatSource
 }
 
 /// <summary>Who wants to know what came. Called on the receiving thread: hand on and return.</summary>
-public interface IBeatSink
+public interface IHeartbeatSink
 {
     /// <summary>A peer's beat that is news.</summary>
     /// <param name="beat">The beat; copy what shall be kept.</param>

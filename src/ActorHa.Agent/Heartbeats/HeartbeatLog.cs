@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Heartbeats;
 internal static partial class HeartbeatLog
 {
     [LoggerMessage(120, LogLevel.Information, "beating from {Address}, priority: {Priority}")]
-    public static partial void Started(ILogger log, IPEndPoint address, BeatPriority priority);
+    public static partial void Started(ILogger log, IPEndPoint address, HeartbeatPriority priority);
 
     [LoggerMessage(121, LogLevel.Warning, "beats to {Peer} at {Address} are not taken by the system: error {Error}")]
     public static partial void CannotSend(ILogger log, MemberName peer, IPEndPoint address, int error);

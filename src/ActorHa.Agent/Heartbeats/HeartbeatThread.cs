@@ -18,15 +18,15 @@ public sealed class HeartbeatThread : IDisposable
     private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(2);
 
     private readonly HeartbeatOptions _options;
-    private readonly IBeatSource _source;
-    private readonly IBeatSink _sink;
+    private readonly IHeartbeatSource _source;
+    private readonly IHeartbeatSink _sink;
     private readonly ILogger _log;
     private readonly MonotonicClock _clock;
     private readonly BeatCodec _codec;
-    private readonly BeatSocket _socket;
+    private readonly HeartbeatSocket _socket;
     private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<BeatPriority> _priority = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<HeartbeatPriority> _priority = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long[] _refused = new long[Enum.GetValues<BeatRefusal>().Length];
     private HeartbeatPeer[] _peers = [];
     private PeerSlot[] _slots = [];
@@ -38,21 +38,21 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Binds the socket; <see cref="Start"/> begins.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     /// <exception cref="ArgumentException">The interval, the key or our name will not do.</exception>
-    public HeartbeatThread(HeartbeatOptions options, IBeatSource source, IBeatSink sink, ILogger log, MonotonicClock? clock = null)
+    public HeartbeatThread(HeartbeatOptions options, IHeartbeatSource source, IHeartbeatSink sink, ILogger log, MonotonicClock? clock = null)
     {
         // A sequence rises by one per beat and must not overtake the milliseconds since boot that the next run starts from.
         if (options.Interval < ShortestInterval) throw new ArgumentException("the interval between beats is at least 10 ms", nameof(options));
         (_options, _source, _sink, _log, _clock) = (options, source, sink, log, clock ?? MonotonicClock.System);
         _interval = options.Interval.Ticks;
         _codec = new BeatCodec(options.Cluster, options.Key.Span);
-        _socket = new BeatSocket(options.Bind, _clock);
+        _socket = new HeartbeatSocket(options.Bind, _clock);
     }
 
     /// <summary>Where we listen.</summary>
     public IPEndPoint Local => _socket.Local;
 
     /// <summary>The priority that the sending thread got.</summary>
-    public Task<BeatPriority> Priority => _priority.Task;
+    public Task<HeartbeatPriority> Priority => _priority.Task;
 
     /// <summary>
     /// Ends with <see cref="Dispose"/>; fails when the source, the sink or this is wrong: the agent must stop then, for it
@@ -128,7 +128,7 @@ public sealed class HeartbeatThread : IDisposable
 
     private void SendAll(in Beat first, SocketAddress[] addresses)
     {
-        var priority = _options.RaisePriority ? ThreadPriority.Raise() : new BeatPriority(BeatScheduling.Plain, "plain, as configured");
+        var priority = _options.RaisePriority ? ThreadPriority.Raise() : new HeartbeatPriority(HeartbeatScheduling.Plain, "plain, as configured");
         _priority.TrySetResult(priority);
         HeartbeatLog.Started(_log, Local, priority);
         var buffer = new byte[BeatCodec.MaxLength];

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>The priority that a thread got.</summary>
-public enum BeatScheduling
+public enum HeartbeatScheduling
 {
     /// <summary>The system's ordinary one: a busy processor can delay beats by a second.</summary>
     Plain,
@@ -16,7 +16,7 @@ public enum BeatScheduling
 }
 
 /// <summary>What a thread got, and why not more.</summary>
-public sealed record BeatPriority(BeatScheduling Kind, string Detail)
+public sealed record HeartbeatPriority(HeartbeatScheduling Kind, string Detail)
 {
     /// <inheritdoc/>
     public override string ToString() => Detail;
@@ -32,14 +32,14 @@ internal static partial class ThreadPriority
     private const int RoundRobin = 2, ResetOnFork = 0x40000000, Level = 10; // sched_setscheduler(2)
     private const int OfProcess = 0, Niceness = -15; // setpriority(2): on Linux "process 0" is the calling thread
 
-    public static BeatPriority Raise()
+    public static HeartbeatPriority Raise()
     {
-        if (!OperatingSystem.IsLinux()) return new BeatPriority(BeatScheduling.Plain, "plain: no better is known on this system");
+        if (!OperatingSystem.IsLinux()) return new HeartbeatPriority(HeartbeatScheduling.Plain, "plain: no better is known on this system");
         var level = Level;
-        if (SetScheduler(0, RoundRobin | ResetOnFork, in level) == 0) return new BeatPriority(BeatScheduling.RealTime, $"real time (SCHED_RR, {Level})");
+        if (SetScheduler(0, RoundRobin | ResetOnFork, in level) == 0) return new HeartbeatPriority(HeartbeatScheduling.RealTime, $"real time (SCHED_RR, {Level})");
         var noRealTime = $"SCHED_RR: {Marshal.GetLastPInvokeErrorMessage()}";
-        if (SetPriority(OfProcess, 0, Niceness) == 0) return new BeatPriority(BeatScheduling.Nice, $"nice {Niceness} ({noRealTime})");
-        return new BeatPriority(BeatScheduling.Plain, $"plain ({noRealTime}; nice: {Marshal.GetLastPInvokeErrorMessage()})");
+        if (SetPriority(OfProcess, 0, Niceness) == 0) return new HeartbeatPriority(HeartbeatScheduling.Nice, $"nice {Niceness} ({noRealTime})");
+        return new HeartbeatPriority(HeartbeatScheduling.Plain, $"plain ({noRealTime}; nice: {Marshal.GetLastPInvokeErrorMessage()})");
     }
 
     [LibraryImport("libc", EntryPoint = "sched_setscheduler", SetLastError = true)]

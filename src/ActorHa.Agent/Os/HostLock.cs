@@ -37,7 +37,7 @@ public sealed partial class HostLock : IDisposable
         var holder = Path.Combine(stateDirectory, "agent.pid"); // for the message only
         try
         {
-            Private.MakeFolder(stateDirectory);
+            PrivateFiles.MakeFolder(stateDirectory);
             var file = OpenLocked(path);
             var folder = file is null && OperatingSystem.IsLinux() ? LockFolder(stateDirectory) : null;
             Name(holder);
@@ -65,9 +65,9 @@ public sealed partial class HostLock : IDisposable
         FileStream file;
         try
         {
-            file = Private.OpenAlone(path);
+            file = PrivateFiles.OpenAlone(path);
         }
-        catch (Exception e) when (Unwritable.IsSaidBy(e))
+        catch (Exception e) when (WriteErrors.IsSaidBy(e))
         {
             if (!File.Exists(path)) return null;
             // A lock asks for no right to write.

@@ -5,7 +5,7 @@ namespace ActorHa.Agent.Os;
 /// <summary>Tells a stop of the agent from a shutdown of its host.</summary>
 public static class HostShutdown
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
     /// <summary>
     /// True when the host goes down: systemd says "stopping" (systemctl(1), is-system-running), or a file <c>shutdown</c> lies
@@ -21,7 +21,7 @@ public static class HostShutdown
             if (ask is null) return false;
             // It asks process 1, which may be busy; our time to stop is running.
             var answer = ask.StandardOutput.ReadToEndAsync();
-            if (answer.Wait(Patience)) return answer.Result.Trim() == "stopping";
+            if (answer.Wait(TimeLimit)) return answer.Result.Trim() == "stopping";
             ask.Kill();
             return false;
         }

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Quorum;
 
-/// <summary>The member's one mind: hears, has <see cref="QuorumMind"/> decide, and carries its effects out. It thinks nothing itself.</summary>
-public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log) : Trade<QuorumMessage>
+/// <summary>The member's one mind: hears, has <see cref="DecisionEngine"/> decide, and carries its effects out. It thinks nothing itself.</summary>
+public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogger log) : StateMachineActor<QuorumMessage>
 {
     /// <summary>
     /// Members are asked round within it, so a dead one costs none of it. It is for disks: with a host dead each write waits for the
@@ -28,21 +28,21 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
     protected override void Take(QuorumMessage message)
     {
         var now = Now;
-        if (message is MindTick && mind.NextTurn > now && Waited <= View.TooLate)
+        if (message is MindTick && engine.NextTurn > now && Waited <= View.TooLate)
         {
-            After(mind.NextTurn.Value - now, message);
+            After(engine.NextTurn.Value - now, message);
             return;
         }
-        var effects = mind.Receive(message, now, parts.Wall(), Waited);
-        if (message is MindTick) After(mind.NextTurn!.Value - now, message);
+        var effects = engine.Receive(message, now, parts.Wall(), Waited);
+        if (message is MindTick) After(engine.NextTurn!.Value - now, message);
         // A long journal comes in pieces of a thousand entries: the state that each led to would fill the mailboxes of those who are told
         // it, and the last one, the only one that counts, would be lost.
         var newest = effects.LastOrDefault(e => e is StateChanged);
         foreach (var effect in effects)
             if (effect is not StateChanged || ReferenceEquals(effect, newest)) Perform(effect);
         Begin();
-        Confirm(mind.View.Quorate && mind.ReadOnly is null && mind.State.ConfigNumber > 0);
-        parts.Ledger.Show(new Snapshot(mind.State, mind.Head, mind.Newest, mind.View, mind.Refusals, mind.ReadOnly));
+        Confirm(engine.View.Quorate && engine.ReadOnly is null && engine.State.ConfigNumber > 0);
+        parts.ClusterReadModel.Show(new Snapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly));
         parts.Turned(Now);
     }
 
@@ -51,14 +51,14 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
     /// </summary>
     private void Begin()
     {
-        if (!_begins || !(mind.HasRead || mind.ReadOnly is not null)) return;
+        if (!_begins || !(engine.HasRead || engine.ReadOnly is not null)) return;
         _begins = false;
-        if (_old > 0) QuorumLog.HasRead(log, _old, mind.Head.Index);
+        if (_old > 0) QuorumLog.HasRead(log, _old, engine.Head.Index);
     }
 
     private void Confirm(bool isCurrent)
     {
-        if (isCurrent != _isCurrent) parts.Crew.Confirm(_isCurrent = isCurrent);
+        if (isCurrent != _isCurrent) parts.WorkerActors.Confirm(_isCurrent = isCurrent);
     }
 
     private void Perform(QuorumEffect effect)
@@ -67,7 +67,7 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
         {
             case SendAppend a:
                 // Before the commit: from it everybody else counts how long a SET of ours may live.
-                foreach (var host in a.Stamps) parts.Crew.Stamp(host);
+                foreach (var host in a.Stamps) parts.WorkerActors.Stamp(host);
                 Pipe(ct => AppendAsync(a, ct), e => new AppendSettled(AppendFate.Unknown, e.Message));
                 break;
             case ReadTail r:
@@ -80,29 +80,29 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
                 // Escalated: the agent ends, the init system starts a new run.
                 throw new InvalidOperationException(a.Why);
             case HoldWatchdog h:
-                parts.Crew.Hold(h.Order);
+                parts.WorkerActors.Hold(h.Order);
                 break;
             case Obey o:
-                parts.Crew.Obey(o.Orders);
+                parts.WorkerActors.Obey(o.Orders);
                 break;
             case StateChanged s:
-                parts.Crew.Know(s.State);
+                parts.WorkerActors.Know(s.State);
                 parts.Seen(s.Head);
                 break;
             case EntryLearned e:
-                parts.Ledger.Keep(e.Entry, parts.Wall());
+                parts.ClusterReadModel.Keep(e.Entry, parts.Wall());
                 if (_begins) _old++;
                 else QuorumLog.Entry(log, e.Entry.Index, e.Entry.Who, e.Entry.Because);
                 break;
             case CopyJudged c:
                 QuorumLog.Copy(log, c.Believed ? "begins" : "does not begin", c.Because);
-                if (!c.Believed) parts.Ledger.Recall([]);
+                if (!c.Believed) parts.ClusterReadModel.Recall([]);
                 break;
             case RefusalsChanged r:
                 foreach (var refusal in r.Refusals) QuorumLog.Refusal(log, refusal.Subject, refusal.Because);
                 break;
             case AnswerCommand a:
-                parts.Desk.Answer(a);
+                parts.Commands.Answer(a);
                 break;
         }
     }
@@ -122,7 +122,7 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
         parts.Notes.Read(outcome.Pulses);
         return new PulseSettled(p.Sent, outcome.Accepted, outcome.Detail, outcome.Head)
         {
-            Pulses = outcome.Pulses.ToDictionary(o => o.Key, o => PulseNotes.SignOf(o.Value)),
+            Pulses = outcome.Pulses.ToDictionary(o => o.Key, o => PeerAlarmExchange.SignOf(o.Value)),
             Full = outcome.Full,
             NearlyFull = parts.NearlyFull(),
         };
@@ -133,30 +133,30 @@ public sealed class QuorumActor(QuorumMind mind, QuorumParts parts, ILogger log)
 
 /// <summary>What Quorum works with.</summary>
 /// <param name="Journal">The journal.</param>
-/// <param name="Crew">The other actors.</param>
-/// <param name="Desk">Operators' commands.</param>
-/// <param name="Ledger">What others may look at.</param>
+/// <param name="WorkerActors">The other actors.</param>
+/// <param name="Commands">Operators' commands.</param>
+/// <param name="ClusterReadModel">What others may look at.</param>
 /// <param name="Seen">Keeps the highest head on disk.</param>
 /// <param name="Turned">The mind has turned: its age in the beats.</param>
 /// <param name="Wall">The wall clock, for the record.</param>
 public sealed record QuorumParts(
     IJournalStore Journal,
-    ICrew Crew,
-    CommandDesk Desk,
-    Ledger Ledger,
+    IWorkerActors WorkerActors,
+    CommandGateway Commands,
+    ClusterReadModel ClusterReadModel,
     Action<JournalHead> Seen,
     Action<Instant> Turned,
     Func<DateTimeOffset> Wall)
 {
     /// <summary>What members tell each other with their pulses.</summary>
-    public PulseNotes Notes { get; init; } = new(new MemberName(""), () => [], TimeProvider.System);
+    public PeerAlarmExchange Notes { get; init; } = new(new MemberName(""), () => [], TimeProvider.System);
 
     /// <summary>Why the journal's store has little room left; empty = it has enough.</summary>
     public Func<string> NearlyFull { get; init; } = () => "";
 }
 
 /// <summary>The actors that sense and act.</summary>
-public interface ICrew
+public interface IWorkerActors
 {
     /// <summary>The state has changed: lives, timers, VMs, plugs.</summary>
     void Know(ClusterState state);

@@ -12,9 +12,9 @@ namespace ActorHa.Agent.Vms;
 /// </summary>
 /// <param name="self">This host.</param>
 /// <param name="hypervisor">Knows what a definition needs.</param>
-/// <param name="ledger">The cluster's state.</param>
+/// <param name="readModel">The cluster's state.</param>
 /// <param name="time">The clock.</param>
-public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Ledger ledger, TimeProvider time)
+public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, TimeProvider time)
 {
     private const string Alarm = "failover-would-fail";
 
@@ -31,12 +31,12 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Ledge
     public IReadOnlyList<AlarmDto> Alarms => _alarms;
 
     /// <summary>Checks again and again, until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancel) => Rounds.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);
+    public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);
 
     /// <summary>Checks the VMs that are due: those that are new or changed, that lacked something, or were last checked long ago.</summary>
     public async Task CheckAsync(CancellationToken cancel)
     {
-        if (ledger.Now is not { State: var s }) return;
+        if (readModel.Now is not { State: var s }) return;
         foreach (var gone in _results.Keys.Where(vm => !MayHaveToTake(s, vm)).ToList()) _results.Remove(gone);
         Publish();
         foreach (var (vm, config) in s.Config.Vms.Where(vm => MayHaveToTake(s, vm.Key)))
@@ -44,7 +44,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Ledge
             var definition = new VmDefinition(config.Driver, config.Definition);
             var before = _results.GetValueOrDefault(vm);
             if (before is not null && !IsDue(before, definition)) continue;
-            var missing = await LackWatch.LacksAsync(hypervisor, vm, definition, cancel);
+            var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
             // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
             _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());

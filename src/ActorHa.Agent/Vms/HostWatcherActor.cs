@@ -8,40 +8,40 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Vms;
 
 /// <summary>What the watcher of this host's hypervisor hears.</summary>
-public abstract record HostLetter;
+public abstract record HostWatcherMessage;
 
 /// <summary>Search now.</summary>
-public sealed record LookNow : HostLetter;
+public sealed record LookNow : HostWatcherMessage;
 
 /// <summary>Time to search.</summary>
-public sealed record LookTick : HostLetter;
+public sealed record LookTick : HostWatcherMessage;
 
 /// <summary>A supervisor wants to know what is found of its VM.</summary>
-public sealed record Enlist(VmName Vm, IActorRef Supervisor) : HostLetter;
+public sealed record Enlist(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
 
 /// <summary>The search has ended.</summary>
-public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostLetter;
+public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage;
 
 /// <summary>The search has failed.</summary>
-public sealed record SearchFailed(string Why) : HostLetter;
+public sealed record SearchFailed(string Why) : HostWatcherMessage;
 
 /// <summary>What the hypervisors' own configurations say.</summary>
-public sealed record Described(ImmutableArray<VmDescription> Vms) : HostLetter;
+public sealed record Described(ImmutableArray<VmDescription> Vms) : HostWatcherMessage;
 
 /// <summary>Time in which that search should have ended.</summary>
-public sealed record SearchDue : HostLetter;
+public sealed record SearchDue : HostWatcherMessage;
 
 /// <summary>The hypervisor did not answer, or did not do as it was told.</summary>
-public sealed record NotFound(string Why) : HostLetter;
+public sealed record NotFound(string Why) : HostWatcherMessage;
 
 /// <summary>The hypervisor noticed something.</summary>
-public sealed record Noticed(VmNotice Notice) : HostLetter;
+public sealed record Noticed(VmNotice Notice) : HostWatcherMessage;
 
 /// <summary>This host's life was declared over: every VM process is killed at once.</summary>
-public sealed record KillEverything : HostLetter;
+public sealed record KillEverything : HostWatcherMessage;
 
 /// <summary>Searches this host for VM processes, at the start and every few seconds, and hands out what the hypervisor notices.</summary>
-public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestTroubles? troubles) : Trade<HostLetter>
+public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? troubles) : StateMachineActor<HostWatcherMessage>
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
@@ -49,7 +49,7 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
     /// A search takes milliseconds. One that takes so long is held by something stuck, and might be for ever: nobody may
     /// take this host for well meanwhile. The simulated world says so after the same time.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<VmName, IActorRef> _supervisors = [];
     private ICancelable? _due;
@@ -72,12 +72,12 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
     }
 
     /// <inheritdoc/>
-    protected override void Take(HostLetter letter)
+    protected override void Take(HostWatcherMessage message)
     {
-        switch (letter)
+        switch (message)
         {
             case LookTick:
-                After(Every, letter);
+                After(Every, message);
                 Look();
                 Describe();
                 break;
@@ -111,8 +111,8 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
             // No second search beside it: that would be stuck too. What it finds at last is old then, so another follows it.
             case SearchDue:
                 _again = true;
-                _due = After(Every, letter);
-                Unwell($"the hypervisor does not answer: a search has not ended within {Patience.TotalSeconds:0} s");
+                _due = After(Every, message);
+                Unwell($"the hypervisor does not answer: a search has not ended within {TimeLimit.TotalSeconds:0} s");
                 break;
             case NotFound n:
                 Unwell(n.Why);
@@ -151,13 +151,13 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
             Pipe(async _ => Killed(await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None)), e => new NotFound(e.Message));
     }
 
-    private static HostLetter Killed(StopAnswer answer) => answer.Drained ? new LookNow() : new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
+    private static HostWatcherMessage Killed(StopAnswer answer) => answer.Drained ? new LookNow() : new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
 
     private void Look()
     {
         if (_looking) { _again = true; return; }
         (_looking, _again) = (true, false);
-        _due = After(Patience, new SearchDue());
+        _due = After(TimeLimit, new SearchDue());
         var asked = Now;
         Pipe(async ct => new Found(await hypervisor.FindAsync(ct), asked), e => new SearchFailed(e.Message));
     }

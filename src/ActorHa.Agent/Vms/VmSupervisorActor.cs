@@ -6,19 +6,19 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Vms;
 
-/// <summary>The hands of <see cref="VmWatch"/> for one VM on this host.</summary>
+/// <summary>The hands of <see cref="VmLifecycle"/> for one VM on this host.</summary>
 public sealed class VmSupervisorActor(
     VmName vm,
-    VmWatch watch,
+    VmLifecycle watch,
     IHypervisor hypervisor,
     IActorRef searcher,
     IActorRef quorum,
-    ILogger log) : Trade<VmMessage>
+    ILogger log) : StateMachineActor<VmMessage>
 {
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        // By itself, in each of its lives: a search that began before this life tells it nothing (VmWatch), and the next
+        // By itself, in each of its lives: a search that began before this life tells it nothing (VmLifecycle), and the next
         // one by the clock comes seconds later. Enlisted by its maker, it may be born after the search that this asks for.
         searcher.Tell(new Enlist(vm, Self));
     }

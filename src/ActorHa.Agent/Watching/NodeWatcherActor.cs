@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>Watches one peer: turns beats, sightings, answers and power into a verdict. Decides nothing.</summary>
-public sealed class NodeWatcherActor(PeerWatch watch, WatcherParts parts, ILogger log) : Trade<WatchMessage>
+public sealed class NodeWatcherActor(PeerFailureDetector watch, WatcherParts parts, ILogger log) : StateMachineActor<WatchMessage>
 {
     // The system's timers count whole milliseconds: one that is a little early must not turn in a hot loop.
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);

@@ -106,7 +106,7 @@ internal static class DrillRules
             if (v.SinceLearned(d.Index) > Patience + (d.Executor == v.Self ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter))
                 return End(host, DrillGrade.Failed, d.Joined > 0 ? "it joined and was not admitted" : $"it did not join within {Patience.TotalMinutes:0} min", null);
             if (d.Executor != v.Self) continue;
-            if (!h.IsLiving && d.On == 0 && Strikes.MayCome(s, v, host))
+            if (!h.IsLiving && d.On == 0 && PendingPowerOff.MayCome(s, v, host))
             {
                 no.Say(host.Value, $"{host} is being drilled: it is off, and switched on when no order can strike any more");
                 continue;

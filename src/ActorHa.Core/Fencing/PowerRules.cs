@@ -22,7 +22,7 @@ internal static class PowerRules
 
     /// <summary>Why its power is held back for some seconds; null when it is not.</summary>
     private static string? WhyNotYet(ClusterState s, View v, MemberName host) =>
-        Strikes.MayCome(s, v, host) ? $"an order to switch {host} off may still take effect: its power comes back when none can" : null;
+        PendingPowerOff.MayCome(s, v, host) ? $"an order to switch {host} off may still take effect: its power comes back when none can" : null;
 
     /// <summary>Why a host may not be switched on without quorum; null when it may: it only brings a member back, which starts nothing by itself.</summary>
     public static string? WhyNotWithoutQuorum(ClusterState s, View v, MemberName host)
@@ -119,7 +119,7 @@ internal static class PowerRules
             if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
             // The surviving host switches; the witness comes in when nobody did.
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
-            var waits = Strikes.MayCome(s, v with { Now = v.Now - turn }, host)
+            var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)
                 || v.SinceLearned(h.SwitchedOff!.TriedIndex) < Pause(s.Config.Timers, h.SwitchedOff) + turn;
             if (waits) { no.Say(host.Value, $"{host} is switched on by policy: waiting"); continue; }
             if (v.IsHost && !s.Host(v.Self).IsFit) continue;

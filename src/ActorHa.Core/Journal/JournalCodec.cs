@@ -124,7 +124,7 @@ public static class JournalCodec
         {
             if (field.AttributeProvider is not PropertyInfo property) continue;
             if (!property.GetCustomAttributes<SinceAttribute>().Any(m => m.Word is null)) continue;
-            var isDefault = NewWords.IsDefault(property);
+            var isDefault = SchemaAdditions.IsDefault(property);
             field.ShouldSerialize = (_, value) => !isDefault(value);
         }
     }

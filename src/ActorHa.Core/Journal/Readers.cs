@@ -17,7 +17,7 @@ public static class Readers
     public static bool AllRead(this ClusterState s, params ReadOnlySpan<Event> events)
     {
         foreach (var e in events)
-            if (WhyNot(s, NewWords.In(e)) is not null) return false;
+            if (WhyNot(s, SchemaAdditions.In(e)) is not null) return false;
         return true;
     }
 
@@ -25,7 +25,7 @@ public static class Readers
     /// <param name="s">The state.</param>
     /// <param name="words">What is new in what is to be recorded.</param>
     /// <param name="matters">Which members are to read it; null = all.</param>
-    public static string? WhyNot(ClusterState s, IEnumerable<NewWord> words, Func<MemberName, bool>? matters = null)
+    public static string? WhyNot(ClusterState s, IEnumerable<SchemaAddition> words, Func<MemberName, bool>? matters = null)
     {
         if (words.MaxBy(w => w.Since) is not var (name, since) || since <= s.Needs) return null;
         var members = s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Where(m => matters?.Invoke(m) != false);
@@ -44,7 +44,7 @@ public static class Readers
     /// <summary>The state with what its journal asks of its readers since this event.</summary>
     internal static ClusterState Note(ClusterState s, Event e)
     {
-        var words = NewWords.In(e);
+        var words = SchemaAdditions.In(e);
         if (words.Count == 0) return s;
         var since = words.Max(w => w.Since)!;
         return since <= s.Needs ? s : s with { Needs = since };

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>What people order: taken one after the other, decided, answered.</summary>
-public sealed partial class QuorumMind
+public sealed partial class DecisionEngine
 {
     /// <summary>Orders that wait for their turn.</summary>
     private readonly Queue<Commanded> _commands = new();

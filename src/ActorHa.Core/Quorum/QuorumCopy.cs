@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// state counts only if the journal holds the very entry that it stands after, and that says that it leads to this state: then it is what
 /// reading everything before would have given.
 /// </summary>
-public sealed partial class QuorumMind
+public sealed partial class DecisionEngine
 {
     private StateCopied? _copied;
 

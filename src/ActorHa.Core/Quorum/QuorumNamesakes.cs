@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>Two machines with one name: a copied member file is enough. Who is not the only one of its name decides nothing.</summary>
-public sealed partial class QuorumMind
+public sealed partial class DecisionEngine
 {
     private readonly Dictionary<MemberName, string> _signs = [];
     private bool _yielded;

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>The journal as it is read: entry by entry, each held against the one before, and against what was seen.</summary>
-public sealed partial class QuorumMind
+public sealed partial class DecisionEngine
 {
     /// <summary>So often a permission that was found in the journal is asked for again before it is let go, and decided anew.</summary>
     private const int MostRepeats = 5;

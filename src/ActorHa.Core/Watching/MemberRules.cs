@@ -102,7 +102,7 @@ internal static class MemberRules
     /// </summary>
     public static bool Quiet(ClusterState s, View v, MemberName host) =>
         s.Host(host).OpenSwitches.All(i => v.SinceLearned(i) > s.Config.Timers.SetLifetime)
-        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > Strikes.AfterAnswer(s.Config.Timers));
+        && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > PendingPowerOff.AfterAnswer(s.Config.Timers));
 
     /// <summary>Whether somebody has heard us lately; <paramref name="wellItself"/>: one that is well, and whose own beats reach us.</summary>
     private static bool SomebodyHearsUs(ClusterState s, View v, bool wellItself) =>

@@ -1,5 +1,5 @@
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
@@ -14,24 +14,24 @@ public sealed partial class HostHypervisor
     /// <inheritdoc/>
     public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
     {
-        var desk = DeskOf(vm);
-        return desk.StopAsync(grace <= TimeSpan.Zero, async hurried =>
+        var queue = QueueOf(vm);
+        return queue.StopAsync(grace <= TimeSpan.Zero, async hurried =>
         {
             StopAnswer answer;
             try
             {
-                answer = await EndAsync(vm, grace, desk, hurried, cancel);
+                answer = await EndAsync(vm, grace, queue, hurried, cancel);
             }
             catch (IOException e)
             {
                 answer = new StopAnswer(vm, false, e.Message);
             }
 
-            return answer with { MayHaveMoved = await desk.MayHaveMovedAsync() };
+            return answer with { MayHaveMoved = await queue.MayHaveMovedAsync() };
         }, cancel);
     }
 
-    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, Desk desk, CancellationToken hurried, CancellationToken cancel)
+    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried, CancellationToken cancel)
     {
         var story = new List<string>();
         var stuck = new List<string>();
@@ -43,7 +43,7 @@ public sealed partial class HostHypervisor
         {
             foreach (var watched in Alive(vm).Where(met.Add))
             {
-                var how = await EndAsync(watched, grace, desk, hurried, cancel);
+                var how = await EndAsync(watched, grace, queue, hurried, cancel);
                 if (how is not null) story.Add($"pid {watched.Process.Pid} {how}");
                 else stuck.Add($"pid {watched.Process.Pid} was killed and does not end: {State(watched.Process.Pid)}");
             }
@@ -55,18 +55,18 @@ public sealed partial class HostHypervisor
         if (stuck.Count > 0) return new StopAnswer(vm, false, string.Join(", ", stuck));
         // Whatever could not be watched above (no descriptor left) or came meanwhile by another hand.
         if (found.Find(p => p.Is(vm)) is { } still) return new StopAnswer(vm, false, $"pid {still.Pid} is still there");
-        if (desk.Unlisted() is { Count: > 0 } unlisted)
+        if (queue.Unlisted() is { Count: > 0 } unlisted)
             return new StopAnswer(vm, false, $"gone, but the files that pid {string.Join(", ", unlisted)} held open could not be listed");
         try
         {
-            if (await desk.FlushAsync().WaitAsync(_options.KillPatience, cancel) is { } trouble) return new StopAnswer(vm, false, $"gone, but {trouble}");
+            if (await queue.FlushAsync().WaitAsync(_options.KillPatience, cancel) is { } trouble) return new StopAnswer(vm, false, $"gone, but {trouble}");
         }
         catch (TimeoutException)
         {
             return new StopAnswer(vm, false, "gone, but its images are still being flushed");
         }
 
-        foreach (var one in _hands)
+        foreach (var one in _backends)
             if (await one.SettleAsync(vm, cancel) is { } open) return new StopAnswer(vm, false, $"gone, but {open}");
         return new StopAnswer(vm, true, story.Count == 0 ? "it does not run" : $"{string.Join(", ", story)}; flushed");
     }
@@ -74,13 +74,13 @@ public sealed partial class HostHypervisor
     private List<WatchedVm> Alive(VmName vm) => [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted)];
 
     /// <summary>Ends one process; how, or null where it does not end.</summary>
-    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, Desk desk, CancellationToken hurried, CancellationToken cancel)
+    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried, CancellationToken cancel)
     {
-        desk.Learn(watched.Process.Images);
-        var refreshed = watched.Hands?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
+        queue.Learn(watched.Process.Images);
+        var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
         await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
         // Afterwards nobody knows them any more; but where they cannot be had, the kill does not wait.
-        await Task.WhenAny(desk.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
+        await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
         cancel.ThrowIfCancellationRequested();
         watched.Order();
         var how = "killed";
@@ -96,19 +96,19 @@ public sealed partial class HostHypervisor
     /// process of ours is known that would hear it.
     /// </summary>
     public async Task<bool> PressPowerButtonAsync(VmName vm, CancellationToken cancel) =>
-        _watched.Values.FirstOrDefault(w => w.Process.Vm == vm) is { Hands: { } hands } watched
-        && await hands.PressPowerButtonAsync(watched, cancel);
+        _watched.Values.FirstOrDefault(w => w.Process.Vm == vm) is { Backend: { } backend } watched
+        && await backend.PressPowerButtonAsync(watched, cancel);
 
     /// <summary>Presses the power button and waits; true when the process ended within <paramref name="grace"/>.</summary>
     private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, CancellationToken hurried, CancellationToken cancel)
     {
-        if (vm.Hands is not { } hands) return vm.Ended.IsCompleted;
+        if (vm.Backend is not { } backend) return vm.Ended.IsCompleted;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel, hurried);
         patience.CancelAfter(grace);
         try
         {
             // Whatever the hypervisor does meanwhile: a hand that hangs does not keep the guest's end from being seen.
-            var pressed = hands.PressPowerButtonAsync(vm, patience.Token);
+            var pressed = backend.PressPowerButtonAsync(vm, patience.Token);
             await Task.WhenAny(pressed, vm.Ended).WaitAsync(patience.Token);
             if (pressed.IsCompleted && !await pressed) return vm.Ended.IsCompleted;
             await vm.Ended.WaitAsync(patience.Token);

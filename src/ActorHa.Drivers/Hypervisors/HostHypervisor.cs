@@ -3,31 +3,31 @@ using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Threading.Channels;
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
 /// The VMs of this host, whichever hypervisor makes them: each is a QEMU process. The process table shows them, the kernel's pidfds tell
-/// their ends and kill them; each hypervisor adds its hands (<see cref="IHands"/>). Nothing of what it knows must be kept: another
+/// their ends and kill them; each hypervisor adds its hands (<see cref="IHypervisorBackend"/>). Nothing of what it knows must be kept: another
 /// agent's life finds the same processes, with their epochs, in the process table.
 /// </summary>
 /// <remarks>
 /// One driver per host and process namespace; that no second agent works beside it is the agent's business (its lock).
 /// Orders for one VM are carried out one after the other; a stop voids every start that was asked before it.
 /// </remarks>
-public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IEyes
+public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IVmProcessMonitor
 {
     private readonly HypervisorOptions _options;
-    private readonly ImmutableArray<IHands> _hands;
+    private readonly ImmutableArray<IHypervisorBackend> _backends;
     private readonly KernelCalls _kernel;
     private readonly ProcessTable _table;
     private readonly Search<VmProcess> _search;
-    private readonly EndWatch _ends = new();
+    private readonly ProcessExitMonitor _ends = new();
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
-    private readonly ConcurrentDictionary<VmName, Desk> _desks = new();
-    private readonly Outlook _outlook;
+    private readonly ConcurrentDictionary<VmName, VmOperationQueue> _queues = new();
+    private readonly VmInspector _inspector;
     private readonly HashSet<VmName> _spawning = [];
     private readonly Lock _watching = new();
     private readonly CancellationTokenSource _closing = new();
@@ -39,21 +39,21 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     /// <summary>Makes it; nothing is started or adopted by that.</summary>
     public HostHypervisor(HypervisorOptions options)
-        : this(options, HandsRegistry.Make(options), new KernelCalls())
+        : this(options, BackendRegistry.Make(options), new KernelCalls())
     {
     }
 
-    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHands> hands, KernelCalls kernel)
+    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHypervisorBackend> backend, KernelCalls kernel)
     {
         _options = options;
-        _hands = [.. hands];
+        _backends = [.. backend];
         _kernel = kernel;
-        _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _hands);
+        _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _search = new Search<VmProcess>(() => Adopt(_table.Scan), () => Adopt(() => _table.ScanLikely(IsWatched)), kernel.SearchPatience);
-        _outlook = new Outlook(_hands, kernel.SearchPatience);
+        _inspector = new VmInspector(_backends, kernel.SearchPatience);
         _closed = _closing.Token;
         Directory.CreateDirectory(options.Qemu.RuntimeDirectory);
-        foreach (var one in _hands) one.Begin(this);
+        foreach (var one in _backends) one.Begin(this);
     }
 
     /// <inheritdoc/>
@@ -62,31 +62,31 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
     {
-        foreach (var one in _hands)
+        foreach (var one in _backends)
             one.Know(managed.Where(vm => vm.Value.Driver == one.Driver).ToDictionary(vm => vm.Key, vm => vm.Value.Text));
     }
 
     /// <inheritdoc/>
     public void Confirm(bool isCurrent)
     {
-        foreach (var one in _hands) one.Confirm(isCurrent);
+        foreach (var one in _backends) one.Confirm(isCurrent);
     }
 
     /// <inheritdoc/>
-    public LiveDisks? DisksOf(VmName vm) => _hands.Select(one => one.DisksOf(vm)).FirstOrDefault(disks => disks is not null);
+    public LiveDisks? DisksOf(VmName vm) => _backends.Select(one => one.DisksOf(vm)).FirstOrDefault(disks => disks is not null);
 
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<MemberName, bool> hosts)
     {
-        foreach (var one in _hands) one.KnowHosts(hosts);
+        foreach (var one in _backends) one.KnowHosts(hosts);
     }
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _outlook.DescribeAsync(cancel);
+    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _inspector.DescribeAsync(cancel);
 
     /// <inheritdoc/>
     public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
-        Of(definition.Driver) is { } hands ? _outlook.LacksAsync(hands, vm, definition.Text, cancel) : Task.FromResult("");
+        Of(definition.Driver) is { } backend ? _inspector.LacksAsync(backend, vm, definition.Text, cancel) : Task.FromResult("");
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel)
@@ -101,7 +101,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private List<VmName> Names(VmProcess process)
     {
         if (!process.NameIsCut) return [process.Vm];
-        List<VmName> may = [.. _table.NamesLike(process).Union(_desks.Keys.Where(process.Is))];
+        List<VmName> may = [.. _table.NamesLike(process).Union(_queues.Keys.Where(process.Is))];
         return may.Count == 0 ? [process.Vm] : may;
     }
 
@@ -142,22 +142,22 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
     {
         if (!IsUsable(order.Vm)) return No(order, $"'{order.Vm}' cannot be a VM's name here: letters, digits, '.', '-', '_', up to 64");
-        if (Of(order.Driver) is not { } hands) return No(order, $"this version has no driver \"{order.Driver}\"");
+        if (Of(order.Driver) is not { } backend) return No(order, $"this version has no driver \"{order.Driver}\"");
         using var orClosed = CancellationTokenSource.CreateLinkedTokenSource(cancel, _closed);
-        return await DeskOf(order.Vm).StartAsync(
-            mayGoOn => StartAsync(order, hands, mayGoOn),
+        return await QueueOf(order.Vm).StartAsync(
+            mayGoOn => StartAsync(order, backend, mayGoOn),
             () => No(order, "a stop was given after this start"),
             orClosed.Token);
     }
 
-    private async Task<StartAnswer> StartAsync(StartOrder order, IHands hands, CancellationToken mayGoOn)
+    private async Task<StartAnswer> StartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
     {
         try
         {
             if ((await SearchAsync(mayGoOn)).Find(p => p.Is(order.Vm)) is { } leftover)
                 return No(order, $"{order.Vm} runs already: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
-            DeskOf(order.Vm).ForgetEnds();
-            return await hands.StartAsync(order, mayGoOn);
+            QueueOf(order.Vm).ForgetEnds();
+            return await backend.StartAsync(order, mayGoOn);
         }
         catch (OperationCanceledException)
         {
@@ -174,7 +174,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         vm.Value is { Length: > 0 and <= 64 } v && v[0] is not ('.' or '-') && v.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
     /// <inheritdoc/>
-    WatchedVm? IEyes.Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log)
+    WatchedVm? IVmProcessMonitor.Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log)
     {
         // A search that meets it before we watch it leaves it to us: only we can reap it. No lock meanwhile: the
         // program's own storage may hang.
@@ -185,7 +185,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             if (PidFd.Open(pid) is { } fd)
             {
                 var watched = Watch(_table.Parse(pid, [program, .. arguments])!, fd, young: true);
-                if (watched is not null) DeskOf(vm).Begin(watched.Process.Images);
+                if (watched is not null) QueueOf(vm).Begin(watched.Process.Images);
                 return watched;
             }
 
@@ -200,14 +200,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     }
 
     /// <inheritdoc/>
-    async Task<WatchedVm?> IEyes.FindAsync(VmName vm, CancellationToken cancel)
+    async Task<WatchedVm?> IVmProcessMonitor.FindAsync(VmName vm, CancellationToken cancel)
     {
         await SearchAsync(cancel);
         return Alive(vm).FirstOrDefault();
     }
 
     /// <inheritdoc/>
-    async Task<bool> IEyes.KillAsync(WatchedVm vm)
+    async Task<bool> IVmProcessMonitor.KillAsync(WatchedVm vm)
     {
         vm.Order();
         vm.Kill();
@@ -216,7 +216,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     }
 
     /// <inheritdoc/>
-    void IEyes.Tell(VmName vm, VmNoticeKind kind, string detail)
+    void IVmProcessMonitor.Tell(VmName vm, VmNoticeKind kind, string detail)
     {
         if (Alive(vm).FirstOrDefault()?.Process is { } process)
             _ = TellAsync(new VmNotice(vm, process.Epoch, process.Pid, kind, detail));
@@ -234,14 +234,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
     }
 
-    private IHands? Of(string? driver)
+    private IHypervisorBackend? Of(string? driver)
     {
-        foreach (var one in _hands)
+        foreach (var one in _backends)
             if (one.Driver == driver) return one;
         return null;
     }
 
-    private Desk DeskOf(VmName vm) => _desks.GetOrAdd(vm, _ => new Desk(_kernel.Flush));
+    private VmOperationQueue QueueOf(VmName vm) => _queues.GetOrAdd(vm, _ => new VmOperationQueue(_kernel.Flush));
 
     /// <summary>Watches a process that was found in the table, unless it is watched already or gone.</summary>
     private void Adopt(VmProcess process)
@@ -257,7 +257,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         if (_table.Look(process.Pid) is { } again && (again.Is(process.Vm) || process.Is(again.Vm)))
         {
             // It may end before any stop looks at it, and nobody knows its images then.
-            DeskOf(process.Vm).Learn(process.Images);
+            QueueOf(process.Vm).Learn(process.Images);
             Watch(process, fd, young: false);
         }
         else fd.Dispose();
@@ -278,11 +278,11 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             _watched[process.Pid] = vm;
         }
 
-        _ = vm.Hands?.RefreshAsync(process);
+        _ = vm.Backend?.RefreshAsync(process);
         _ends.Add(fd, reap: young, how =>
         {
             // First: a stop that no longer finds the process must find its end.
-            DeskOf(vm.Process.Vm).NoteEnd(vm.MayHaveMoved);
+            QueueOf(vm.Process.Vm).NoteEnd(vm.MayHaveMoved);
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
             vm.End(how);
         });
@@ -312,7 +312,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _notices.Writer.TryComplete();
         _ends.Dispose();
         foreach (var vm in _watched.Values) vm.Dispose();
-        foreach (var one in _hands) await one.DisposeAsync();
+        foreach (var one in _backends) await one.DisposeAsync();
         _closing.Dispose();
     }
 }

@@ -4,7 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors;

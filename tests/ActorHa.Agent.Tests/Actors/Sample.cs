@@ -22,7 +22,7 @@ internal abstract record Do
 }
 
 /// <summary>A trade that does what the tests need, and tells an audience.</summary>
-internal sealed class Sample(IActorRef audience) : Trade<Do>
+internal sealed class Sample(IActorRef audience) : StateMachineActor<Do>
 {
     private readonly List<ICancelable> _reminders = [];
 

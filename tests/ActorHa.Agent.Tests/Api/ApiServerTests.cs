@@ -20,10 +20,10 @@ namespace ActorHa.Agent.Tests.Api;
 public sealed class ApiServerTests : IDisposable
 {
     private static readonly MemberName Self = new("applejack");
-    private readonly MindStage _stage = new(TimeProvider.System);
-    private readonly TestProbe _mind;
+    private readonly ActorTestBed _stage = new(TimeProvider.System);
+    private readonly TestProbe _engine;
 
-    public ApiServerTests() => _mind = _stage.CreateTestProbe("quorum");
+    public ApiServerTests() => _engine = _stage.CreateTestProbe("quorum");
 
     public void Dispose() => _stage.Dispose();
 
@@ -32,7 +32,7 @@ public sealed class ApiServerTests : IDisposable
     {
         var (status, error) = await PostAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Start, null, "test"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "no outcome after 0 s"), (status, error));
-        Assert.IsType<WantVm>((await _mind.NextAsync<Commanded>()).Command);
+        Assert.IsType<WantVm>((await _engine.NextAsync<Commanded>()).Command);
     }
 
     /// <summary>A standby that nobody has set would be none.</summary>
@@ -45,7 +45,7 @@ public sealed class ApiServerTests : IDisposable
         var (status, error) = await PostAsync(ApiContract.Standby, System.Text.Json.JsonDocument.Parse(body).RootElement);
         Assert.Equal(HttpStatusCode.BadRequest, status);
         Assert.Matches("operator|on", error);
-        Assert.Empty(_mind.Told());
+        Assert.Empty(_engine.Told());
     }
 
     /// <summary>Once it was in force, no file of another name could replace it.</summary>
@@ -54,7 +54,7 @@ public sealed class ApiServerTests : IDisposable
     {
         var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand("cluster { name = elsewhere, hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }, witnesses = [ w ] }", 0, "test"));
         Assert.Equal((HttpStatusCode.BadRequest, "cluster.name: found elsewhere, expected pony, the cluster of this member (member.cluster)"), (status, error));
-        Assert.Empty(_mind.Told());
+        Assert.Empty(_engine.Told());
     }
 
     /// <summary>Also one that no buffer holds: its sender is still writing when the limit is passed.</summary>
@@ -103,11 +103,11 @@ public sealed class ApiServerTests : IDisposable
 
     private ApiServer Server(string socket)
     {
-        var ledger = new Ledger();
+        var readModel = new ClusterReadModel();
         var who = new MemberIdentity(Self, "pony", true, new BootId(Guid.NewGuid().ToString()), new AgentRun("run"), [], "", "0");
-        var desk = new CommandDesk(TimeSpan.FromMilliseconds(100)) { Quorum = _mind };
+        var gateway = new CommandGateway(TimeSpan.FromMilliseconds(100)) { Quorum = _engine };
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        var page = new StatusPage(who, ledger, () => beats, _ => []);
-        return new ApiServer(socket, "pony", page, ledger, desk, NullLoggerFactory.Instance);
+        var page = new StatusPage(who, readModel, () => beats, _ => []);
+        return new ApiServer(socket, "pony", page, readModel, gateway, NullLoggerFactory.Instance);
     }
 }

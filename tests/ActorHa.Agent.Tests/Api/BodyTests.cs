@@ -30,23 +30,23 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         [ApiContract.FenceConfirm] = """{"host":"applejack","typedName":"applejack","operator":"test"}""",
     };
 
-    private readonly MindStage _stage = new(TimeProvider.System);
+    private readonly ActorTestBed _stage = new(TimeProvider.System);
     private readonly TempFolder _folder = new();
-    private readonly TestProbe _mind;
+    private readonly TestProbe _engine;
     private readonly ApiServer _server;
     private readonly HttpClient _client;
 
     public BodyTests()
     {
-        _mind = _stage.CreateTestProbe("quorum");
+        _engine = _stage.CreateTestProbe("quorum");
         var socket = Path.Combine(_folder.Path, "s");
-        var ledger = new Ledger();
+        var readModel = new ClusterReadModel();
         var boot = new BootId(Guid.NewGuid().ToString());
         var who = new MemberIdentity(new("applejack"), "pony", true, boot, new AgentRun("run"), [], "", "0");
-        var desk = new CommandDesk(TimeSpan.FromMilliseconds(1)) { Quorum = _mind };
+        var gateway = new CommandGateway(TimeSpan.FromMilliseconds(1)) { Quorum = _engine };
         var beats = new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>());
-        var page = new StatusPage(who, ledger, () => beats, _ => []);
-        _server = new ApiServer(socket, "pony", page, ledger, desk, NullLoggerFactory.Instance);
+        var page = new StatusPage(who, readModel, () => beats, _ => []);
+        _server = new ApiServer(socket, "pony", page, readModel, gateway, NullLoggerFactory.Instance);
         _client = new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = async (_, cancel) =>
@@ -95,7 +95,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         var body = JsonNode.Parse(Orders[path])!;
         body[key] = JsonNode.Parse(value);
         Assert.Equal((HttpStatusCode.BadRequest, error), await PostAsync(path, Encoding.UTF8.GetBytes(body.ToJsonString())));
-        Assert.Empty(_mind.Told());
+        Assert.Empty(_engine.Told());
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         }
         Assert.True(seen.Count >= 3);
         Assert.True(GC.GetTotalMemory(forceFullCollection: true) - memory < 64 << 20, "what was refused is still held");
-        foreach (var order in _mind.Told().Cast<Commanded>().Select(c => c.Command))
+        foreach (var order in _engine.Told().Cast<Commanded>().Select(c => c.Command))
         {
             Assert.False(string.IsNullOrWhiteSpace(order.Operator));
             if (order is SetMaintenance { For: { } time }) Assert.InRange(time, TimeSpan.FromSeconds(1), TimeSpan.FromDays(36_525));

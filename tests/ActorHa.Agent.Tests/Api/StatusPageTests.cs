@@ -19,15 +19,15 @@ public sealed class StatusPageTests
     /// <summary>A chassis that is silent with its host leaves the request open over a weekend, and the cluster goes on deciding.</summary>
     [Theory]
     [InlineData(3, "applejack is silent")]
-    [InlineData(Ledger.EntriesKept + 3, "request e5 is open")]
+    [InlineData(ClusterReadModel.EntriesKept + 3, "request e5 is open")]
     public async Task Who_confirms_reads_why_that_host_was_asked_for_and_nothing_else(int newest, string because)
     {
-        var ledger = new Ledger();
+        var readModel = new ClusterReadModel();
         for (var i = 1; i <= newest; i++)
-            ledger.Keep(new JournalEntry(1, i, $"{i}", Self, DateTimeOffset.UnixEpoch, "rule", i == 2 ? "applejack is silent" : "mail has ended", [], "", "", []), DateTimeOffset.UnixEpoch);
+            readModel.Keep(new JournalEntry(1, i, $"{i}", Self, DateTimeOffset.UnixEpoch, "rule", i == 2 ? "applejack is silent" : "mail has ended", [], "", "", []), DateTimeOffset.UnixEpoch);
         var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 0, 2, 0, 0) });
-        ledger.Show(new Snapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
-        Assert.Equal(because, ConfirmationWords.Of(Host.Value, ledger)!.Because);
+        readModel.Show(new Snapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        Assert.Equal(because, ConfirmationStatusMapper.Of(Host.Value, readModel)!.Because);
     }
 
     /// <summary>The host that may still run a copy was lost: it owns nothing, and yet a VM waits for it.</summary>
@@ -39,10 +39,10 @@ public sealed class StatusPageTests
         var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1) });
         state = state with { Config = state.Config with { Vms = state.Config.Vms.Add(held, vm).Add(stopped, vm) } };
         foreach (var name in new[] { held, stopped }) state = state.With(name, v => v with { Wanted = name == held, Stray = new StrayOrder(Host, state.Host(Host).Joined, new AgentRun("run"), 2) });
-        var ledger = new Ledger();
-        ledger.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
-        var page = PageOf(ledger);
-        Assert.Equal(["held"], ConfirmationWords.Of(Host.Value, ledger)!.Vms);
+        var readModel = new ClusterReadModel();
+        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        var page = PageOf(readModel);
+        Assert.Equal(["held"], ConfirmationStatusMapper.Of(Host.Value, readModel)!.Vms);
         Assert.Equal("waits for applejack: a process without permission may still run there", page.Page().Vms.Single(v => v.Name == "held").Reason);
     }
 
@@ -57,9 +57,9 @@ public sealed class StatusPageTests
         (Event Past, string Reason)[] cases = [(new VmWaiting(mail, "it is locked"), "it is locked"), (new VmSearchBegan(mail, false), "to search")];
         foreach (var (past, reason) in cases)
         {
-            var ledger = new Ledger();
-            ledger.Show(new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
-            var vm = Assert.Single(PageOf(ledger).Page().Vms);
+            var readModel = new ClusterReadModel();
+            readModel.Show(new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
+            var vm = Assert.Single(PageOf(readModel).Page().Vms);
             Assert.Equal(Ports.Api.VmState.Waiting, vm.State);
             Assert.Contains(reason, vm.Reason, StringComparison.Ordinal);
         }
@@ -102,13 +102,13 @@ public sealed class StatusPageTests
         var request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 3, 4, 0, 1);
         var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1), Request = request });
         site = site.With(Host, h => h with { Armed = Arming.Fingerprint(site, Host) });
-        var ledger = new Ledger();
+        var readModel = new ClusterReadModel();
         Event ended = new FenceEnded(request.Number, Host, 3, true, reason);
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);
-        ledger.Keep(entry, DateTimeOffset.UnixEpoch);
+        readModel.Keep(entry, DateTimeOffset.UnixEpoch);
         Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmPage.NotProvenOff);
-        ledger.Show(new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
-        var page = PageOf(ledger).Page();
+        readModel.Show(new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
+        var page = PageOf(readModel).Page();
         Assert.Equal($"{stands.Because}; {reason}", Assert.Single(page.Alarms).Because);
         var protection = page.Members.Single(m => m.Name == "applejack").Protection!;
         Assert.Equal((false, $"it could not be switched off: {reason}"), (protection.Ready, protection.Detail));
@@ -116,12 +116,12 @@ public sealed class StatusPageTests
 
     private static StatusPage Seeing(ClusterState state, Func<View, View> view)
     {
-        var ledger = new Ledger();
-        ledger.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
-        return PageOf(ledger);
+        var readModel = new ClusterReadModel();
+        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
+        return PageOf(readModel);
     }
 
-    private static StatusPage PageOf(Ledger ledger) => new(
-        new MemberIdentity(Self, "pony", true, new BootId(""), new AgentRun("run"), [], "", "0"), ledger,
-        () => new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>()), now => RefusalAlarms.Of(now, ledger));
+    private static StatusPage PageOf(ClusterReadModel readModel) => new(
+        new MemberIdentity(Self, "pony", true, new BootId(""), new AgentRun("run"), [], "", "0"), readModel,
+        () => new HeartbeatCounters(0, 0, 0, 0, new Dictionary<BeatRefusal, long>()), now => RefusalAlarms.Of(now, readModel));
 }

@@ -13,7 +13,7 @@ public sealed class HandOverTests
     private static readonly VmName Mail = new("mail");
     private readonly FakeTimeProvider _time = new();
     private readonly Guests _guests = new();
-    private Held? _held = new(false, [(Mail, TimeSpan.FromMinutes(3)), (new VmName("lists"), TimeSpan.FromSeconds(10))]);
+    private OwnedVms? _held = new(false, [(Mail, TimeSpan.FromMinutes(3)), (new VmName("lists"), TimeSpan.FromSeconds(10))]);
     private TimeSpan _patience;
 
     private Task Run(bool accepted) => new HandOver(() => Volatile.Read(ref _held), _guests, more => _patience = more, _time).RunAsync(accepted);
@@ -40,7 +40,7 @@ public sealed class HandOverTests
         await LaterAsync(100);
         Assert.False(leaves.IsCompleted, "mail may take three minutes");
         Assert.Equal(TimeSpan.FromSeconds(30), _patience);
-        Volatile.Write(ref _held, new Held(false, []));
+        Volatile.Write(ref _held, new OwnedVms(false, []));
         await EndsAsync(leaves);
         Assert.Empty(_guests.Asked);
     }
@@ -79,7 +79,7 @@ public sealed class HandOverTests
         var self = new MemberName("applejack");
         var state = ClusterState.Empty.With(self, h => h with { Joined = new Incarnation(1) }).With(Mail, v => v with { Owner = new Owner(self, new Incarnation(1)) });
         var quorate = true;
-        var leaves = new HandOver(() => Held.By(self, state, new View { Self = self, Run = new AgentRun("run"), Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
+        var leaves = new HandOver(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"), Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
         await LaterAsync(5);
         Assert.Empty(_guests.Asked);
         Volatile.Write(ref quorate, false);

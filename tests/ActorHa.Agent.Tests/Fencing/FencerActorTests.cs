@@ -21,8 +21,8 @@ public sealed class FencerActorTests
     public async Task A_host_that_is_heard_at_last_is_looked_at_at_once()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
-        await using var bench = new FenceBench((_, _, _) => new PowerOnly { Shown = Power.On });
+        using var stage = new ActorTestBed(time);
+        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.On });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var fencer = Begin(stage, bench, quorum);
@@ -41,8 +41,8 @@ public sealed class FencerActorTests
     public async Task Looks_out_of_turn_do_not_add_up()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
-        await using var bench = new FenceBench((_, _, _) => new PowerOnly { Shown = Power.Off });
+        using var stage = new ActorTestBed(time);
+        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.Off });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var fencer = Begin(stage, bench, quorum);
@@ -63,10 +63,10 @@ public sealed class FencerActorTests
     public async Task A_device_that_owes_an_answer_is_not_asked_for_the_watcher_again()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var asked = 0;
         var answer = new TaskCompletionSource<PowerReading>();
-        await using var bench = new FenceBench((_, _, _) => new PowerOnly { Shown = Power.On, Reading = () => { Interlocked.Increment(ref asked); return answer.Task; } });
+        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.On, Reading = () => { Interlocked.Increment(ref asked); return answer.Task; } });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.CreateTestProbe("watcher");
@@ -91,10 +91,10 @@ public sealed class FencerActorTests
     public async Task Who_slept_over_an_answer_listens_before_it_switches_again()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var (offs, owed, held) = (0, false, (TaskCompletionSource<PowerReading>?)null);
         var on = new PowerReading(Power.On, "device", "on");
-        await using var bench = new FenceBench((_, _, _) => new PowerOnly
+        await using var bench = new FencePlugs((_, _, _) => new PowerOnly
         {
             Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); },
             Reading = () =>
@@ -143,9 +143,9 @@ public sealed class FencerActorTests
     public async Task What_the_watcher_has_seen_counts_before_its_letter_comes()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var offs = 0;
-        await using var bench = new FenceBench((_, _, _) => new PowerOnly { Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); } });
+        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); } });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         Func<PeerView?> newest = () => PeerView.Unheard with { Verdict = Verdict.Alive };
@@ -165,11 +165,11 @@ public sealed class FencerActorTests
     public async Task What_a_failed_level_reads_says_nothing_about_the_next(Power first, Power second, bool proven)
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var site = PowerOnly.Site(Host, "192.0.2.7");
         site = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, new(1024, [new FenceLevel([new FencePlug("ipmi", "first")]), new FenceLevel([new FencePlug("ipmi", "second")])])) } };
         var (asked, answered, answer) = (0, 0, new TaskCompletionSource<PowerReading>());
-        await using var bench = new FenceBench((_, _, plug) => new PowerOnly
+        await using var bench = new FencePlugs((_, _, plug) => new PowerOnly
         {
             Off = () => new SwitchAnswer(SwitchResult.Answered, ""),
             Reading = () =>
@@ -210,9 +210,9 @@ public sealed class FencerActorTests
         Assert.Equal(proven ? [FencerOutcome.Proven] : [], said);
     }
 
-    private static IActorRef Begin(MindStage stage, FenceBench bench, IActorRef quorum, Func<PeerView?>? newest = null)
+    private static IActorRef Begin(ActorTestBed stage, FencePlugs bench, IActorRef quorum, Func<PeerView?>? newest = null)
     {
-        var walk = new FenceWalk(new Timers(), new Instant(0));
+        var walk = new FenceExecutor(new Timers(), new Instant(0));
         return stage.Start(Props.Create(() => new FencerActor(Host, walk, bench, quorum, new ListLogger(), newest)), "fencer");
     }
 }

@@ -14,16 +14,16 @@ internal sealed class PowerOnly : IFenceDevice
     /// <summary>What answers a question for the power; null = at once, and nothing.</summary>
     public Func<Task<PowerReading>>? Reading { get; set; }
 
-    public Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) => Reading?.Invoke() ?? Task.FromResult(PowerReading.Unknown("not asked"));
+    public Task<PowerReading> ReadAsync(TimeSpan timeout, CancellationToken cancel) => Reading?.Invoke() ?? Task.FromResult(PowerReading.Unknown("not asked"));
 
     public SwitchStamp? Stamp() => null;
 
     /// <summary>What becomes of an order to switch off; null = it is not sent.</summary>
     public Func<SwitchAnswer>? Off { get; set; }
 
-    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) => Task.FromResult(Off?.Invoke() ?? new SwitchAnswer(SwitchResult.NotSent, ""));
+    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(Off?.Invoke() ?? new SwitchAnswer(SwitchResult.NotSent, ""));
 
-    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, ""));
+    public Task<SwitchAnswer> PowerOnAsync(TimeSpan timeout, CancellationToken cancel) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, ""));
 
     /// <summary>What a check says; null = by what the plug shows.</summary>
     public ProtectionCheck? Says { get; set; }
@@ -31,7 +31,7 @@ internal sealed class PowerOnly : IFenceDevice
     /// <summary>What answers a check instead.</summary>
     public Func<Task<ProtectionCheck>>? Checking { get; set; }
 
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) =>
         Checking?.Invoke() ?? Task.FromResult(Says ?? new ProtectionCheck(Shown != Power.Off, "said", TimeSpan.Zero) { Shown = Shown });
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -43,7 +43,7 @@ public class HeartbeatThreadTests
         Assert.Equal([b.Name], c.Heart.OtherKeys);
         Assert.Null(a.LastOf(b));
         Assert.Null(b.LastOf(a));
-        var alarm = Assert.Single(BeatAlarms.OfKeys(a.Name, a.Heart.OtherKeys));
+        var alarm = Assert.Single(HeartbeatAlarms.OfKeys(a.Name, a.Heart.OtherKeys));
         Assert.Equal("heartbeat-key", alarm.Name);
         Assert.StartsWith(
             "beats of rainbowdash are signed with another key than that of applejack",
@@ -274,7 +274,7 @@ public class HeartbeatThreadTests
         Assert.Throws<InvalidOperationException>(() => a.Heart.Start([]));
     }
 
-    private sealed class CallbackSink(Action heard) : IBeatSink
+    private sealed class CallbackSink(Action heard) : IHeartbeatSink
     {
         public void Heard(in Beat beat, Instant receivedAt) => heard();
 

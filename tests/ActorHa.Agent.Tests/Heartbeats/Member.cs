@@ -9,7 +9,7 @@ using ActorHa.TestKit;
 namespace ActorHa.Agent.Tests.Heartbeats;
 
 /// <summary>A member that beats on loopback and keeps what it hears.</summary>
-internal sealed class Member : IBeatSource, IBeatSink, IDisposable
+internal sealed class Member : IHeartbeatSource, IHeartbeatSink, IDisposable
 {
     public static readonly byte[] Key = [.. Enumerable.Range(1, 32).Select(i => (byte)i)];
 

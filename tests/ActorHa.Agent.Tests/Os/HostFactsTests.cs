@@ -1,6 +1,6 @@
 using System.Net.NetworkInformation;
 using ActorHa.Agent.Os;
-using ActorHa.Agent.Tests.Copy;
+using ActorHa.Agent.Tests.History;
 using ActorHa.Core;
 using ActorHa.TestKit;
 using ActorHa.Testing;

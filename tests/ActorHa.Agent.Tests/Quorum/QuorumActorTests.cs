@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
-using ActorHa.Drivers.Journal.Memory;
 using ActorHa.TestKit;
 using Akka.Actor;
 using Akka.TestKit;
@@ -29,14 +28,14 @@ public sealed class QuorumActorTests
             Assert.IsType<Ports.AppendCommitted>(await journal.AppendAsync(head, next, bytes, TimeSpan.FromSeconds(1), CancellationToken.None));
             head = next;
         }
-        var (crew, ledger, clock, log) = (new Told(), new Ledger(), Agent.Os.MonotonicClock.System, new ListLogger());
-        using var stage = new MindStage(TimeProvider.System);
-        var mind = new QuorumMind(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
-        var parts = new QuorumParts(journal, crew, new CommandDesk(), ledger, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
-        stage.Start(Props.Create(() => new QuorumActor(mind, parts, log)), "quorum");
-        await Eventually.True(() => ledger.Now?.Head.Index >= 50, "all is read");
-        Assert.Equal(50, crew.States.First().Index);
-        Assert.Equal(Enumerable.Range(1, 50).Select(i => (long)i), ledger.Entries(0, 50).Select(e => e.Entry.Index));
+        var (workers, readModel, clock, log) = (new Told(), new ClusterReadModel(), Agent.Os.MonotonicClock.System, new ListLogger());
+        using var stage = new ActorTestBed(TimeProvider.System);
+        var engine = new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+        var parts = new QuorumParts(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
+        stage.Start(Props.Create(() => new QuorumActor(engine, parts, log)), "quorum");
+        await Eventually.True(() => readModel.Now?.Head.Index >= 50, "all is read");
+        Assert.Equal(50, workers.States.First().Index);
+        Assert.Equal(Enumerable.Range(1, 50).Select(i => (long)i), readModel.Entries(0, 50).Select(e => e.Entry.Index));
         // The log holds only what is new.
         await Eventually.True(
             () => log.Lines.Any(l => l.Contains('#') && l.Contains("agent of witness started", StringComparison.Ordinal)),
@@ -52,12 +51,12 @@ public sealed class QuorumActorTests
     public async Task It_has_one_next_turn_not_more()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var clock = new Agent.Os.MonotonicClock(time);
-        var mind = new QuorumMind(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+        var engine = new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
         var store = new MemoryJournalStore(new MemoryJournal());
-        var parts = new QuorumParts(store, new Told(), new CommandDesk(), new Ledger(), _ => { }, _ => { }, time.GetUtcNow);
-        var quorum = stage.Start(Props.Create(() => new QuorumActor(mind, parts, NullLogger.Instance)), "quorum");
+        var parts = new QuorumParts(store, new Told(), new CommandGateway(), new ClusterReadModel(), _ => { }, _ => { }, time.GetUtcNow);
+        var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), "quorum");
         for (var i = 0; i < 200; i++)
         {
             quorum.Tell(new WellSaid(true, ""));
@@ -73,10 +72,10 @@ public sealed class QuorumActorTests
     public async Task Of_two_agents_with_one_name_the_older_records_nothing_more_and_both_say_why()
     {
         var time = new FakeTimeProvider();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var clock = new Agent.Os.MonotonicClock(time);
         var journal = new MemoryJournal();
-        var (first, second) = (Begin("first"), new Ledger());
+        var (first, second) = (Begin("first"), new ClusterReadModel());
         await PassAsync(10);
         second = Begin("second");
         await PassAsync(300);
@@ -88,17 +87,17 @@ public sealed class QuorumActorTests
         var started = second.Entries(null, 100).SelectMany(e => e.Entry.Events).OfType<AgentStarted>();
         Assert.Equal(["first", "second"], started.Select(s => s.Run.Value));
 
-        Ledger Begin(string run)
+        ClusterReadModel Begin(string run)
         {
-            var ledger = new Ledger();
+            var readModel = new ClusterReadModel();
             var view = new View { Self = Witness, Run = new(run), IsHost = false, Started = clock.Now, Now = clock.Now };
-            var mind = new QuorumMind(view, null);
+            var engine = new DecisionEngine(view, null);
             var store = new MemoryJournalStore(journal);
-            var parts = new QuorumParts(store, new Told(), new CommandDesk(), ledger, _ => { }, _ => { }, time.GetUtcNow);
-            var quorum = stage.Start(Props.Create(() => new QuorumActor(mind, parts, NullLogger.Instance)), run);
+            var parts = new QuorumParts(store, new Told(), new CommandGateway(), readModel, _ => { }, _ => { }, time.GetUtcNow);
+            var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), run);
             var config = ClusterConfig.None with { Name = "pony", Witnesses = [Witness] };
             if (run == "first") quorum.Tell(new Commanded(1, new ApplyConfig("text", "sha", config, 0, "operator")));
-            return ledger;
+            return readModel;
         }
 
         async Task PassAsync(int turns)
@@ -111,7 +110,7 @@ public sealed class QuorumActorTests
         }
     }
 
-    private sealed class Told : ICrew
+    private sealed class Told : IWorkerActors
     {
         public ConcurrentQueue<ClusterState> States { get; } = [];
 

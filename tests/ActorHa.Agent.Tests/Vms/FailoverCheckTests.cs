@@ -14,13 +14,13 @@ public sealed class FailoverCheckTests
     private static readonly MemberName Self = new("rainbowdash"), Owner = new("applejack");
     private static readonly VmConfig Movable = new(0, 64, true, [], 3, default, default, "", "");
     private readonly FakeTimeProvider _time = new();
-    private readonly Ledger _ledger = new();
+    private readonly ClusterReadModel _readModel = new();
     private readonly Dictionary<string, string> _lacks = [];
     private readonly List<string> _asked = [];
     private readonly FailoverCheck _check;
     private ClusterState _state = PowerOnly.Site(Owner, "192.0.2.7");
 
-    public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _ledger, _time);
+    public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time);
 
     [Fact]
     public async Task Only_what_it_might_have_to_take_is_checked_and_seldom_while_all_is_there()
@@ -78,7 +78,7 @@ public sealed class FailoverCheckTests
         _state = _state.With(host, h => h with { Joined = new Incarnation(1), Admitted = new Incarnation(1) });
         _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(vm, config) } };
         _state = _state.With(vm, v => v with { Owner = new Owner(host, new Incarnation(1)), Active = true, Wanted = isWanted });
-        _ledger.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        _readModel.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
     }
 
     private async Task ChecksAsync(int rounds)

@@ -18,7 +18,7 @@ public sealed class HostWatcherActorTests
     {
         var time = new FakeTimeProvider();
         await using var hypervisor = new Stuck();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
         var supervisor = stage.CreateTestProbe("supervisor");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
@@ -51,7 +51,7 @@ public sealed class HostWatcherActorTests
     {
         var time = new FakeTimeProvider();
         await using var hypervisor = new Stuck();
-        using var stage = new MindStage(time);
+        using var stage = new ActorTestBed(time);
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
         watcher.Tell(new Enlist(Mail, stage.CreateTestProbe("supervisor")));
@@ -68,7 +68,7 @@ public sealed class HostWatcherActorTests
     public async Task A_supervisor_hears_of_changed_disks_and_of_an_end_that_may_be_a_migration()
     {
         await using var hypervisor = new Stuck();
-        using var stage = new MindStage(new FakeTimeProvider());
+        using var stage = new ActorTestBed(new FakeTimeProvider());
         var (quorum, supervisor) = (stage.CreateTestProbe("quorum"), stage.CreateTestProbe("supervisor"));
         var watcher = stage.Start(Props.Create(() => new HostWatcherActor(hypervisor, quorum, new ListLogger())), "host");
         watcher.Tell(new Enlist(Mail, supervisor));

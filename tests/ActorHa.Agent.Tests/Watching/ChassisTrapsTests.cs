@@ -31,13 +31,13 @@ public sealed class ChassisTrapsTests : IDisposable
 
     private readonly FakeTimeProvider time = new();
     private readonly ListLogger log = new();
-    private readonly MindStage _stage;
+    private readonly ActorTestBed _stage;
     private readonly Dictionary<MemberName, TestProbe> probes;
     private readonly ChassisTraps traps;
 
     public ChassisTrapsTests()
     {
-        _stage = new MindStage(time);
+        _stage = new ActorTestBed(time);
         probes = Config.Hosts.Keys.ToDictionary(host => host, host => _stage.CreateTestProbe($"{host}"));
         traps = new ChassisTraps(time, log);
         traps.Know(Config, Watchers);

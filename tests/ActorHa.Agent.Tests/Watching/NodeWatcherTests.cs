@@ -64,7 +64,7 @@ public sealed class NodeWatcherTests
     {
         private readonly FakeTimeProvider _time = new();
         private readonly MonotonicClock _clock;
-        private readonly MindStage _stage;
+        private readonly ActorTestBed _stage;
         private readonly TestProbe _fencer;
         private readonly IActorRef _watcher;
         private long _sequence;
@@ -73,10 +73,10 @@ public sealed class NodeWatcherTests
         public WatcherStage(bool asksPower)
         {
             _clock = new MonotonicClock(_time);
-            _stage = new MindStage(_time);
+            _stage = new ActorTestBed(_time);
             _fencer = _stage.CreateTestProbe("fencer");
             var parts = new WatcherParts(_stage.CreateTestProbe("quorum"), () => _fencer, _ => { }, asksPower, this);
-            var watch = new PeerWatch(new MemberName("applejack"), true, new Timers(), _clock.Now);
+            var watch = new PeerFailureDetector(new MemberName("applejack"), true, new Timers(), _clock.Now);
             _watcher = _stage.Start(Props.Create(() => new NodeWatcherActor(watch, parts, new ListLogger())), "watcher");
             _watcher.Tell(new LifeKnown(1, new Timers()));
         }
@@ -103,7 +103,7 @@ public sealed class NodeWatcherTests
             return at;
         }
 
-        public Task LaterAsync(TimeSpan by) => LaterAsync<FencerLetter>(by);
+        public Task LaterAsync(TimeSpan by) => LaterAsync<FencerMessage>(by);
 
         /// <summary>Moves time on, and takes what the fencer was told.</summary>
         public async Task<IReadOnlyList<T>> LaterAsync<T>(TimeSpan by)
@@ -114,19 +114,19 @@ public sealed class NodeWatcherTests
             return [.. _fencer.Told().OfType<T>()];
         }
 
-        public async Task<bool> AnswersAsync(MemberName peer, TimeSpan patience, CancellationToken cancel)
+        public async Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel)
         {
             Probed++;
             if (AnswersAfter is not { } needed) return false;
             var answer = new TaskCompletionSource<bool>();
-            using var timer = _time.CreateTimer(End, null, needed < patience ? needed : patience, Timeout.InfiniteTimeSpan);
+            using var timer = _time.CreateTimer(End, null, needed < timeout ? needed : timeout, Timeout.InfiniteTimeSpan);
             Interlocked.Increment(ref _waiting);
             return await answer.Task;
 
             void End(object? state)
             {
                 Interlocked.Decrement(ref _waiting);
-                answer.SetResult(needed < patience);
+                answer.SetResult(needed < timeout);
             }
         }
 

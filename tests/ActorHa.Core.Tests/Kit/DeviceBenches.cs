@@ -3,11 +3,11 @@ namespace ActorHa.Core.Tests;
 /// <summary>One fencer, its device played by hand.</summary>
 internal sealed class WalkBench
 {
-    private readonly FenceWalk _walk;
+    private readonly FenceExecutor _walk;
 
     public WalkBench(int levels = 1, Timers? timers = null, bool agentLost = false)
     {
-        _walk = new FenceWalk(timers ?? new Timers(), Now);
+        _walk = new FenceExecutor(timers ?? new Timers(), Now);
         Hear(new FenceTarget(Cast.I(1), levels, timers ?? new Timers(), agentLost));
     }
 
@@ -20,7 +20,7 @@ internal sealed class WalkBench
     /// <summary>Every report so far.</summary>
     public IReadOnlyList<FencerReport> Said => [.. All.OfType<SayFence>().Select(s => s.Report)];
 
-    public int Sets => All.Count(e => e is SendOff);
+    public int Sets => All.Count(e => e is SendPowerOff);
 
     public static FenceOrder Order(long switching = 20, int level = 0, bool on = false, bool standDown = true, long request = 5, bool listen = false) =>
         new(switching, Cast.E(request), Cast.I(1), level, on, standDown, listen);
@@ -52,12 +52,12 @@ internal sealed class WalkBench
 /// <summary>One watcher of applejack, its beats played by hand; boot 1 is the newest life.</summary>
 internal sealed class WatchBench
 {
-    private readonly PeerWatch _watch;
+    private readonly PeerFailureDetector _watch;
     private long _sequence;
 
     public WatchBench(bool isHost = true)
     {
-        _watch = new PeerWatch(isHost ? Cast.A : Cast.W, isHost, new Timers(), Now);
+        _watch = new PeerFailureDetector(isHost ? Cast.A : Cast.W, isHost, new Timers(), Now);
         Hear(new LifeKnown(isHost ? 1u : 0u, new Timers()));
     }
 

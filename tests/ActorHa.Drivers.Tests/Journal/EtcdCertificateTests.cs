@@ -13,7 +13,7 @@ public sealed class EtcdCertificateTests
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var (own, other) = (EtcdCluster.Names[0], EtcdCluster.Names[1]);
-        await using (var figures = new EtcdFigures(cluster.Endpoint(0), cluster.TlsOf(own), cluster.Endpoint(1)))
+        await using (var figures = new EtcdMetrics(cluster.Endpoint(0), cluster.TlsOf(own), cluster.Endpoint(1)))
         {
             await Eventually.TrueAsync(() => figures.Certificates.Count == 2, "certificates");
             Assert.True(figures.Certificates[other].Until > DateTimeOffset.UtcNow.AddYears(1));
@@ -21,7 +21,7 @@ public sealed class EtcdCertificateTests
 
         // Renewed for the past, as it were: etcd reads its files at each handshake.
         await ExpireAsync(cluster.TlsOf(other), Path.Combine(cluster.Pki, "ca.key"));
-        await using var later = new EtcdFigures(cluster.Endpoint(0), cluster.TlsOf(own), cluster.Endpoint(1));
+        await using var later = new EtcdMetrics(cluster.Endpoint(0), cluster.TlsOf(own), cluster.Endpoint(1));
         await Eventually.TrueAsync(() => later.Certificates.ContainsKey(other), "certificate of the other");
         Assert.True(later.Certificates[other].Until < DateTimeOffset.UtcNow);
         Assert.DoesNotContain(other, later.Members.Keys);
@@ -34,7 +34,7 @@ public sealed class EtcdCertificateTests
         var files = cluster.TlsOf(new("pinkiepie"));
         await ExpireAsync(files, Path.Combine(cluster.Pki, "ca.key"));
         await using var members = new EtcdMembers(cluster.Options() with { Tls = files });
-        using var meter = new EtcdMeter(cluster.Endpoint(0), files);
+        using var meter = new EtcdMetricsScraper(cluster.Endpoint(0), files);
         Task<int> AnsweringAsync() => members.ConnectAsync(TimeSpan.FromSeconds(5), default);
         Assert.Equal(0, await AnsweringAsync());
 

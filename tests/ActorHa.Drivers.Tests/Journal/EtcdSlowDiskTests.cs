@@ -22,7 +22,7 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
         // Nobody but the agent moves the leader: no election for a leader that is late.
         await using var cluster = await EtcdCluster.StartAsync(extra: "--heartbeat-interval=500 --election-timeout=5000");
         var others = EtcdCluster.Names.Remove(Witness).Select(n => cluster.Endpoint(EtcdCluster.Names.IndexOf(n)));
-        await using var figures = new EtcdFigures(cluster.Endpoint(EtcdCluster.Names.IndexOf(Witness)), null, others);
+        await using var figures = new EtcdMetrics(cluster.Endpoint(EtcdCluster.Names.IndexOf(Witness)), null, others);
         await using var members = new EtcdMembers(cluster.Options(Witness));
         var moves = new List<string>();
         void Note(MemberName from, MemberName to, string why) => moves.Add($"{from} → {to}: {why}");

@@ -24,7 +24,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         var head = await JournalStoreContract.Committed(store, JournalHead.Empty, "written before");
         await FillAsync(store);
         Assert.True(await JournalStoreContract.Append(store, head, "there is no room") is AppendUnknown { Full: true });
-        await using (var figures = new EtcdFigures(cluster.Endpoint(1), null))
+        await using (var figures = new EtcdMetrics(cluster.Endpoint(1), null))
         {
             await Eventually.TrueAsync(() => figures.Now is not null, "figures");
             Assert.Equal(Quota, figures.Now!.Quota);
@@ -53,7 +53,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
         await Eventually.TrueAsync(
             async () => (await there.PulseAsync(away, new byte[Large], Patience, default)).Full,
             "its full database stops all");
-        await using var its = new EtcdFigures(cluster.Endpoint(0), null);
+        await using var its = new EtcdMetrics(cluster.Endpoint(0), null);
         await Eventually.TrueAsync(() => its.Now is not null, "figures of its own");
         var keeper = new EtcdSpaceKeeper(own, its, output.WriteLine);
         await keeper.LookAsync(default);
@@ -67,7 +67,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
         await using var members = new EtcdMembers(cluster.Options());
-        await using var figures = new EtcdFigures(cluster.Endpoint(0), null, cluster.Endpoint(1));
+        await using var figures = new EtcdMetrics(cluster.Endpoint(0), null, cluster.Endpoint(1));
         long? Others() => figures.Members.GetValueOrDefault(EtcdCluster.Names[1])?.Bytes;
         await Eventually.TrueAsync(() => Others() is not null, "figures");
         await FillAsync(new EtcdJournalStore(members, "test"));

@@ -1,5 +1,5 @@
 using ActorHa.Core;
-using ActorHa.Drivers.Journal.Memory;
+using ActorHa.TestKit;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Tests.Journal;

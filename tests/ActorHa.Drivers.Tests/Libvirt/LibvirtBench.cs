@@ -30,7 +30,7 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
             Qemu = new QemuOptions { Host = new MemberName("hostA"), RuntimeDirectory = RuntimeDirectory, UseScopes = false },
             Libvirt = Daemon.Options,
         };
-        var agent = new HostHypervisor(options, HandsRegistry.Make(options), Bench.Kernel);
+        var agent = new HostHypervisor(options, BackendRegistry.Make(options), Bench.Kernel);
         Manage(agent, manages, definition);
         agent.Confirm(isCurrent);
         _agents.Add(agent);

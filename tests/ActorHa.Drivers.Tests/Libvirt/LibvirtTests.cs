@@ -8,7 +8,7 @@ using static System.Threading.CancellationToken;
 
 namespace ActorHa.Drivers.Tests.Libvirt;
 
-/// <summary>What only libvirt's hands do; what all do is in <see cref="Hands.HandsContractTests"/>.</summary>
+/// <summary>What only libvirt's hands do; what all do is in <see cref="Backend.BackendContractTests"/>.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
 public sealed class LibvirtTests
@@ -57,9 +57,9 @@ public sealed class LibvirtTests
         var agent = bench.Agent();
         var started = await agent.StartAsync(bench.Order(7), None);
         Assert.True(started.Started, started.Detail);
-        await using var hands = new LibvirtHands(bench.Daemon.Options, new MemberName("hostA"), bench.RuntimeDirectory);
-        Assert.Equal(bench.Vm, hands.OwnerOf(started.Pid));
-        Assert.Null(hands.OwnerOf(1));
+        await using var backend = new LibvirtBackend(bench.Daemon.Options, new MemberName("hostA"), bench.RuntimeDirectory);
+        Assert.Equal(bench.Vm, backend.OwnerOf(started.Pid));
+        Assert.Null(backend.OwnerOf(1));
     }
 
     [NeedsFact]

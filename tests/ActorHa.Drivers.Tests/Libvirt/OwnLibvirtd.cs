@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 
 namespace ActorHa.Drivers.Tests.Libvirt;

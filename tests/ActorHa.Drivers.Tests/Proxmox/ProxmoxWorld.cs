@@ -1,11 +1,11 @@
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Tests.Hands;
+using ActorHa.Drivers.Tests.Backends;
 using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Proxmox;
 
 /// <summary>One node of Proxmox VE, played by the stand-in. Its name has a capital, as no member's has.</summary>
-internal sealed class ProxmoxWorld : HandsWorld
+internal sealed class ProxmoxWorld : BackendWorld
 {
     private const string Node = "hostA";
     private readonly StandInCluster _cluster = new(true, Node);

@@ -80,7 +80,7 @@ internal sealed class StandInCluster : IAsyncDisposable
                 lock (_said) _said.Add(what);
             },
         };
-        var agent = new HostHypervisor(options, HandsRegistry.Make(options), Bench.Kernel);
+        var agent = new HostHypervisor(options, BackendRegistry.Make(options), Bench.Kernel);
         Prove(agent, off);
         agent.Know(vms.ToDictionary(vm => vm.Vm, vm => new VmDefinition("proxmox", vm.Id)));
         if (isCurrent) agent.Confirm(true);

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Ports;
 
@@ -33,7 +33,7 @@ internal static class AgentProcess
         {
             Qemu = new QemuOptions { Host = new MemberName("hostA"), RuntimeDirectory = Path.Combine(dir, "run"), UseScopes = false },
         };
-        var driver = new HostHypervisor(options, HandsRegistry.Make(options), Bench.Kernel);
+        var driver = new HostHypervisor(options, BackendRegistry.Make(options), Bench.Kernel);
         var order = new StartOrder(new VmName(vm), new Epoch(5), Bench.Definition(Bench.Paused));
         // A dedicated thread: a module initializer holds a lock that pool threads would wait for.
         var answer = driver.StartAsync(order, CancellationToken.None).GetAwaiter().GetResult();

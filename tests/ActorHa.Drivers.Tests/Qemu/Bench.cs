@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Ports;
 
@@ -50,7 +50,7 @@ internal sealed class Bench : IAsyncDisposable
             },
             KillPatience = TimeSpan.FromSeconds(killPatience),
         };
-        var driver = new HostHypervisor(options, HandsRegistry.Make(options), kernel);
+        var driver = new HostHypervisor(options, BackendRegistry.Make(options), kernel);
         _drivers.Add(driver);
         return driver;
     }

@@ -1,7 +1,7 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 
 namespace ActorHa.Drivers.Tests.Qemu;

@@ -1,6 +1,6 @@
 using System.Text;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 
 namespace ActorHa.Drivers.Tests.Qemu;

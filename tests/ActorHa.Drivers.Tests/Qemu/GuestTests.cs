@@ -1,7 +1,7 @@
 using System.Text;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Ports;
 using ActorHa.Testing;

@@ -1,5 +1,5 @@
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.TestKit;
 using ActorHa.Testing;

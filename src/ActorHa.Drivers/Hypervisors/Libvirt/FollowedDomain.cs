@@ -1,5 +1,5 @@
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
@@ -10,7 +10,7 @@ internal sealed class FollowedDomain
     private readonly Lock _gate = new();
     private readonly VmProcess _process;
     private readonly FollowingParts _parts;
-    private readonly StickyWork<bool> _sync;
+    private readonly SingleFlightWorker<bool> _sync;
     private volatile DomainStatus _status;
     private volatile LiveDisks _disks;
     private volatile bool _hasEnded;
@@ -21,7 +21,7 @@ internal sealed class FollowedDomain
     {
         (_process, _status, _parts, Records) = (process, status, parts, records);
         _disks = new LiveDisks(process.Pid, definition, definition);
-        _sync = new StickyWork<bool>(SyncRecords);
+        _sync = new SingleFlightWorker<bool>(SyncRecords);
     }
 
     internal int Pid => _process.Pid;
@@ -132,4 +132,4 @@ internal sealed class FollowedDomain
 /// <param name="Line">This host's libvirt.</param>
 /// <param name="Tell">Hears what happens to a running VM; must not block.</param>
 internal sealed record FollowingParts(
-    MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtLine Line, Action<VmName, VmNoticeKind, string> Tell);
+    MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtClient Line, Action<VmName, VmNoticeKind, string> Tell);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Ports;
 
@@ -11,8 +11,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// used as Proxmox's own status daemon uses it: connect, ask, disconnect.
 /// </summary>
 /// <param name="runtimeDirectory">Where the monitors' sockets are.</param>
-/// <param name="eyes">Told of each change.</param>
-internal sealed class GuestStates(string runtimeDirectory, IEyes eyes)
+/// <param name="processes">Told of each change.</param>
+internal sealed class GuestStates(string runtimeDirectory, IVmProcessMonitor processes)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private readonly ConcurrentDictionary<string, Task> _asking = new();
@@ -29,10 +29,10 @@ internal sealed class GuestStates(string runtimeDirectory, IEyes eyes)
     {
         if (await StatusAsync(id) is not { } status) return;
         if (status == "running" && _paused.TryRemove(id, out var before) && before.Pid == process.Pid)
-            eyes.Tell(process.Vm, VmNoticeKind.Resumed, "the guest goes on");
+            processes.Tell(process.Vm, VmNoticeKind.Resumed, "the guest goes on");
         if (NoticeOf(status, id) is not var (kind, why) || _paused.GetValueOrDefault(id) == (process.Pid, status)) return;
         _paused[id] = (process.Pid, status);
-        eyes.Tell(process.Vm, kind, why);
+        processes.Tell(process.Vm, kind, why);
     }
 
     private static (VmNoticeKind Kind, string Why)? NoticeOf(string status, string id) => status switch

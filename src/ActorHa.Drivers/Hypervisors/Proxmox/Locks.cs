@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="unlock"><c>qm unlock</c>; null, or what is wrong.</param>
 /// <param name="timeout">How long a start waits for <c>qm cleanup</c>.</param>
 /// <param name="say">Hears of each that was removed.</param>
-internal sealed class Locks(Func<string, VmFile, PveWork?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> say)
+internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> say)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -63,7 +63,7 @@ internal sealed class Locks(Func<string, VmFile, PveWork?> worker, Func<string, 
         return null;
     }
 
-    private static StartRefusal Busy(string id, VmFile file, PveWork work)
+    private static StartRefusal Busy(string id, VmFile file, PveTask work)
     {
         var why = file.Lock is { } held ? $"Proxmox has locked VM {id} ({held})" : $"Proxmox is busy with VM {id}";
         return new StartRefusal($"{why}: {work} is working on it") { IsBlocked = true };

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -15,7 +15,7 @@ internal sealed record ProgramEnd(bool Done, string Said);
 /// <param name="folder">Takes what they write, one file for each kind of call.</param>
 internal sealed class PveProgram(string folder) : IDisposable
 {
-    private readonly Lazy<EndWatch> _ends = new(() => new EndWatch());
+    private readonly Lazy<ProcessExitMonitor> _ends = new(() => new ProcessExitMonitor());
     private readonly ConcurrentDictionary<TaskCompletionSource<string?>, byte> _running = new();
 
     /// <summary>Runs one to its end, however long that takes.</summary>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Eyes;
+using ActorHa.Drivers.Hypervisors.Processes;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;

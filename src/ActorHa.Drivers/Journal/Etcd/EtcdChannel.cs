@@ -65,7 +65,7 @@ internal sealed class EtcdChannel : IDisposable
     /// <param name="cancel">Ends it.</param>
     /// <exception cref="EtcdCallException">No complete and positive answer in time.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/>.</exception>
-    public async Task<T> CallAsync<T>(EtcdQuestion<T> question, TimeSpan patience, CancellationToken cancel)
+    public async Task<T> CallAsync<T>(EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
         where T : class
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);

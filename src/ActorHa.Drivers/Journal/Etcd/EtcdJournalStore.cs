@@ -39,7 +39,7 @@ public sealed class EtcdJournalStore : IJournalStore
     {
         AppendVerdict.CheckFollows(expected, next);
         // Made once: each attempt sends this very message.
-        var round = new EtcdRound<TxnResponse>(_members, EtcdMethods.Txn(_txns.Append(expected, next, entry)));
+        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Append(expected, next, entry)));
         return await round.AskAsync(patience, cancel) is { } answer
             ? EtcdTxns.Outcome(answer, expected, next, entry)
             : new AppendUnknown(round.Why()) { Full = round.MetNoSpace };
@@ -59,7 +59,7 @@ public sealed class EtcdJournalStore : IJournalStore
         while (true)
         {
             var first = (entries.Count > 0 ? entries[^1].Index : Math.Max(after, 0)) + 1;
-            var round = new EtcdRound<TxnResponse>(_members, EtcdMethods.Txn(_txns.Read(first, most, revision)));
+            var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Read(first, most, revision)));
             var answer = await round.AskAsync(patience - Stopwatch.GetElapsedTime(began), cancel);
             cancel.ThrowIfCancellationRequested();
             // What has come is kept, and read on from there: else a journal that takes longer than one patience is never read.
@@ -85,7 +85,7 @@ public sealed class EtcdJournalStore : IJournalStore
     /// <inheritdoc/>
     public async Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel)
     {
-        var round = new EtcdRound<TxnResponse>(_members, EtcdMethods.Txn(_txns.Pulse(member, payload)));
+        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Pulse(member, payload)));
         if (await round.AskAsync(patience, cancel) is not { } answer)
             return new PulseOutcome(false, round.Why()) { Full = round.MetNoSpace };
         var who = _members.Channels[round.AnsweredBy].Name.Value;

@@ -14,7 +14,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// <param name="isWitness">The leader belongs here.</param>
 /// <param name="moved">Told each move: from, to, and why.</param>
 public sealed class EtcdLeaderKeeper(
-    EtcdLeadership leadership, EtcdFigures figures, MemberName self, bool isWitness, Action<MemberName, MemberName, string> moved)
+    EtcdLeadership leadership, EtcdMetrics figures, MemberName self, bool isWitness, Action<MemberName, MemberName, string> moved)
 {
     /// <summary>A leader whose disk takes so long for a sync hands over.</summary>
     public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);

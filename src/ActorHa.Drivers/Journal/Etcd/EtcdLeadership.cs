@@ -71,7 +71,7 @@ public sealed class EtcdLeadership(EtcdMembers members)
     /// <summary>The name of a leader that did not answer itself, from the others' list of members.</summary>
     private async Task<MemberName?> NameAsync(ulong id, CancellationToken cancel)
     {
-        var round = new EtcdRound<MemberListResponse>(members, EtcdMethods.MemberList);
+        var round = new EtcdHedgedCall<MemberListResponse>(members, EtcdMethods.MemberList);
         var list = await round.AskAsync(LookLimit, cancel);
         return list?.Members.FirstOrDefault(m => m.Id == id) is { Name.Length: > 0 } member ? new MemberName(member.Name) : null;
     }

@@ -83,7 +83,7 @@ public sealed class EtcdMembers : IAsyncDisposable
             : 0;
 
     /// <summary>One call to one member; its answer counts only if it belongs to our cluster.</summary>
-    internal async Task<T> CallAsync<T>(int member, EtcdQuestion<T> question, TimeSpan patience, CancellationToken cancel)
+    internal async Task<T> CallAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
         where T : class
     {
         T answer;

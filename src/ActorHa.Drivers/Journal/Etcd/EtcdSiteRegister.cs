@@ -46,7 +46,7 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
         await AskAsync(new TxnRequest { Success = { Put(KeyOf(member), Text(claim)) } }, patience, cancel) is not null;
 
     private Task<TxnResponse?> AskAsync(TxnRequest request, TimeSpan patience, CancellationToken cancel) =>
-        new EtcdRound<TxnResponse>(members, EtcdMethods.Txn(request)).AskAsync(patience, cancel);
+        new EtcdHedgedCall<TxnResponse>(members, EtcdMethods.Txn(request)).AskAsync(patience, cancel);
 
     private ByteString KeyOf(MemberName member) => ByteString.CopyFromUtf8(_claims + member.Value);
 

@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// <param name="members">Connections to etcd; the first is this member's own.</param>
 /// <param name="figures">Knows the quota.</param>
 /// <param name="told">Told what was done.</param>
-public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdFigures figures, Action<string> told)
+public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Action<string> told)
 {
     /// <summary>Below this part of its quota a member's alarm is taken back; above, it would come back at once.</summary>
     private const double HasRoom = 0.95;

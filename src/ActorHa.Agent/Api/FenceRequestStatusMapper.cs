@@ -1,0 +1,46 @@
+using System.Diagnostics;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>Says where an open fence request is in its life, and what keeps it there.</summary>
+internal static class FenceRequestStatusMapper
+{
+    /// <param name="host">Against whom.</param>
+    /// <param name="when">When an entry was written; null = not known here.</param>
+    /// <returns>null where nothing is asked for.</returns>
+    public static FenceRequestDto? Of(HostState host, Func<long, DateTimeOffset?> when)
+    {
+        if (host.Request is not { } request) return null;
+        var (state, detail) = Say(request, request.Phase(host));
+        return new FenceRequestDto(request.Number.Number, state, detail, when(request.Index));
+    }
+
+    /// <summary>What last kept the open request against a host from being proven; null where nothing did yet.</summary>
+    public static string? FailureOf(HostState host, ClusterReadModel readModel)
+    {
+        if (host.Request is not { EverSwitched: true } request) return null;
+        return readModel.Newest(e => e switch
+        {
+            FenceLevelFailed f when f.Request == request.Number => f.Reason,
+            FenceEnded f when f.Request == request.Number
+                && f.Reason.StartsWith("the device refused", StringComparison.Ordinal) => f.Reason,
+            _ => null,
+        });
+    }
+
+    private static (string State, string Detail) Say(FenceRequest request, FencePhase phase) => phase switch
+    {
+        // A person has looked: no answer is waited for.
+        FencePhase.Challenged when request.Operator is { } person => ("challenged", $"to be switched off by order of {person}"),
+        FencePhase.Challenged => ("challenged", $"challenged by {request.Asker}, may still say that it lives"),
+        FencePhase.Switching when request.Executor is { } executor => ("switching", $"being switched off by {executor}"),
+        FencePhase.Switching => ("switching", "not proven off by the last try, the next one follows"),
+        FencePhase.Disputed => ("disputed", "says that it lives, and stays closed while an order to switch it off may still take effect"),
+        FencePhase.ChallengedAnew => ("challenged-anew", "said that it lives, seems gone again, and is challenged anew"),
+        FencePhase.HalfProven => ("half-proven", "proven off by its fence device, the second proof is awaited"),
+        _ => throw new UnreachableException($"no words for {phase}"),
+    };
+}

@@ -1,0 +1,87 @@
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>Says how each member does, and whether a host's fencing can be relied on.</summary>
+/// <param name="s">What is known.</param>
+/// <param name="v">What this member hears and sees.</param>
+/// <param name="readModel">Knows when something was, and why.</param>
+/// <param name="stores">How each member's part of the journal's store does.</param>
+internal sealed class MemberStatusMapper(ClusterState s, View v, ClusterReadModel readModel, IReadOnlyDictionary<MemberName, StoreFigures> stores)
+{
+    /// <summary>Hosts and witnesses, by name.</summary>
+    public IEnumerable<MemberDto> All => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Order().Select(Of);
+
+    /// <summary>What is heard of a member, in a word.</summary>
+    public static string Say(Verdict verdict) => verdict switch
+    {
+        Verdict.PoweredOff => "powered-off",
+        Verdict.AgentSilent => "agent-silent",
+        Verdict.Unheard or Verdict.Looking => "unknown",
+        _ => verdict.ToString().ToLowerInvariant(),
+    };
+
+    private MemberDto Of(MemberName name)
+    {
+        var h = s.Host(name);
+        var config = s.Config.Hosts.GetValueOrDefault(name);
+        var isHost = config is not null;
+        var peer = v.Peer(name);
+        var self = name == v.Self;
+        var heardConfig = peer.EverHeard ? peer.ConfigNumber : (long?)null;
+        return new MemberDto(
+            Name: name.Value,
+            Role: isHost ? "host" : "witness",
+            Verdict: self ? "alive" : Say(peer.Verdict),
+            Incarnation: h.Joined.Number,
+            Admitted: isHost && h.IsFit,
+            Closed: h.IsClosed,
+            Leaving: h.Leaving,
+            Protection: isHost ? Protection(name, h) : null,
+            ConfigNumber: self ? s.ConfigNumber : heardConfig,
+            BeatAgeMs: self ? null : MonotonicClock.System.AgeMs(peer.HeardAt),
+            MemoryUsedMb: isHost ? Placer.MemoryUsed(s, name) : 0,
+            MemoryTotalMb: config?.MemoryMb ?? 0,
+            Fences: h.Fences,
+            Standby: h.Standby,
+            SyncMs: stores.TryGetValue(name, out var store) ? Math.Round(store.Sync.TotalMilliseconds, 1) : null,
+            Off: isHost && !h.IsLiving && h.Joined > Incarnation.None,
+            FenceRequest: FenceRequestStatusMapper.Of(h, readModel.When));
+    }
+
+    private ProtectionDto Protection(MemberName host, HostState h)
+    {
+        var check = v.Protections.GetValueOrDefault(host);
+        var unarmed = Arming.WhyNot(s, host);
+        var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be switched off: {failure}" : "";
+        var found = check is { Ready: false } ? check.Detail : failed;
+        var fault = unarmed.Length > 0 ? unarmed : found;
+        var detail = fault.Length > 0 ? fault : check?.Detail ?? "armed";
+        return new ProtectionDto(
+            Ready: fault.Length == 0,
+            Detail: detail + Watchdog(host, h),
+            AgeMs: MonotonicClock.System.AgeMs(check?.At),
+            ProvenAgeMs: MonotonicClock.System.AgeMs(check?.ReadyAt),
+            RoundTripMs: (long?)check?.RoundTrip?.TotalMilliseconds,
+            Switched: h.LastFenced > 0 ? readModel.When(h.LastFenced) : null,
+            Drill: h.Drilled is { } drill ? Say(drill) : null);
+    }
+
+    private string Say(DrillResult drill)
+    {
+        var when = readModel.When(drill.Index) is { } at ? $", {at.UtcDateTime:yyyy-MM-dd HH:mm}Z" : "";
+        return drill.Grade.ToString().ToLowerInvariant() + when;
+    }
+
+    private string Watchdog(MemberName host, HostState h)
+    {
+        if (s.Config.Hosts[host].Watchdog is null) return "";
+        if (h.Watchdog is { } promise) return $"; watchdog armed, {promise.Timeout.TotalSeconds:0} s";
+        var isNeeded = s.Vms.Keys.Any(vm => s.Owns(host, vm));
+        return isNeeded ? "; not protected by its watchdog" : "; watchdog not armed: no VM is there";
+    }
+}

@@ -1,0 +1,58 @@
+using System.Data.Common;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+
+namespace ActorHa.Agent.History;
+
+/// <summary>Answers questions about everything that ever happened: the newest entries out of memory, all others out of the copy.</summary>
+/// <param name="readModel">The newest entries, without a gap.</param>
+/// <param name="database">The copy; null = there is none.</param>
+public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatabase? database)
+{
+    /// <summary>Finds entries.</summary>
+    public HistoryAnswer Find(HistoryQuery question)
+    {
+        var recent = readModel.Entries(null, int.MaxValue);
+        var wanted = recent.Where(e => question.Wants(e.Entry)).Select(e => new FoundEntry(e.Entry, e.Learned, false)).ToList();
+        var first = recent.Count > 0 ? HistoryQuery.PositionOf(recent[0].Entry) : long.MaxValue;
+        var isEnough = question switch
+        {
+            { Behind: { } behind } => behind + 1 >= first,
+            { After: { } after } => after + 1 >= JournalHead.IndexOf(first),
+            _ => wanted.Count > question.Most,
+        };
+        var (older, missing) = isEnough || first == 1 ? ([], null) : Older(question, first, recent.Count);
+        List<FoundEntry> all = [.. older, .. wanted];
+        var more = all.Count > question.Most;
+        return new(question.IsForward ? [.. all.Take(question.Most)] : [.. all.TakeLast(question.Most)], more, missing);
+    }
+
+    private (IReadOnlyList<FoundEntry> Found, string? Missing) Older(HistoryQuery question, long first, int recent)
+    {
+        try
+        {
+            if (database?.Exists != true) return ([], $"only the newest {recent} entries are at hand: the others are not copied yet");
+            return (HistorySearch.Find(database, question, first, question.Most + 1), Gap(database, first));
+        }
+        catch (Exception e) when (e is DbException or TimeoutException or UnknownEntryException or IOException)
+        {
+            return ([], $"only the newest {recent} entries are at hand: the copy of the others cannot be read: {e.Message}");
+        }
+    }
+
+    /// <summary>What the copy has not come to yet.</summary>
+    private string? Gap(HistoryDatabase copy, long first)
+    {
+        if (first == long.MaxValue || readModel.Now is not { } now) return null;
+        using var connection = copy.Open();
+        var copied = HistoryTable.Filled(connection, now.Head.Lineage);
+        var until = JournalHead.IndexOf(first) - 1;
+        return copied < until ? $"entries {copied + 1} to {until} are not copied yet" : null;
+    }
+}
+
+/// <summary>What was found.</summary>
+/// <param name="Entries">In rising order.</param>
+/// <param name="More">There are more, before these or behind them.</param>
+/// <param name="Missing">What could not be looked at; null = nothing.</param>
+public sealed record HistoryAnswer(IReadOnlyList<FoundEntry> Entries, bool More, string? Missing);

@@ -1,0 +1,117 @@
+using System.Data.Common;
+using System.Globalization;
+using ActorHa.Core;
+
+namespace ActorHa.Agent.History;
+
+/// <summary>
+/// The copy as a plain table, for questions: by <c>actorha history</c>, and by people who know SQL. Made of the entries that are kept, and
+/// made anew from them where another version has made it.
+/// </summary>
+internal sealed class HistoryTable(HistoryDatabase database)
+{
+    /// <summary>Its name.</summary>
+    public const string Name = "history";
+
+    /// <summary>Rises with whatever changes its rows: columns, or what <see cref="HistoryFact"/> finds in an entry.</summary>
+    private const string Version = "1";
+    private const string VersionNote = "history version";
+    private const int AtOnce = 200;
+
+    private const string Table = """
+        create table history (
+          line bigint not null,
+          entry bigint not null,
+          part integer not null,
+          at {moment} not null,
+          who text not null,
+          kind text not null,
+          host text,
+          vm text,
+          because text not null,
+          lost boolean not null,
+          copy bigint not null,
+          primary key (line, entry, part));
+        create index history_vm on history (vm, line, entry);
+        create index history_host on history (host, line, entry);
+        create index history_kind on history (kind, line, entry);
+        create index history_at on history (at);
+        """;
+
+    private const string Row = """
+        insert into history (line, entry, part, at, who, kind, host, vm, because, lost, copy)
+        values (@line, @entry, @part, @at, @who, @kind, @host, @vm, @because, false, @copy)
+        on conflict do nothing
+        """;
+
+    private const string Lose = "update history set lost = true where line < @line and entry >= @entry";
+
+    private const string Kept = """
+        select message from journal where persistence_id = @id and sequence_number > @after order by sequence_number limit @most
+        """;
+
+    /// <summary>Makes it where it is missing, or another version's.</summary>
+    public void Make(DbConnection connection)
+    {
+        if (HistorySchema.About(connection, VersionNote) == Version) return;
+        using var whole = connection.BeginTransaction();
+        connection.Execute($"drop table if exists {Name}");
+        connection.Execute("delete from about where name like 'history%'");
+        connection.Execute(HistorySchema.Typed(database, Table));
+        HistorySchema.Note(connection, VersionNote, Version);
+        whole.Commit();
+    }
+
+    /// <summary>Takes in what the copies of all lines up to this one hold and the table does not yet.</summary>
+    public void Fill(DbConnection connection, long newest, CancellationToken cancel)
+    {
+        for (var line = 1L; line <= newest; line++)
+            while (Fill(connection, line)) cancel.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Some of it; false = nothing is left.</summary>
+    private bool Fill(DbConnection connection, long line)
+    {
+        var entries = new List<JournalEntry>();
+        using (var kept = connection.Command(Kept, ("id", ArchiveWriter.IdOf(line)), ("after", Filled(connection, line)), ("most", AtOnce)))
+        using (var rows = kept.ExecuteReader())
+            while (rows.Read()) entries.Add(JournalCodec.Decode((byte[])rows[0]));
+        if (entries.Count > 0) Add(connection, line, entries);
+        return entries.Count == AtOnce;
+    }
+
+    /// <summary>Takes entries in that the copy of a line holds.</summary>
+    public void Add(DbConnection connection, long line, IReadOnlyList<JournalEntry> entries)
+    {
+        using var whole = connection.BeginTransaction();
+        using var row = connection.Command(Row);
+        foreach (var entry in entries)
+        {
+            row.Set("line", entry.Lineage);
+            row.Set("entry", entry.Index);
+            row.Set("at", database.Moment(entry.When));
+            row.Set("who", entry.Who.Value);
+            row.Set("because", entry.Because);
+            row.Set("copy", line);
+            foreach (var (part, fact) in HistoryFact.Of(entry).Index())
+            {
+                row.Set("part", part);
+                row.Set("kind", fact.Kind);
+                row.Set("host", fact.Host);
+                row.Set("vm", fact.Vm);
+                row.ExecuteNonQuery();
+            }
+            // What stood behind the place where a line was given up happened all the same.
+            if (entry.Events.Any(e => e is JournalRestored))
+                connection.Execute(Lose, ("line", entry.Lineage), ("entry", entry.Index));
+        }
+        HistorySchema.Note(connection, FilledNote(line), entries[^1].Index.ToString(CultureInfo.InvariantCulture));
+        whole.Commit();
+    }
+
+    /// <summary>Index of the newest entry of a line's copy that it holds.</summary>
+    public static long Filled(DbConnection connection, long line) =>
+        long.TryParse(HistorySchema.About(connection, FilledNote(line)), CultureInfo.InvariantCulture, out var index) ? index : 0;
+
+    private static string FilledNote(long line) => $"history of journal-{line}";
+}

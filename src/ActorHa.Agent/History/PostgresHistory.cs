@@ -1,0 +1,64 @@
+using System.Data.Common;
+using System.Security.Cryptography;
+using System.Text;
+using ActorHa.Core;
+using Npgsql;
+
+namespace ActorHa.Agent.History;
+
+/// <summary>A copy in a schema of a PostgreSQL database. Each member has its own: they can share a database.</summary>
+public sealed class PostgresHistory : HistoryDatabase
+{
+    private const int LongestName = 63; // PostgreSQL cuts what is longer, and two members would share a schema
+    private readonly string _schema;
+    private readonly NpgsqlConnectionStringBuilder _to;
+
+    /// <param name="connection">Server, database, user: as Npgsql reads it.</param>
+    /// <param name="password">The user's password; null where the server needs none.</param>
+    /// <param name="cluster">The member's cluster.</param>
+    /// <param name="member">The member.</param>
+    /// <exception cref="ArgumentException">Npgsql does not know what stands there.</exception>
+    public PostgresHistory(string connection, string? password, string cluster, MemberName member)
+    {
+        _schema = NameOf($"actorha.{cluster}.{member}");
+        _to = new NpgsqlConnectionStringBuilder(connection)
+        {
+            SearchPath = $"\"{_schema}\"",
+            ApplicationName = $"actorha {member}",
+            MaxPoolSize = 5,
+            Timeout = 5,
+            CommandTimeout = 20,
+        };
+        if (password is not null) _to.Password = password;
+        ConnectionString = _to.ToString();
+    }
+
+    /// <inheritdoc/>
+    public override string Name => $"PostgreSQL at {_to.Host}, schema {_schema}";
+
+    internal override string ConnectionString { get; }
+
+    internal override string Provider => "PostgreSQL.15";
+
+    internal override string Numbered => "bigint generated always as identity primary key";
+
+    internal override string Bytes => "bytea";
+
+    internal override string Moments => "timestamptz";
+
+    internal override object Moment(DateTimeOffset at) => at.UtcDateTime;
+
+    internal override string? Prepare(bool check)
+    {
+        using var connection = Open();
+        if (connection.Scalar<int>("select 1 from pg_namespace where nspname = @name", ("name", _schema)) != 1)
+            connection.Execute($"create schema if not exists \"{_schema}\"");
+        return null;
+    }
+
+    /// <inheritdoc/>
+    protected override DbConnection Make() => new NpgsqlConnection(ConnectionString);
+
+    private static string NameOf(string whole) => whole.Length <= LongestName ? whole
+        : $"{whole[..(LongestName - 9)]}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)))[..8]}";
+}

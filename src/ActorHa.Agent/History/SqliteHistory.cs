@@ -1,0 +1,94 @@
+using System.Data.Common;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+
+namespace ActorHa.Agent.History;
+
+/// <summary>A copy in a file of the member's state directory.</summary>
+public sealed class SqliteHistory : HistoryDatabase
+{
+    /// <summary>Name of the file.</summary>
+    public const string FileName = "history.db";
+
+    // Primary result codes of SQLite.
+    private const int Unreadable = 10;
+    private const int Corrupt = 11;
+    private const int NotADatabase = 26;
+
+    private readonly string _path;
+    private bool _wasPrepared;
+
+    /// <param name="stateDirectory">The folder it lies in.</param>
+    public SqliteHistory(string stateDirectory)
+    {
+        _path = Path.Combine(stateDirectory, FileName);
+        ConnectionString = new SqliteConnectionStringBuilder { DataSource = _path, DefaultTimeout = 10 }.ToString();
+    }
+
+    /// <inheritdoc/>
+    public override string Name => _path;
+
+    internal override string ConnectionString { get; }
+
+    internal override string Provider => "SQLite.MS";
+
+    internal override string Numbered => "integer primary key autoincrement";
+
+    internal override string Bytes => "blob";
+
+    internal override string Moments => "text";
+
+    internal override bool Exists => File.Exists(_path);
+
+    /// <summary>A connection that was opened after the deletion has left an empty file.</summary>
+    internal override bool IsGone => new FileInfo(_path) is not { Exists: true, Length: > 0 };
+
+    internal override bool IsDamage(Exception fault) =>
+        fault is SqliteException { SqliteErrorCode: Unreadable or Corrupt or NotADatabase }
+        || (fault.InnerException is { } inner && IsDamage(inner));
+
+    internal override object Moment(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+
+    internal override string? Prepare(bool check)
+    {
+        var damage = check && Exists ? Damage() : null;
+        if (damage is not null || (_wasPrepared && IsGone)) Delete();
+        // Entries hold what VMs are started with: for root alone. What SQLite lays beside the file gets its mode.
+        var create = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) create.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using (new FileStream(_path, create))
+        {
+            // An empty file is an empty database.
+        }
+        using var connection = Open();
+        // Who asks for the history does not wait for who writes it; once for each file.
+        connection.Execute("pragma journal_mode = wal");
+        _wasPrepared = true;
+        return damage;
+    }
+
+    /// <inheritdoc/>
+    protected override DbConnection Make() => new SqliteConnection(ConnectionString);
+
+    /// <summary>Damage in the middle of a file is not noticed before that very page is read.</summary>
+    private string? Damage()
+    {
+        try
+        {
+            using var connection = Open();
+            var found = connection.Scalar<string>("pragma quick_check(1)");
+            return found == "ok" ? null : found ?? "it cannot be checked";
+        }
+        catch (SqliteException e) when (IsDamage(e))
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>With what lies beside it: a log of another file would be played into the new one.</summary>
+    private void Delete()
+    {
+        using (var idle = new SqliteConnection(ConnectionString)) SqliteConnection.ClearPool(idle);
+        foreach (var part in new[] { "", "-wal", "-shm", "-journal" }) File.Delete(_path + part);
+    }
+}

@@ -1,0 +1,69 @@
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+using Microsoft.Extensions.Logging;
+
+namespace ActorHa.Agent.Hooks;
+
+/// <summary>
+/// Where a person has set a hook, VMs that came later are made to ask it, too: those that were configured since, and all of them once the
+/// last host has the hook. A hypervisor that names a script for each VM starts none whose script is missing. Who leaves the cluster gets
+/// back what it had.
+/// </summary>
+/// <param name="list">Folder with the list of managed VMs.</param>
+/// <param name="hooks">The hooks that this host may have.</param>
+/// <param name="hosts">All hosts; none while the list is older than what the cluster knows.</param>
+/// <param name="ask">Asks all members for their words.</param>
+/// <param name="log">What was done, and what could not be.</param>
+public sealed class HookInstaller(
+    string list, IReadOnlyList<IHook> hooks, Func<IEnumerable<MemberName>> hosts, Func<Task<SiteDto>> ask, ILogger log)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private string _said = "";
+
+    /// <summary>Looks again and again until it is told to stop.</summary>
+    public Task RunAsync(CancellationToken stop) => PeriodicLoop.RunAsync(Pause, TimeProvider.System, LookAsync, stop, atOnce: false);
+
+    /// <summary>Looks once.</summary>
+    public async Task LookAsync()
+    {
+        foreach (var hook in hooks.Where(h => h.IsHere))
+        {
+            try
+            {
+                if (!hook.Look(list).IsToFinish || !await IsEverywhereAsync(hook.Driver)) continue;
+                var report = hook.Finish(list);
+                foreach (var line in report.Done) HookLog.Done(log, line);
+                Complain(string.Join("; ", report.Trouble));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                Complain(e.Message);
+            }
+        }
+    }
+
+    /// <summary>Once for each trouble, not once a minute.</summary>
+    private void Complain(string trouble)
+    {
+        if (trouble.Length > 0 && trouble != _said) HookLog.Trouble(log, trouble);
+        _said = trouble;
+    }
+
+    private async Task<bool> IsEverywhereAsync(string driver)
+    {
+        var words = (await ask()).Members.ToDictionary(m => m.Name, m => m.Word?.Hooks);
+        var all = hosts().ToList();
+        return all.Count > 0 && all.TrueForAll(h => words.GetValueOrDefault(h.Value)?.IsInstalled(driver) == true);
+    }
+}
+
+internal static partial class HookLog
+{
+    [LoggerMessage(520, LogLevel.Information, "{What}")]
+    public static partial void Done(ILogger log, string what);
+
+    [LoggerMessage(521, LogLevel.Warning, "{What}")]
+    public static partial void Trouble(ILogger log, string what);
+}

@@ -1,0 +1,102 @@
+using ActorHa.Core;
+
+namespace ActorHa.Agent.Quorum;
+
+/// <summary>
+/// What the mind knows, for those who only look: the local interface, the beat, the tests. One writer (Quorum), many readers.
+/// </summary>
+public sealed class ClusterReadModel
+{
+    /// <summary>Entries kept for the history; older ones are in the journal.</summary>
+    public const int EntriesKept = 1000;
+
+    private const int TimesKept = 20_000;
+    private readonly Lock _door = new();
+    private readonly Queue<LearnedEntry> _entries = new();
+    private readonly Dictionary<long, DateTimeOffset> _when = [];
+    private readonly Dictionary<long, JournalEntry> _recalled = [];
+    private long _newest;
+    private Snapshot? _now;
+
+    /// <summary>Newest picture; null until the journal was read.</summary>
+    public Snapshot? Now => Volatile.Read(ref _now);
+
+    /// <summary>A new picture.</summary>
+    public void Show(Snapshot snapshot) => Volatile.Write(ref _now, snapshot);
+
+    /// <summary>Keeps an entry.</summary>
+    public void Keep(JournalEntry entry, DateTimeOffset learned)
+    {
+        lock (_door)
+        {
+            // The mind has gone on from its copy: what it had read until then is no part of the newest.
+            if (entry.Index > _newest + 1) _entries.Clear();
+            _newest = entry.Index;
+            _entries.Enqueue(new LearnedEntry(Light(entry), learned));
+            _when[entry.Index] = entry.When;
+            if (_entries.Count > EntriesKept) _entries.Dequeue();
+            if (_when.Count > TimesKept) foreach (var old in _when.Keys.Where(i => i < entry.Index - (TimesKept / 2)).ToList()) _when.Remove(old);
+        }
+    }
+
+    /// <summary>A thousand configurations of a megabyte each would not fit into the agent's heap; history tells their digests.</summary>
+    private static JournalEntry Light(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
+        : entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? c with { Text = "", Config = ClusterConfig.None } : e)] };
+
+    /// <summary>Entries behind an index, or the newest; rising.</summary>
+    public IReadOnlyList<LearnedEntry> Entries(long? after, int limit)
+    {
+        lock (_door) return after is { } a ? [.. _entries.Where(e => e.Entry.Index > a).Take(limit)] : [.. _entries.TakeLast(limit)];
+    }
+
+    /// <summary>
+    /// Older entries of which people will ask, those that the state speaks of, in the place of all that were given before.
+    /// </summary>
+    public void Recall(IEnumerable<JournalEntry> entries)
+    {
+        var known = entries.Select(Light).ToList();
+        lock (_door)
+        {
+            _recalled.Clear();
+            foreach (var entry in known) _recalled[entry.Index] = entry;
+        }
+    }
+
+    /// <summary>One entry; null where it is not at hand.</summary>
+    public JournalEntry? Find(long index)
+    {
+        lock (_door) return _entries.FirstOrDefault(e => e.Entry.Index == index)?.Entry ?? _recalled.GetValueOrDefault(index);
+    }
+
+    /// <summary>What the newest event says of which that question has an answer; null where none has.</summary>
+    public string? Newest(Func<Event, string?> question)
+    {
+        lock (_door)
+        {
+            var events = _entries.Reverse().SelectMany(e => Enumerable.Reverse(e.Entry.Events));
+            return events.Select(question).FirstOrDefault(answer => answer is not null);
+        }
+    }
+
+    /// <summary>When an entry was written, by its writer's clock.</summary>
+    public DateTimeOffset? When(long index)
+    {
+        lock (_door) return _when.TryGetValue(index, out var at) ? at : _recalled.GetValueOrDefault(index)?.When;
+    }
+
+    /// <summary>When that maintenance ends by itself; null = never, or beyond the calendar, as journals of 0.1.0 may say.</summary>
+    /// <param name="maintenance">Hands off.</param>
+    /// <param name="otherwise">Taken for its beginning where its entry is not at hand; null = then nobody knows.</param>
+    public DateTimeOffset? EndOf(Maintenance maintenance, DateTimeOffset? otherwise = null)
+    {
+        if (maintenance.For is not { } time) return null;
+        if ((When(maintenance.Index) ?? otherwise) is not { } began) return null;
+        return time < DateTimeOffset.MaxValue - began ? began + time : null;
+    }
+}
+
+/// <summary>An entry, and when this member learned that it is committed (its own wall clock, for people).</summary>
+public sealed record LearnedEntry(JournalEntry Entry, DateTimeOffset Learned);
+
+/// <summary>A picture of the mind.</summary>
+public sealed record Snapshot(ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);

@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Vms;
+
+/// <summary>
+/// Guests of this host that stand still while their processes live: somebody has paused them, their hypervisor has stopped them, they
+/// panicked, or wait for their disk. The cluster takes them for running, and starts nothing anew: people must know.
+/// </summary>
+/// <param name="host">This host: the other members show its alarms, too.</param>
+/// <param name="time">The clock; null = the system's.</param>
+public sealed class GuestStateMonitor(MemberName host, TimeProvider? time = null)
+{
+    /// <summary>Snapshots, backups and migrations pause a guest for seconds.</summary>
+    private static readonly TimeSpan LongPause = TimeSpan.FromMinutes(1);
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
+    private readonly ConcurrentDictionary<VmName, Standstill> _stand = new();
+
+    /// <summary>What needs a person.</summary>
+    public IEnumerable<AlarmDto> Alarms =>
+        _stand.ToArray().Where(vm => IsAlarming(vm.Value)).OrderBy(vm => vm.Key).Select(vm => AlarmOf(vm.Value.Notice));
+
+    /// <summary>The VMs whose guests are paused, for whatever reason and however briefly.</summary>
+    public IEnumerable<VmName> Paused => _stand.Where(vm => vm.Value.Notice.Kind != VmNoticeKind.GuestPanicked).Select(vm => vm.Key);
+
+    /// <summary>The hypervisor has noticed something.</summary>
+    public void Hear(VmNotice notice)
+    {
+        switch (notice.Kind)
+        {
+            case VmNoticeKind.Stopped or VmNoticeKind.GuestPanicked or VmNoticeKind.Paused:
+                var isSame = _stand.TryGetValue(notice.Vm, out var before) && before.Notice.Pid == notice.Pid;
+                _stand[notice.Vm] = new Standstill(notice, isSame ? before!.Since : _time.GetTimestamp());
+                break;
+            case VmNoticeKind.Resumed or VmNoticeKind.Exited or VmNoticeKind.GuestShutdown:
+                _stand.TryRemove(notice.Vm, out _);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// These are all that run here. Who ended by our own order is told by no notice, and may have been started anew since the last search.
+    /// </summary>
+    public void Found(IEnumerable<FoundVm> running)
+    {
+        var there = running.Select(found => (found.Vm, found.Pid)).ToHashSet();
+        foreach (var gone in _stand.Where(vm => !there.Contains((vm.Key, vm.Value.Notice.Pid)))) _stand.TryRemove(gone);
+    }
+
+    private bool IsAlarming(Standstill guest) => guest.Notice.Kind != VmNoticeKind.Paused || _time.GetElapsedTime(guest.Since) >= LongPause;
+
+    private AlarmDto AlarmOf(VmNotice notice) => new("guest-stands-still", notice.Kind == VmNoticeKind.Paused
+        ? $"{notice.Vm} has been paused on {host} for more than a minute: {notice.Detail}"
+        : $"{notice.Vm} runs on {host}, and its guest stands still: {notice.Detail}");
+
+    private sealed record Standstill(VmNotice Notice, long Since);
+}

@@ -1,0 +1,112 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Watching;
+
+/// <summary>
+/// What is wrong with a member's own machine, told to all others with its pulses: they stand beside the journal, also where the members
+/// form no cluster among themselves, and nothing is decided by them.
+/// </summary>
+/// <param name="self">This member.</param>
+/// <param name="own">What it finds wrong with its machine.</param>
+/// <param name="time">The clock.</param>
+public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto>> own, TimeProvider time)
+{
+    private const int Most = 8;
+    private const int Longest = 400;
+    private const int MostPaused = 100;
+
+    /// <summary>A member's pulse stays when it dies; then others tell of it.</summary>
+    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _door = new();
+    private readonly Dictionary<MemberName, Note> _heard = [];
+
+    /// <summary>What is wrong with the machines of the other members that pulse.</summary>
+    public IReadOnlyList<AlarmDto> Alarms
+    {
+        get
+        {
+            lock (_door)
+            {
+                var others = _heard.Where(n => time.GetElapsedTime(n.Value.At) < Fresh).OrderBy(n => n.Key);
+                return [.. others.SelectMany(n => n.Value.Alarms)];
+            }
+        }
+    }
+
+    /// <summary>The VMs whose guests are paused on this member.</summary>
+    public Func<IEnumerable<VmName>> PausedHere { get; init; } = () => [];
+
+    /// <summary>Whether a host says that this VM's guest is paused there.</summary>
+    public bool IsPaused(MemberName host, VmName vm)
+    {
+        if (host == self) return PausedHere().Contains(vm);
+        lock (_door)
+            return _heard.TryGetValue(host, out var note) && time.GetElapsedTime(note.At) < Fresh && note.Paused.Contains(vm.Value);
+    }
+
+    /// <summary>A pulse: when it was sent, and what is wrong here.</summary>
+    public byte[] Write(Instant sent)
+    {
+        // Each kind of alarm gets a place before any gets a second.
+        var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
+        var notes = inTurn.Take(Most).Select(a => new Item(a.Name, PlainText.Short(a.Because, Longest), a.Since)).ToList();
+        if (PausedHere().Take(MostPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
+        var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
+        var pulse = new byte[sizeof(long) + text.Length];
+        BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
+        text.CopyTo(pulse, sizeof(long));
+        return pulse;
+    }
+
+    /// <summary>What tells one pulse of a member from the next.</summary>
+    public static string SignOf(ReadOnlyMemory<byte> pulse) => Convert.ToHexString(pulse.Span[..Math.Min(sizeof(long), pulse.Length)]);
+
+    /// <summary>The newest pulse of each member.</summary>
+    public void Read(IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> pulses)
+    {
+        lock (_door)
+        {
+            foreach (var (member, pulse) in pulses)
+            {
+                // Another machine of a member's name has its own alarm.
+                if (member == self || Namesakes.MemberOf(member) is not null) continue;
+                var sign = SignOf(pulse);
+                if (_heard.GetValueOrDefault(member)?.Sign != sign) _heard[member] = NoteOf(sign, Parse(pulse));
+            }
+        }
+    }
+
+    private Note NoteOf(string sign, List<Item> items)
+    {
+        var alarms = items.Where(n => n is { Name: not null, Because: not null }).Select(n => new AlarmDto(n.Name!, n.Because!, n.Since));
+        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)]);
+    }
+
+    /// <summary>What cannot be read says nothing: another version may have written it.</summary>
+    private static List<Item> Parse(ReadOnlyMemory<byte> pulse)
+    {
+        if (pulse.Length <= sizeof(long)) return [];
+        try
+        {
+            return [.. (JsonSerializer.Deserialize<List<Item?>>(pulse.Span[sizeof(long)..], ApiContract.Json) ?? []).OfType<Item>()];
+        }
+        catch (JsonException)
+        {
+            return [];
+        }
+    }
+
+    private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused);
+
+    /// <summary>An alarm, or the list of paused VMs: that has no name, so that members of earlier versions skip it.</summary>
+    private sealed record Item(
+        string? Name = null,
+        string? Because = null,
+        DateTimeOffset? Since = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null);
+}

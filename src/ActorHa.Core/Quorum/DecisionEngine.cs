@@ -1,0 +1,418 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>
+/// Quorum's logic: the member's one mind and the only door to the journal. One append at a time; an unknown outcome is
+/// settled before anything else is decided; effects follow from the committed state.
+/// </summary>
+public sealed partial class DecisionEngine
+{
+    private const int CommandsWaiting = 64;
+    private const int AppendsPerSecond = 40;
+    private const int OwnEntriesKept = 2048;
+    private static readonly TimeSpan BehindIsLoud = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Calm = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(25);
+
+    // What is known: the journal as far as it is read (how, is told in QuorumReading.cs), and what is heard and seen beside it.
+    private ClusterState _state = ClusterState.Empty;
+    private JournalHead _head = JournalHead.Empty;
+    private View _view;
+
+    /// <summary>When this mind turned last; null before the first time.</summary>
+    private Instant? _turned;
+
+    // The way into the journal: one entry at a time.
+
+    /// <summary>The entry that is on its way, or whose outcome is not known yet.</summary>
+    private Pending? _pending;
+
+    /// <summary>Entries that this process has made, and what their ids begin with: its own are known by that.</summary>
+    private long _entries;
+    private readonly string _idPrefix;
+
+    /// <summary>Entries made since this second began.</summary>
+    private int _inSecond;
+    private Instant _second;
+
+    // Whether a majority is there: writes that say nothing else are sent all the time.
+    private readonly Majority _majority = new();
+    private Instant _nextPulse;
+
+    /// <summary>One is on its way.</summary>
+    private bool _pulsing;
+
+    // What the others say of themselves.
+
+    /// <summary>Position of the newest entry that a member has seen that is heard now.</summary>
+    private long _newestHeard;
+
+    /// <summary>Since when that is newer than what is read here; null while it is not.</summary>
+    private Instant? _behindSince;
+
+    /// <summary>When the last member that was heard fell silent.</summary>
+    private Instant? _hearsNobodySince;
+
+    // What was told to those who act, so that they are told again only when it changes.
+    private ImmutableArray<Refusal> _refusals = [];
+    private Orders _orders = Orders.Nothing;
+
+    /// <summary>All that those orders followed from.</summary>
+    private (ClusterState State, ImmutableSortedSet<long> Own, bool Quorate) _orderedBy = (ClusterState.Empty, [], false);
+
+    /// <summary>Until when this host's watchdog may be fed, and the order that followed.</summary>
+    private WatchdogFeed _feed = WatchdogFeed.Empty;
+    private WatchdogOrder _watchdog = WatchdogOrder.Nothing;
+
+    /// <summary>A mind that has read nothing yet.</summary>
+    /// <param name="view">Who we are; its rest is formed by messages.</param>
+    /// <param name="seen">The highest head that this member ever saw (kept on its disk); null when it never saw one.</param>
+    public DecisionEngine(View view, JournalHead? seen)
+    {
+        (_view, _seen) = (view, seen);
+        (_nextPulse, _nextRead) = (view.Started, view.Started);
+        _idPrefix = $"{view.Self}/{view.Run}/";
+    }
+
+    /// <summary>Newest committed state that is known here.</summary>
+    public ClusterState State => _state;
+
+    /// <summary>Newest head that is known here.</summary>
+    public JournalHead Head => _head;
+
+    /// <summary>Position of the newest entry that this member ever saw; higher than what is known here where the journal was put back.</summary>
+    public long Newest => Math.Max(_head.Position, _seen?.Position ?? 0);
+
+    /// <summary>What is heard and seen.</summary>
+    public View View => _view;
+
+    /// <summary>Why nothing may be decided on this journal; null when it may.</summary>
+    public string? ReadOnly => _readOnly ?? _short;
+
+    /// <summary>The journal was read to its end once: entries that are learned from then on are news.</summary>
+    public bool HasRead => _loaded;
+
+    /// <summary>The refusals that stand.</summary>
+    public ImmutableArray<Refusal> Refusals => _refusals;
+
+    /// <summary>
+    /// When time alone calls for a turn; null before the first. While a host is asked for and not proven off yet its challenge and its
+    /// patience run; else what waits for the clock can wait a little, and whatever is news meanwhile is a turn as good.
+    /// </summary>
+    public Instant? NextTurn => _turned + (IsBusy ? Busy : Calm);
+
+    private bool IsBusy
+    {
+        get
+        {
+            foreach (var (_, host) in _state.EachHost())
+                if (host is { IsClosed: true, IsLiving: true }) return true;
+            return false;
+        }
+    }
+
+    /// <summary>Takes a message in.</summary>
+    /// <param name="message">What was heard.</param>
+    /// <param name="now">This member's monotonic clock.</param>
+    /// <param name="wall">Its wall clock, for the record only.</param>
+    /// <param name="waited">How long the message waited for us.</param>
+    public IReadOnlyList<QuorumEffect> Receive(QuorumMessage message, Instant now, DateTimeOffset wall, TimeSpan waited = default)
+    {
+        var todo = new List<QuorumEffect>();
+        message = InputSanitizer.Plain(message);
+        // Ticks come several times a second: no turn for so long, and it slept, whichever message wakes it.
+        if (waited > View.TooLate || now - _view.Now > View.TooLate) _view = _view with { LateAt = now };
+        // What was sent while it slept may be lost: it was deaf.
+        if (now - _view.Now > View.TooLate && _view.HearsSince is not null) _view = _view with { HearsSince = now };
+        // A later sign of life alone changes nothing that time would not change as well: it is kept, and thought about at the next turn.
+        var canWait = message is PeerSaid said && now < NextTurn && said.View.IsButLater(_view.Peer(said.Peer));
+        Hear(message, now, todo);
+        if (canWait) return todo;
+        var timers = _state.Config.Timers;
+        var quorate = _majority.IsQuorate(now, timers);
+        if (quorate && !_view.Quorate && MustListen(now)) _view = _view with { DeafEntries = _view.OwnEntries };
+        var missing = _majority.IsThere(now, timers) ? (Instant?)null : NotQuorateSince(now);
+        _view = _view with { Now = now, Quorate = quorate, NotQuorateSince = missing };
+        Beat(now, todo);
+        Think(now, wall, todo);
+        Hold(todo);
+        _turned = now;
+        return todo;
+    }
+
+    private Instant NotQuorateSince(Instant now) =>
+        _view.NotQuorateSince is { } noticed ? _majority.MissingSince(noticed, _state.Config.Timers) : now;
+
+    private void Hear(QuorumMessage message, Instant now, List<QuorumEffect> todo)
+    {
+        switch (message)
+        {
+            // A watcher that has not learned of the newest join yet speaks of the life before (found by the simulation).
+            case PeerSaid { View.Life: { } life } old when life != BootKeys.Of(_state.Host(old.Peer).Boot): break;
+            case PeerSaid p:
+                Know(_view.Peers.SetItem(p.Peer, p.View), now);
+                if (p.View.IsHeard) ToldOf(JournalHead.LineOf(p.View.JournalPosition), now);
+                break;
+            case FencerSaid f: _view = _view with { Fencers = _view.Fencers.SetItem(f.Host, f.Report) }; break;
+            case ProtectionSaid p:
+                var proven = p.Protection.Ready ? p.Protection.At : _view.Protections.GetValueOrDefault(p.Host)?.ReadyAt;
+                _view = _view with { Protections = _view.Protections.SetItem(p.Host, p.Protection with { ReadyAt = proven }) };
+                break;
+            case VmSaid v: _view = _view with { Vms = _view.Vms.SetItem(v.Vm, v.Seen) }; break;
+            case VmsDescribed d:
+                // While a VM's driver changes both hypervisors may speak of it.
+                _view = _view with { Described = d.Vms.DistinctBy(vm => vm.Vm).ToImmutableSortedDictionary(vm => vm.Vm, vm => vm) };
+                break;
+            case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
+            case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;
+            case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
+            case StopBegun: _view = _view with { Stopping = true }; break;
+            case Commanded { Command: AcceptJournal } c:
+                Take(c, todo);
+                break;
+            case Commanded c when _commands.Count >= CommandsWaiting: todo.Add(new AnswerCommand(c.Ticket, false, "too many commands are waiting", 0)); break;
+            case Commanded c: _commands.Enqueue(c); break;
+            case JournalWoken: Read(todo); break;
+            case StateCopied c: Offer(c, todo); break;
+            case PulseSettled p:
+                _pulsing = false;
+                _view = _view with { Full = p.Full, NearlyFull = p.NearlyFull };
+                _view = _view with { VotersSay = p.Accepted ? "" : p.Detail };
+                if (p.Accepted) Accepted(p, todo);
+                if (p.Accepted) Meet(p, now);
+                if (p.Accepted && _readOnly is null) _feed = _feed.Pulsed(p.Sent, p.Head, _head);
+                break;
+            case TailFailed:
+                _reading = false;
+                // Whatever was asked for meanwhile is asked again at the next re-read; an unknown append at the next tick.
+                break;
+            case TailRead t:
+                _reading = false;
+                Learn(t, now, todo);
+                break;
+            case AppendSettled a: Settle(a, now, todo); break;
+        }
+    }
+
+    private void Know(ImmutableSortedDictionary<MemberName, PeerView> peers, Instant now)
+    {
+        var hears = false;
+        _newestHeard = 0;
+        foreach (var (_, peer) in peers)
+        {
+            if (!peer.IsHeard) continue;
+            (hears, _newestHeard) = (true, Math.Max(_newestHeard, peer.JournalPosition));
+        }
+        if (!hears && _view.HearsSince is not null) _hearsNobodySince = now;
+        var wasCutOff = hears && _view.HearsSince is null && now - _hearsNobodySince >= _state.Config.Timers.SuspectAfter;
+        _view = _view with { Peers = peers, HearsSince = hears ? _view.HearsSince ?? now : null, CutOffUntil = wasCutOff ? now : _view.CutOffUntil };
+    }
+
+    /// <summary>Pulses and re-reads go on whatever else happens; a watch may be silent for ever.</summary>
+    private void Beat(Instant now, List<QuorumEffect> todo)
+    {
+        if (!_pulsing && now >= _nextPulse)
+        {
+            (_pulsing, _nextPulse) = (true, now + _state.Config.Timers.Pulse);
+            todo.Add(Pulse(now));
+        }
+        if (now >= _nextRead || _readAgain) Read(todo);
+        if (_pending is { Unknown: true }) Read(todo);
+    }
+
+    /// <summary>A majority took it.</summary>
+    private void Accepted(PulseSettled pulse, List<QuorumEffect> todo)
+    {
+        if (pulse.Head is not { } head || head.Position <= _head.Position)
+        {
+            _majority.Took(pulse.Sent);
+            return;
+        }
+        _majority.TookAhead(pulse.Sent, head);
+        ToldOf(head.Lineage, pulse.Sent);
+        Read(todo);
+    }
+
+    /// <summary>Somebody knows of this line of the journal.</summary>
+    private void ToldOf(long line, Instant at)
+    {
+        if (_loaded && line > _head.Lineage) _majority.ToldOf(line, at);
+    }
+
+    private void Settle(AppendSettled a, Instant now, List<QuorumEffect> todo)
+    {
+        if (_pending is not { } p) return;
+        switch (a.Fate)
+        {
+            case AppendFate.Committed:
+                _pending = null;
+                _majority.Took(p.Sent);
+                // Entries of two lines may have the same index: what was committed in a line that is lost is no permission in this one.
+                if (p.Found || p.Entry.Index > _state.Index) Permit(p.Entry.Index, now);
+                if (p.Entry.Index == _state.Index + 1) Fold(p.Entry, p.Bytes, now, todo, ReferenceEquals(p.Before, _state) ? p.After : null);
+                if (_readOnly is null && p.Entry.Index <= _state.Index) _feed = _feed.Appended(p.FirstSent);
+                Answer(p, true, todo);
+                break;
+            case AppendFate.Conflict:
+                // The loser re-reads and re-decides, and usually finds nothing left to do. What won the race may be its own
+                // entry, by an attempt that nobody answered: it is looked for before a command is decided anew.
+                _pending = p with { Lost = true };
+                Read(todo);
+                break;
+            case AppendFate.Unknown:
+                if (a.Full) _view = _view with { Full = true };
+                _pending = p with { Unknown = true };
+                Read(todo);
+                break;
+        }
+    }
+
+    private void Permit(long index, Instant now)
+    {
+        _view = _view with { OwnEntries = Trim(_view.OwnEntries).Add(index) };
+        if (MustListen(now)) _view = _view with { DeafEntries = Trim(_view.DeafEntries).Add(index) };
+    }
+
+    /// <summary>What was decided is carried out as links heal (found by the simulation), or as we wake: before anybody could say that the target lives.</summary>
+    private bool MustListen(Instant now) => !_view.HasHeardFor(_state.Config.Timers.SuspectAfter, now) || _view.IsLate(_state.Config.Timers, now);
+
+    private void Think(Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
+    {
+        if (Accept() is { } accepted) { AppendOrAnswer(accepted, now, wall, todo); return; }
+        if (ReadOnly is { } why) { Refuse([new(_view.Self.Value, $"read-only: {why}", _distrusted)], todo); AnswerAll(why, todo); }
+        else if (!_loaded) Refuse([new(_view.Self.Value, "the journal is not read yet")], todo);
+        else Decide(now, wall, todo);
+        if (_loaded) Order(todo);
+    }
+
+    private void Decide(Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
+    {
+        var behind = _view.Quorate && IsBehind(now, todo);
+        if (_pending is null && !behind && NextCommand(todo) is { } next) Append(next.Decision, next.Command, now, wall, todo);
+        // A command that had to wait for the bound keeps its loud refusal: the decider is asked at the next turn.
+        else if (_pending is null && !behind)
+        {
+            var findings = ClusterDecider.Decide(_state, _view);
+            // A round that acts stops at its rule: only a round that found nothing to do knows all refusals.
+            if (findings.Next is { } decision) Append(decision, null, now, wall, todo);
+            else Refuse(now - _goneSince > _state.Config.Timers.Reread * 2 ? findings.Refusals.Add(Gone()) : findings.Refusals, todo);
+        }
+        else if (!_view.Quorate)
+        {
+            // The answer that is waited for may be lost with the majority (found by the simulation): what needs none goes on, and it is said.
+            if (NextCommand(todo) is { } waits) Requeue(waits.Command, todo);
+            Refuse(ClusterDecider.Decide(_state, _view).Refusals, todo);
+        }
+    }
+
+    private void Order(List<QuorumEffect> todo)
+    {
+        // What it cannot read may have ended what it permitted itself: nothing of that goes on (found by the simulation). A life that is over still ends.
+        if (_readOnly is not null) _view = _view with { OwnEntries = [], OnWithoutQuorum = _view.OnWithoutQuorum.Clear() };
+        // Orders follow from the state, the own entries and quorum alone, but for those to switch on.
+        var byTheClock = Orders.GoByTheClock(_state, _view);
+        var isAsBefore = ReferenceEquals(_orderedBy.State, _state)
+            && ReferenceEquals(_orderedBy.Own, _view.OwnEntries)
+            && _orderedBy.Quorate == _view.Quorate;
+        if (isAsBefore && !byTheClock) return;
+        _orderedBy = byTheClock ? (ClusterState.Empty, [], false) : (_state, _view.OwnEntries, _view.Quorate);
+        var orders = Orders.Of(_state, _view);
+        if (Same(orders, _orders)) return;
+        _orders = orders;
+        todo.Add(new Obey(orders));
+    }
+
+    /// <summary>
+    /// A member that is heard has seen a newer entry. What is appended now would lose the race; where it would not, the journal
+    /// was put back to a past that this member, away at that time, takes for the present: a VM may run by an entry it lacks.
+    /// For the same reason an agent that has just started first hears what others have seen.
+    /// </summary>
+    private bool IsBehind(Instant now, List<QuorumEffect> todo)
+    {
+        if (now - _view.Started < _state.Config.Timers.Beat * 3 && _state.Config.Hosts.Keys.Concat(_state.Config.Witnesses).Any(m => m != _view.Self && !_view.Peer(m).EverHeard)) return true;
+        if (_newestHeard <= _head.Position) { _behindSince = null; return false; }
+        if (_behindSince is null) Read(todo);
+        _behindSince ??= now;
+        if (now - _behindSince < BehindIsLoud) return true;
+        var who = _view.Peers.First(p => p.Value.IsHeard && p.Value.JournalPosition == _newestHeard).Key;
+        var why = $"{who} has seen entry {JournalHead.Name(_newestHeard)}, the journal as {_view.Self} reads it ends at {JournalHead.Name(_head.Position)}: nothing is decided on it";
+        Refuse([new(_view.Self.Value, $"read-only: {why}", AlarmPage.ReadOnly)], todo);
+        AnswerAll(why, todo);
+        return true;
+    }
+
+    private void Hold(List<QuorumEffect> todo)
+    {
+        // Before the journal is read nothing is known; a timer that an earlier agent left running runs on.
+        if (!_loaded || !_view.IsHost) return;
+        var order = _feed.Order(_state, _view, _pending?.Entry.Events.OfType<WatchdogArmed>().FirstOrDefault()).After(_watchdog);
+        if (order == _watchdog) return;
+        _watchdog = order;
+        _view = _view with { Watchdog = order.Believe(_view.Watchdog) };
+        todo.Insert(0, new HoldWatchdog(order));
+    }
+
+    private void Append(Decision d, Commanded? command, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
+    {
+        // A rule that records what does not change its own condition would fill the journal: a bound, and a loud one.
+        if (now - _second > TimeSpan.FromSeconds(1)) (_second, _inSecond) = (now, 0);
+        if (++_inSecond > AppendsPerSecond)
+        {
+            var loud = $"{AppendsPerSecond} entries in a second: rule \"{d.Rule}\" waits";
+            Refuse([new(_view.Self.Value, loud, AlarmPage.ManyEntries)], todo);
+            if (command is not null) Requeue(command, todo);
+            return;
+        }
+        var index = _state.Index + 1;
+        var after = _state.Evolve(d.Events, index);
+        var lineage = d.Events.Any(e => e is JournalRestored) ? NextLine() : _head.Lineage;
+        var because = Readers.Because(PlainText.Short(d.Because, InputSanitizer.MostSentence), _state, after);
+        var entry = new JournalEntry(
+            lineage, index, _idPrefix + ++_entries, _view.Self, wall,
+            d.Rule, because, InputSanitizer.Plain(d.Evidence), _head.Hash, JournalCodec.Hash(after), d.Events);
+        if (Invariants.Breach(_state, entry, after) is { } breach) throw new InvariantException($"rule \"{d.Rule}\" would break an invariant: {breach} ({d.Because})");
+        var bytes = JournalCodec.Encode(entry);
+        if (bytes.Length > JournalCodec.MostBytes)
+        {
+            var large = $"an entry of {bytes.Length} bytes: the journal takes {JournalCodec.MostBytes} at most";
+            if (command is null) Refuse([new(_view.Self.Value, $"rule \"{d.Rule}\" makes {large}", AlarmPage.EntryTooLarge)], todo);
+            else todo.Add(new AnswerCommand(command.Ticket, false, $"this makes {large}", 0));
+            return;
+        }
+        var next = new JournalHead(lineage, index, JournalCodec.Hash(bytes));
+        var stamps = d.Events.OfType<FenceSwitching>().Select(e => e.Host).ToImmutableArray();
+        _pending = new Pending(entry, bytes, _state, after, _head, next, stamps, command, now, now, false, false, false);
+        todo.Add(new SendAppend(_head, next, bytes, stamps));
+    }
+
+    private void Refuse(ImmutableArray<Refusal> refusals, List<QuorumEffect> todo)
+    {
+        if (refusals.SequenceEqual(_refusals)) return;
+        _refusals = refusals;
+        todo.Add(new RefusalsChanged(refusals));
+    }
+
+    private static ImmutableSortedSet<long> Trim(ImmutableSortedSet<long> own) => own.Count < OwnEntriesKept ? own : [.. own.Skip(OwnEntriesKept / 2)];
+
+    private static bool Same(Orders a, Orders b) => a.KillAll == b.KillAll && a.Vms.SequenceEqual(b.Vms) && a.Fences.SequenceEqual(b.Fences);
+
+    private sealed record Pending(
+        JournalEntry Entry,
+        ReadOnlyMemory<byte> Bytes,
+        ClusterState Before,
+        ClusterState After,
+        JournalHead Expected,
+        JournalHead Next,
+        ImmutableArray<MemberName> Stamps,
+        Commanded? Command,
+        Instant Sent,
+        Instant FirstSent,
+        bool Unknown,
+        bool Lost,
+        bool Found)
+    {
+        /// <summary>How often it was sent again though it stands in the journal: for the answer.</summary>
+        public int Repeats { get; init; }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>
+/// What the world says comes into the mind as <see cref="PlainText"/>: each such text may end up in an entry, a refusal or a sentence, and
+/// one program that writes a megabyte must not keep all VMs of its host waiting.
+/// </summary>
+internal static class InputSanitizer
+{
+    /// <summary>Longest sentence of an entry: it may name many VMs.</summary>
+    public const int MostSentence = 10_000;
+
+    /// <summary>Most lines of evidence of an entry.</summary>
+    private const int MostEvidence = 64;
+
+    /// <summary>Evidence as an entry keeps it.</summary>
+    public static ImmutableArray<string> Plain(ImmutableArray<string> evidence)
+    {
+        if (evidence.Length <= MostEvidence && evidence.All(e => !IsOther(e, out _))) return evidence;
+        return [.. evidence.Take(MostEvidence).Select(e => PlainText.Short(e))];
+    }
+
+    /// <summary>The message, or where one of its texts is not as it should be, the same with that mended.</summary>
+    public static QuorumMessage Plain(QuorumMessage message) => message switch
+    {
+        VmSaid m => Plain(m),
+        VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
+            new VmsDescribed([.. m.Vms.Select(Plain)]),
+        LacksSaid m => new LacksSaid(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
+        WellSaid m when IsOther(m.Detail, out var text) => m with { Detail = text },
+        WatchdogSaid m when IsOther(m.Report.Detail, out var text) => m with { Report = m.Report with { Detail = text } },
+        PulseSettled m when IsOther(m.Detail, out var text) => m with { Detail = text },
+        PeerSaid m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
+        ProtectionSaid m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
+        FencerSaid m => Plain(m),
+        Commanded m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
+        _ => message,
+    };
+
+    private static VmSaid Plain(VmSaid m)
+    {
+        var seen = m.Seen;
+        if (IsOther(seen.Detail, out var text)) seen = seen with { Detail = text };
+        if (seen.Disks is { } disks && IsOther(disks.Unsettled, out text)) seen = seen with { Disks = disks with { Unsettled = text } };
+        return ReferenceEquals(seen, m.Seen) ? m : m with { Seen = seen };
+    }
+
+    private static VmDescription Plain(VmDescription vm) =>
+        vm with { Trouble = PlainText.Short(vm.Trouble), LocalDisk = vm.LocalDisk is { } local ? PlainText.Short(local) : null };
+
+    private static FencerSaid Plain(FencerSaid m)
+    {
+        var report = m.Report;
+        if (IsOther(report.Detail, out var text)) report = report with { Detail = text };
+        if (report.Proof is { } proof && proof.Says.Any(s => IsOther(s, out _)))
+            report = report with { Proof = proof with { Says = [.. proof.Says.Select(s => PlainText.Short(s))] } };
+        return ReferenceEquals(report, m.Report) ? m : m with { Report = report };
+    }
+
+    private static bool IsOther(string text, out string plain)
+    {
+        plain = PlainText.Short(text);
+        return !ReferenceEquals(plain, text);
+    }
+}

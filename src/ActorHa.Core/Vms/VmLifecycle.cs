@@ -1,0 +1,196 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// The VmSupervisor's logic for one VM on this host. It carries out each order once (a stop again, where what was said
+/// of it is lost), in the order of the journal, one at a time, and says what it sees. A finished job of an earlier order never ends the next one.
+/// </summary>
+public sealed class VmLifecycle(Instant started, TimeSpan retry)
+{
+    private VmOrder _order = VmOrder.Watch(Epoch.None);
+    private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not looked yet", started);
+    private bool _ordered;
+    private bool _known;
+    private long _started;
+    private long _stopped;
+    private long _busy;
+    private Instant _retryAt = started;
+
+    /// <summary>When a configuration brought the VM anew; and the newest one that a search has followed.</summary>
+    private Instant? _broughtAt;
+    private long _lookedSince;
+
+    /// <summary>When the cluster's newest search for the VM was learned of; the newest that was answered; whether a look is asked for.</summary>
+    private Instant? _searchAt;
+    private long _searchedSince;
+    private bool _isLooking;
+
+    /// <summary>The last process ended unobserved, or in a way that a migration ends: true until another one is started or found.</summary>
+    private bool _vanished;
+
+    /// <summary>A process was seen, and its end was not.</summary>
+    private bool _mayRun;
+
+    /// <summary>Starts in a row that were blocked.</summary>
+    private int _blocked;
+
+    /// <summary>The process that was seen running last, since the newest start; and what the hypervisor says of the VM's disks.</summary>
+    private (int Pid, Epoch? Epoch) _process;
+    private LiveDisks? _disks;
+
+    /// <summary>What is seen now.</summary>
+    public VmObservation Seen => _seen;
+
+    /// <summary>Takes a message in; returns what to do.</summary>
+    /// <param name="message">What was heard.</param>
+    /// <param name="now">This member's clock.</param>
+    /// <param name="disks">The VM's disks as the hypervisor knows them now: no end is reported without them.</param>
+    public IReadOnlyList<VmEffect> Receive(VmMessage message, Instant now, LiveDisks? disks = null)
+    {
+        var todo = new List<VmEffect>();
+        _disks = disks ?? _disks;
+        if (message is VmLooked or VmNotSeen) _isLooking = message is VmNotSeen;
+        switch (message)
+        {
+            case VmOrdered o:
+                if (_ordered && o.Order.Added > _order.Added) _broughtAt = now;
+                if (o.Order.Search > _order.Search) (_searchAt, _isLooking) = (now, false);
+                (_order, _ordered) = (o.Order, true);
+                break;
+            // A search that began before what is known now, or with it, tells nothing: it may have passed by. Nor does one from before us.
+            case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
+                if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
+                if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
+                Look(l, now, todo);
+                // That it was looked for is news, also where nothing has changed.
+                See(_seen, todo);
+                break;
+            case VmNotSeen n when _busy == 0:
+                // What was started is not forgotten while the hypervisor is silent.
+                See(new(VmCondition.Unknown, Started ? _seen.Epoch : null, Started ? _seen.Order : 0, 0, n.Why, now), todo);
+                break;
+            case VmStarted a:
+                _blocked = a.IsBlocked ? _blocked + 1 : 0;
+                See(a.Started
+                    ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
+                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now) { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
+                _busy = 0;
+                break;
+            case VmStopped s:
+                _vanished |= s.MayHaveMoved;
+                _mayRun &= !s.Drained;
+                _blocked = 0;
+                if (s.Drained) _stopped = _busy;
+                else _retryAt = now + retry;
+                See(s.Drained
+                    ? new(VmCondition.Absent, null, _busy, 0, s.Detail, now)
+                    : new(VmCondition.Unknown, _seen.Epoch, _busy, _seen.Pid, $"could not be stopped: {s.Detail}", now), todo);
+                _busy = 0;
+                break;
+            case VmEnded e when _seen.Condition == VmCondition.Running && e.Pid == _seen.Pid:
+                (_vanished, _mayRun) = (e.MayHaveMoved, false);
+                See(new(e.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended, _seen.Epoch, _seen.Order, 0, e.Detail, now), todo);
+                break;
+        }
+        Work(now, todo);
+        if (disks is not null) See(_seen, todo);
+        if (_order.Search > _searchedSince && _busy == 0 && !_isLooking)
+        {
+            _isLooking = true;
+            todo.Add(new LookForVm());
+        }
+        return todo;
+    }
+
+    private void Work(Instant now, List<VmEffect> todo)
+    {
+        if (_busy != 0) return;
+        switch (_order.Mode)
+        {
+            // Its end was overtaken by what was found instead, a copy without permission, and that is gone (found by the simulation).
+            case VmMode.Start when _order.Index <= _started && _seen.Condition == VmCondition.Absent:
+                See(new(VmCondition.StartFailed, _order.Epoch, _order.Index, 0, "nothing came of its start", now), todo);
+                break;
+            case VmMode.Start when _order.Index <= _started || _seen.Condition == VmCondition.Unknown:
+                break;
+            case VmMode.Start when _seen.Condition == VmCondition.Running:
+                // Of this epoch: adopted, the order is fulfilled. Of another: it is a stray, and the start waits for its end.
+                // Its end is then the end of this order, also when it was not yet confirmed active: else nobody would act on it.
+                if (_seen.Epoch == _order.Epoch)
+                {
+                    _started = _order.Index;
+                    See(_seen with { Order = _order.Index }, todo);
+                }
+                break;
+            case VmMode.Start:
+                (_busy, _started) = (_order.Index, _order.Index);
+                (_process, _vanished) = (default, false);
+                See(new(VmCondition.Starting, _order.Epoch, _order.Index, 0, "being started", now), todo);
+                todo.Add(new StartVm(_order.Epoch, _order.Definition)
+                {
+                    Driver = _order.Driver,
+                    Records = _order.Records,
+                    ClearHosts = _order.ClearHosts,
+                });
+                break;
+            case VmMode.Stop or VmMode.StopStray when IsStopped:
+                break;
+            case VmMode.Stop or VmMode.StopStray when now >= _retryAt:
+                _busy = _order.Index;
+                See(new(VmCondition.Stopping, _seen.Epoch, _order.Index, _seen.Pid, "being stopped", now), todo);
+                todo.Add(new StopVm(_order.Mode == VmMode.Stop ? _order.Grace : TimeSpan.Zero));
+                break;
+            case VmMode.Stop or VmMode.StopStray:
+                todo.Add(new WakeVm(_retryAt - now));
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Whether the order to stop is carried out, and can be seen to be (found by the simulation): where the hypervisor was silent since, or
+    /// something has come and ended, nothing says any more that it was drained. Stopping it once more is soon done.
+    /// </summary>
+    private bool IsStopped => _order.Index <= _stopped && _seen.Condition switch
+    {
+        VmCondition.Absent => _seen.Order == _order.Index,
+        // A copy has an entry of its own before it is stopped. What bears the mark of the ownership, migrated away and back, is what was ordered to stop.
+        VmCondition.Running => _order.Mode == VmMode.StopStray || _seen.Epoch != _order.Epoch,
+        VmCondition.Unknown => true,
+        _ => false,
+    };
+
+    private void Look(VmLooked l, Instant now, List<VmEffect> todo)
+    {
+        var running = _seen.Condition == VmCondition.Running;
+        // Nobody has told us how it ended.
+        if (l.Pid is null && _mayRun) _vanished = true;
+        _mayRun &= l.Pid is not null;
+        if (l.Pid is { } pid)
+        {
+            // It has come since the newest stop was carried out: who ordered that knows by its number that this is another one.
+            if (!running || pid != _seen.Pid || l.Epoch != _seen.Epoch) See(new(VmCondition.Running, l.Epoch, running || Started ? _seen.Order : _stopped, pid, "found", now), todo);
+        }
+        else if (running) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
+        else if (_seen.Condition == VmCondition.Unknown && Started) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
+        else if (_seen.Condition == VmCondition.Unknown) See(new(VmCondition.Absent, null, 0, 0, "", now), todo);
+    }
+
+    /// <summary>What is seen reports on the newest start.</summary>
+    private bool Started => _seen.Order != 0 && _seen.Order == _started;
+
+    private void See(VmObservation seen, List<VmEffect> todo)
+    {
+        if (seen.Condition == VmCondition.Running) (_process, _vanished, _mayRun) = ((seen.Pid, seen.Epoch), false, true);
+        var disks = _disks?.Pid == _process.Pid ? _disks : null;
+        seen = seen with
+        {
+            LookedSince = _lookedSince,
+            SearchedSince = _searchedSince,
+            MayHaveMoved = seen.MayHaveMoved || _vanished,
+            Disks = disks,
+            DisksEpoch = disks is null ? null : _process.Epoch,
+        };
+        if (seen with { Since = _seen.Since } == _seen) return;
+        (_seen, _known) = (seen, true);
+        todo.Add(new SayVm(seen));
+    }
+}

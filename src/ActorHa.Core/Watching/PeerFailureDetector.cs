@@ -1,0 +1,335 @@
+using ActorHa.Core.Wire;
+
+namespace ActorHa.Core;
+
+/// <summary>What a NodeWatcher hears about its peer.</summary>
+public abstract record WatchMessage;
+
+/// <summary>A valid beat of the peer itself.</summary>
+/// <param name="Boot">Key of its boot; see <see cref="BootKeys"/>.</param>
+/// <param name="Sequence">Its number; replays are already dropped.</param>
+/// <param name="MindAge">Age of its Quorum's last turn: a beating thread cannot hide a stuck agent.</param>
+/// <param name="Well">Its hypervisor answers and its storage takes writes.</param>
+/// <param name="ConfigNumber">Configuration that it decides by.</param>
+/// <param name="At">Kernel's receive time on our clock.</param>
+/// <param name="HeardUsAt">When it heard the beat of ours that it echoes, on our clock; null when it echoes none of this boot.</param>
+/// <param name="JournalPosition">The newest journal entry that it has seen, see <see cref="JournalHead.Position"/>.</param>
+public sealed record BeatHeard(
+    ulong Boot, long Sequence, TimeSpan MindAge, bool Well, long ConfigNumber, Instant At, Instant? HeardUsAt, long JournalPosition = 0)
+    : WatchMessage
+{
+    /// <summary>What a beat says that came at that time.</summary>
+    /// <param name="beat">The beat.</param>
+    /// <param name="at">When it came, on our clock.</param>
+    /// <param name="self">Who we are: what it says of us is the echo of our beats.</param>
+    /// <param name="boot">Key of our boot.</param>
+    public static BeatHeard Of(in Beat beat, Instant at, WireName self, ulong boot)
+    {
+        Instant? us = beat.TryFind(self, out var echo) && echo.BootPrefix == boot ? at - TimeSpan.FromMilliseconds(echo.AgeMs) : null;
+        var age = TimeSpan.FromMilliseconds(beat.MindAgeMs);
+        return new(WireIds.PrefixOf(beat.Boot), beat.Sequence, age, beat.IsWell, beat.ConfigNumber, at, us, beat.JournalPosition);
+    }
+}
+
+/// <summary>Another member heard the peer at first hand.</summary>
+public sealed record PeerSighted(MemberName By, ulong Boot, long Sequence, Instant At) : WatchMessage;
+
+/// <summary>The peer's power was read by a question asked at that time.</summary>
+public sealed record PowerAnswered(Instant Asked, PowerReading Reading) : WatchMessage;
+
+/// <summary>Another process of the host answered a question asked at that time, or did not.</summary>
+public sealed record ProbeAnswered(Instant Asked, bool Answers) : WatchMessage;
+
+/// <summary>The journal says which boot is the peer's newest life, and whether it is asked for.</summary>
+/// <param name="Boot">Key of its boot; 0 before it has joined.</param>
+/// <param name="Timers">Those in force.</param>
+/// <param name="Request">The open request against it.</param>
+/// <param name="IsHost">Whether the configuration in force calls it a host: one may make it so later. Null: as before.</param>
+public sealed record LifeKnown(ulong Boot, Timers Timers, Epoch? Request = null, bool? IsHost = null) : WatchMessage
+{
+    /// <summary>What the watcher of a peer is told when the state has changed.</summary>
+    public static LifeKnown Of(ClusterState s, MemberName peer)
+    {
+        var host = s.Host(peer);
+        return new(BootKeys.Of(host.Boot), s.Config.Timers, host.Request?.Number, s.Config.Hosts.ContainsKey(peer));
+    }
+}
+
+/// <summary>
+/// Something hints that the peer's power may have changed (a trap from its chassis): a reason to ask, never evidence.
+/// Whoever can forge it gains a bounded number of questions.
+/// </summary>
+public sealed record LookNow : WatchMessage;
+
+/// <summary>Time has passed.</summary>
+public sealed record WatchTick : WatchMessage;
+
+/// <summary>What a NodeWatcher asks for.</summary>
+[Flags]
+public enum WatchAsk
+{
+    /// <summary>Nothing.</summary>
+    None,
+
+    /// <summary>The peer's power.</summary>
+    Power = 1,
+
+    /// <summary>Whether another process of it answers.</summary>
+    Probe = 2,
+}
+
+/// <summary>What follows from a message.</summary>
+/// <param name="Ask">What to ask the world.</param>
+/// <param name="Seen">The view when anything in it changed: the Fencer must hear every sign of life.</param>
+/// <param name="News">The view when Quorum should know: a verdict, a reading, or signs of life a quarter second newer.</param>
+public readonly record struct WatchTurn(WatchAsk Ask, PeerView? Seen, PeerView? News);
+
+/// <summary>
+/// The NodeWatcher's logic: turns beats, sightings, answers and power into a verdict about one peer. It never decides.
+/// All time runs from the last valid sign of the peer's newest life; nothing restarts because somebody else took over.
+/// </summary>
+public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers timers, Instant started)
+{
+    private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan HintAgain = TimeSpan.FromSeconds(1);
+    // As long as three questions stay without one: it ends as the next is asked.
+    private static TimeSpan AnswerHolds => AskAgain * 3;
+
+    private bool _isHost = isHost;
+    private Timers _timers = timers;
+    private ulong _boot;
+    private long _sequence;
+    private Instant _lifeLearned = started;
+    private Instant? _heard;
+    private Instant? _hearsUs;
+    private Instant? _direct;
+    private Instant? _firstHeard;
+    private bool _well = true;
+    private TimeSpan _mindAge;
+    private long _config;
+    private long _journal;
+    private Epoch? _request;
+    private Instant? _askedPower;
+    private Instant? _askedProbe;
+    private Instant? _askedByHint;
+    private (Instant Asked, PowerReading Reading)? _power;
+    private (Instant Asked, bool Answers)? _probe;
+    private Instant? _answered;
+    private Instant? _reached;
+    private PeerView _seen = PeerView.Unheard;
+    private PeerView _said = PeerView.Unheard;
+
+    /// <summary>The peer.</summary>
+    public MemberName Peer => peer;
+
+    /// <summary>The newest view.</summary>
+    public PeerView View => _seen;
+
+    /// <summary>When time alone may change the view next, or makes a question due; whatever else does comes as a message.</summary>
+    public Instant NextLook(Instant now)
+    {
+        var next = now + AskAgain;
+        Sooner(LastSign + _timers.LookAfter);
+        Sooner(LastSign + (_timers.SuspectAfter - _timers.Challenge));
+        Sooner(_direct + _timers.SuspectAfter);
+        Sooner(_firstHeard + _timers.SuspectAfter);
+        Sooner(_askedPower + AskAgain);
+        Sooner(_askedProbe + AskAgain);
+        return next;
+
+        void Sooner(Instant? at)
+        {
+            if (at > now && at < next) next = at.Value;
+        }
+    }
+
+    /// <summary>Takes a message in.</summary>
+    public WatchTurn Receive(WatchMessage message, Instant now)
+    {
+        switch (message)
+        {
+            case BeatHeard beat: Hear(beat); break;
+            case PeerSighted sighting: Life(sighting.Boot, sighting.Sequence, sighting.At); break;
+            case PowerAnswered power when power.Asked.IsNewerThan(_power?.Asked): _power = (power.Asked, power.Reading); break;
+            case ProbeAnswered probe: Probed(probe); break;
+            case LifeKnown known: Learn(known, now); break;
+        }
+        var ask = Ask(now) | (message is LookNow ? Hinted(now) : WatchAsk.None);
+        var view = Judge(now);
+        var seen = view != _seen;
+        _seen = view;
+        var news = IsNews(view);
+        if (news) _said = view;
+        return new WatchTurn(ask, seen ? view : null, news ? view : null);
+    }
+
+    private void Hear(BeatHeard beat)
+    {
+        (_direct, _mindAge) = (beat.At, beat.MindAge);
+        // Only the newest life's echo counts: that of a boot which has not joined would make a true "off" about the
+        // life before look like a lie of the device. A stuck mind's counts: what echoes has power.
+        var isOfItsLife = !_isHost || _boot == 0 || beat.Boot == _boot;
+        if (isOfItsLife && beat.HeardUsAt is { } us && us.IsNewerThan(_hearsUs)) _hearsUs = us;
+        // A thread that beats cannot hide an agent that is stuck.
+        if (beat.MindAge > _timers.MindTimeout) return;
+        if (Life(beat.Boot, beat.Sequence, beat.At)) (_well, _config, _journal) = (beat.Well, beat.ConfigNumber, beat.JournalPosition);
+    }
+
+    private void Probed(ProbeAnswered probe)
+    {
+        if (probe.Answers && probe.Asked.IsNewerThan(_answered))
+        {
+            if (WasOutOfReach(probe.Asked)) _reached = probe.Asked;
+            _answered = probe.Asked;
+        }
+        if (probe.Asked.IsNewerThan(_probe?.Asked)) _probe = (probe.Asked, probe.Answers);
+    }
+
+    /// <summary>Whether it was out of reach until it answered this question.</summary>
+    private bool WasOutOfReach(Instant asked)
+    {
+        var before = _answered > LastSign ? _answered.Value : LastSign;
+        if (asked - before < _timers.SuspectAfter) return false;
+        // Asked in vain until just now: who slept, and asked nothing, knows nothing of its reach.
+        return _probe is { Answers: false } lost
+            && lost.Asked > before
+            && asked - lost.Asked < _timers.SuspectAfter;
+    }
+
+    private void Learn(LifeKnown known, Instant now)
+    {
+        (_timers, _isHost) = (known.Timers, known.IsHost ?? _isHost);
+        // Whom somebody wants to fence is looked at at once: where its agent is away, another's answer is all that speaks for it.
+        if (known.Request is { } request && request != _request) _askedProbe = null;
+        _request = known.Request;
+        if (known.Boot == _boot || !_isHost) return;
+        // What was heard before is about another life.
+        (_boot, _sequence, _lifeLearned) = (known.Boot, 0, now);
+        (_heard, _firstHeard, _hearsUs, _reached) = (null, null, null, null);
+    }
+
+    /// <summary>Whether Quorum should know. Each beat moves the times; the mind need not turn for each.</summary>
+    private bool IsNews(PeerView view)
+    {
+        if (!view.IsButLater(_said)) return true;
+        // What speaks for a host that is asked for is said at once.
+        if (_request is not null && view.AnsweredAt is { } answered && answered.IsNewerThan(_said.AnsweredAt)) return true;
+        return IsMuchNewer(view.HeardAt, _said.HeardAt)
+            || IsMuchNewer(view.HearsUs, _said.HearsUs)
+            || IsMuchNewer(view.AnsweredAt, _said.AnsweredAt);
+    }
+
+    private static bool IsMuchNewer(Instant? now, Instant? said) => now is { } n && !(said is { } s && n - s < TellAgain);
+
+    /// <summary>A sighting counts once: only a higher sequence of the newest life is news, direct or by another's word.</summary>
+    private bool Life(ulong boot, long sequence, Instant at)
+    {
+        // The witness joins nothing: any boot of it is its life.
+        if (!_isHost && boot != _boot) (_boot, _sequence) = (boot, 0);
+        if (boot != _boot || sequence <= _sequence) return false;
+        _sequence = sequence;
+        if (at.IsNewerThan(_heard)) _heard = at;
+        _firstHeard ??= at;
+        return true;
+    }
+
+    private bool Recent(Instant? at, Instant now) => at is { } a && now - a < _timers.SuspectAfter;
+
+    /// <summary>Its join is a sign of it as well: what was asked before is about the life before (found by the simulation).</summary>
+    private Instant LastSign => _heard ?? _lifeLearned;
+
+    private WatchAsk Ask(Instant now)
+    {
+        if (now - LastSign < _timers.LookAfter) return WatchAsk.None;
+        var ask = WatchAsk.None;
+        if (_isHost && Due(_askedPower, now)) (ask, _askedPower) = (ask | WatchAsk.Power, now);
+        if (Due(_askedProbe, now)) (ask, _askedProbe) = (ask | WatchAsk.Probe, now);
+        return ask;
+    }
+
+    /// <summary>
+    /// Asks at once, so that the answer is at hand when the gap has lasted for look-after: the rules of the verdict stay as
+    /// they are. Kept apart from what silence asks: a hint, which anybody may forge, must not postpone that.
+    /// </summary>
+    private WatchAsk Hinted(Instant now)
+    {
+        if (_askedByHint is { } before && now - before < HintAgain) return WatchAsk.None;
+        _askedByHint = now;
+        return _isHost ? WatchAsk.Power | WatchAsk.Probe : WatchAsk.Probe;
+    }
+
+    private bool Due(Instant? asked, Instant now) => asked is not { } a || a < LastSign || now - a >= AskAgain;
+
+    private PeerView Judge(Instant now)
+    {
+        // What was asked before its newest sign is about a time when it lived.
+        var power = _power is { } read && read.Asked > LastSign ? read.Reading : null;
+        var answers = _answered is { } answered && answered > LastSign && now - answered < AnswerHolds;
+        var asked = _probe is { } probe && probe.Asked > LastSign;
+        var verdict = Judge(now - LastSign, asked, answers, power?.Power);
+        return new PeerView
+        {
+            Verdict = verdict,
+            Evidence = Tell(verdict, asked, answers, power),
+            Life = _isHost ? _boot : null,
+            LifeLearned = _lifeLearned,
+            EverHeard = _heard is not null,
+            HeardAt = _heard,
+            HearsUs = _hearsUs,
+            AnsweredAt = _answered,
+            ReachedAt = _reached,
+            // While it boots another may hear it a moment before we do.
+            Direct = Recent(_direct, now) || Recent(_firstHeard, now),
+            Power = power?.Power ?? Power.Unknown,
+            ConfigNumber = _config,
+            JournalPosition = _journal,
+        };
+    }
+
+    /// <summary>The table of verdicts (docs/architecture.md).</summary>
+    /// <param name="silence">Time since its newest sign.</param>
+    /// <param name="asked">Whether a process of it was asked since.</param>
+    /// <param name="answers">Whether one has answered since.</param>
+    /// <param name="power">Its power, read since; null = not read.</param>
+    private Verdict Judge(TimeSpan silence, bool asked, bool answers, Power? power)
+    {
+        if (silence < _timers.LookAfter)
+        {
+            if (_heard is null) return Verdict.Unheard;
+            return _well ? Verdict.Alive : Verdict.Degraded;
+        }
+        if (answers)
+        {
+            // Off by a question asked after the answer: a host that is just booting was off a moment before.
+            var isDenied = power == Power.Off && _power!.Value.Asked >= _answered;
+            return isDenied ? Verdict.Contradiction : Verdict.AgentSilent;
+        }
+        if (!asked) return Verdict.Looking;
+        if (power == Power.Off) return Verdict.PoweredOff;
+        return silence >= _timers.SuspectAfter - _timers.Challenge ? Verdict.Silent : Verdict.Looking;
+    }
+
+    private string Tell(Verdict verdict, bool asked, bool answers, PowerReading? power)
+    {
+        if (verdict is Verdict.Alive or Verdict.Unheard or Verdict.Degraded)
+            return _mindAge > _timers.MindTimeout ? "its mind is stuck" : "";
+        var beats = _heard is null ? "never heard" : "silent";
+        var others = answers ? "its etcd member answers" : "no process of it answers";
+        var read = power is null ? "not read" : $"{power.Power} ({power.Detail})";
+        return $"{beats}; {(asked ? others : "asked")}; power {read}";
+    }
+}
+
+/// <summary>Short key of a boot id: what sightings carry.</summary>
+public static class BootKeys
+{
+    /// <summary>First 8 bytes (big-endian) of the boot id read as a UUID; 0 when it is none.</summary>
+    public static ulong Of(BootId boot)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        return Guid.TryParse(boot.Value, out var id) && id.TryWriteBytes(bytes, bigEndian: true, out _)
+            ? System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(bytes)
+            : 0;
+    }
+}

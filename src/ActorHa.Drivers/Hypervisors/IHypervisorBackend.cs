@@ -1,0 +1,117 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+/// <summary>
+/// What one hypervisor adds to the eyes of <see cref="HostHypervisor"/>: how its VMs are started, asked to shut down, and what it
+/// still holds of them afterwards. That a process is there or has ended, that it is killed and its disks are flushed, is the eyes' own
+/// business: it needs no daemon that may hang.
+/// </summary>
+/// <remarks>
+/// Orders for one VM come one after the other. A hypervisor's own daemon or program may hang: what waits for it has a thread of its own
+/// and an end (<see cref="DelegatedStart"/>), and delays its own VM alone.
+/// </remarks>
+internal interface IHypervisorBackend : IAsyncDisposable
+{
+    /// <summary>As <c>driver = …</c> in the configuration names it.</summary>
+    string Driver { get; }
+
+    /// <summary>Comes once, before all else.</summary>
+    void Begin(IVmProcessMonitor processes);
+
+    /// <summary>
+    /// The VMs of this driver that the cluster manages, with their definitions; again with each change. What is missing then was taken out
+    /// by people, and may still run.
+    /// </summary>
+    void Know(IReadOnlyDictionary<VmName, string> definitions)
+    {
+    }
+
+    /// <summary>See <see cref="IKnowsVms.Confirm"/>.</summary>
+    void Confirm(bool isCurrent)
+    {
+    }
+
+    /// <summary>The cluster's hosts, and whether the life of each is proven over: before any order, and with each change.</summary>
+    void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts)
+    {
+    }
+
+    /// <summary>
+    /// Whether a process is of this hypervisor's making; null where it is not. Else with what only the hypervisor knows: which VM that
+    /// is, and its epoch where the arguments do not say it. Reads small files at most: a start waits for it.
+    /// </summary>
+    VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments);
+
+    /// <summary>The VM of a process that shows no arguments any more because its main thread is dead: known by a pid file.</summary>
+    VmName? OwnerOf(int pid) => null;
+
+    /// <summary>Starts a VM that has no process on this host. Returns when it runs, or when nothing of this start is left.</summary>
+    /// <exception cref="IOException">It did not start; the message says why. So for the other exceptions of files and programs.</exception>
+    Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn);
+
+    /// <summary>Presses the guest's power button, no more: the eyes see the end. False where nobody can press it: it is killed.</summary>
+    Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel);
+
+    /// <summary>Why a process has ended, in QEMU's words (<c>guest-shutdown</c>), where the hypervisor was told; soon, or null.</summary>
+    Task<string?> WhyEndedAsync(VmProcess process) => Task.FromResult<string?>(null);
+
+    /// <summary>
+    /// Whether a process that has just ended may have done so because its VM was migrated; true where that cannot be told. A restart
+    /// waits for the answer: it comes within milliseconds.
+    /// </summary>
+    Task<bool> MayHaveMovedAsync(VmProcess process) => Task.FromResult(false);
+
+    /// <summary>
+    /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most before
+    /// it returns; what needs a daemon goes into the task, for which a stop waits only briefly.
+    /// </summary>
+    Task RefreshAsync(VmProcess process) => Task.CompletedTask;
+
+    /// <summary>See <see cref="IFollowsDisks.DisksOf"/>.</summary>
+    LiveDisks? DisksOf(VmName vm) => null;
+
+    /// <summary>
+    /// Clears away what the hypervisor holds of a VM whose process is gone. Null when that is done and no earlier start can take effect any
+    /// more, else why not: then the VM is not given up.
+    /// </summary>
+    Task<string?> SettleAsync(VmName vm, CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    /// <summary>
+    /// What the hypervisor's own configuration says of the VMs that it was told of; none where it has no configuration of its own. May
+    /// take its time: nothing waits for it.
+    /// </summary>
+    Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<VmDescription>>([]);
+
+    /// <summary>
+    /// What a VM lacks on this host to be started, by looking alone; empty where nothing can be seen. May be stuck: nothing waits for it.
+    /// </summary>
+    string Lacks(VmName vm, string definition) => "";
+
+    /// <summary>Small housekeeping for a VM that runs; with each search.</summary>
+    void KeepHouse(VmProcess process)
+    {
+    }
+}
+
+/// <summary>What hands may ask of the eyes.</summary>
+internal interface IVmProcessMonitor
+{
+    /// <summary>
+    /// Executes a program that becomes the VM's process: watched, and reaped, from its first instant. Null where it could not be watched;
+    /// then it was killed.
+    /// </summary>
+    WatchedVm? Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log);
+
+    /// <summary>The VM's process, whoever made it; null where there is none.</summary>
+    /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
+    Task<WatchedVm?> FindAsync(VmName vm, CancellationToken cancel);
+
+    /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
+    Task<bool> KillAsync(WatchedVm vm);
+
+    /// <summary>Tells what the hypervisor says of a running VM.</summary>
+    void Tell(VmName vm, VmNoticeKind kind, string detail);
+}

@@ -1,0 +1,306 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>
+/// VMs that libvirt makes, from the cluster's definition and without one of libvirt's own: where they have ended, the host knows nothing of
+/// them any more, and nobody starts them there by habit.
+/// </summary>
+internal sealed class LibvirtBackend : IHypervisorBackend
+{
+    /// <summary>
+    /// The daemon may still hold an order of an agent that has died. It read that before it answered this one, and begins it, to be seen by
+    /// all, well within this time.
+    /// </summary>
+    private static readonly TimeSpan Leftover = TimeSpan.FromSeconds(1);
+
+    private const string Silent = "libvirt does not answer (\"systemctl restart libvirtd\" leaves its VMs running)";
+
+    private static readonly TimeSpan Again = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+
+    private readonly LibvirtOptions _options;
+    private readonly MemberName _host;
+    private readonly Permits _permits;
+    private readonly LibvirtClient _line;
+    private readonly DomainIds _ids = new();
+    private readonly DomainDefinitionManager _keeper;
+    private readonly DomainFollower _follower;
+    private readonly DomainEnds _ends = new();
+    private readonly ConcurrentDictionary<VmName, bool> _ours = new();
+    private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string?>> _held = new();
+    private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
+    private IVmProcessMonitor _processes = null!;
+    private DelegatedStart _starts = null!;
+
+    /// <param name="options">What it must know of libvirt.</param>
+    /// <param name="host">This host's name.</param>
+    /// <param name="runtimeDirectory">Where this host's VMs have their folders.</param>
+    internal LibvirtBackend(LibvirtOptions options, MemberName host, string runtimeDirectory)
+    {
+        _options = options;
+        _host = host;
+        _permits = new Permits(runtimeDirectory);
+        _line = new LibvirtClient(options.Uri, Hear);
+        _follower = new DomainFollower(
+            new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, kind, why) => _processes.Tell(vm, kind, why)));
+        _keeper = new DomainDefinitionManager(options, host, _ids, _follower);
+        _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
+    }
+
+    /// <inheritdoc/>
+    public string Driver => "libvirt";
+
+    /// <inheritdoc/>
+    public void Begin(IVmProcessMonitor processes)
+    {
+        _processes = processes;
+        _starts = new DelegatedStart(processes, _options.StartPatience);
+    }
+
+    /// <inheritdoc/>
+    public void Know(IReadOnlyDictionary<VmName, string> definitions)
+    {
+        // One that has left may still run, and be stopped.
+        foreach (var vm in definitions.Keys) _ours[vm] = true;
+        _ids.Know(definitions);
+        _follower.Know(definitions);
+        _keeper.Know(definitions);
+    }
+
+    /// <inheritdoc/>
+    public void Confirm(bool isCurrent) => _keeper.Confirm(isCurrent);
+
+    /// <inheritdoc/>
+    public LiveDisks? DisksOf(VmName vm) => _follower.Of(vm)?.Disks;
+
+    /// <inheritdoc/>
+    public Task RefreshAsync(VmProcess process) => _follower.RefreshAsync(process);
+
+    /// <inheritdoc/>
+    public void KeepHouse(VmProcess process) => _follower.Poll(process);
+
+    /// <inheritdoc/>
+    public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
+    {
+        // libvirt's own line to QEMU, by the name that it gives to it in every process.
+        foreach (var argument in arguments)
+            if (argument.StartsWith("socket,id=charmonitor,", StringComparison.Ordinal))
+                return _ids.Claim(process, arguments) with { Driver = Driver };
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public VmName? OwnerOf(int pid)
+    {
+        if (!Directory.Exists(_options.RuntimeDirectory)) return null;
+        var number = pid.ToString(CultureInfo.InvariantCulture);
+        foreach (var file in Directory.EnumerateFiles(_options.RuntimeDirectory, "*.pid"))
+            if (ProcessTable.ReadFile(file) is { } text && System.Text.Encoding.UTF8.GetString(text).Trim() == number)
+                return _ids.VmOf(Path.GetFileNameWithoutExtension(file));
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    {
+        _ours[order.Vm] = true;
+        var xml = DomainText.ForStart(order.Definition, order.Vm, _host, order.Epoch);
+        var asked = Stopwatch.GetTimestamp();
+        var answer = await _starts.RunAsync(order, () => Create(order, xml, asked, mayGoOn), mayGoOn);
+        if (!answer.Started) return ImageLocks.Judge(answer);
+        // The guest runs: a failover does not wait for its records.
+        _ = _follower.RefreshAsync(new VmProcess(order.Vm, order.Epoch, answer.Pid, null, []));
+        return answer;
+    }
+
+    private string? Create(StartOrder order, string xml, long asked, CancellationToken mayGoOn) => _line.Ask(connection =>
+    {
+        // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
+        if (mayGoOn.IsCancellationRequested) return "the start was called off";
+        if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
+        _ends.Begin(order.Vm);
+        _follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
+        using var permit = _permits.Lay(Driver, order.Vm.Value, order.Epoch);
+        Create(connection, xml);
+        return (string?)null;
+    });
+
+    /// <summary>The VM has no process, but libvirt may still be clearing away what it had for the last one.</summary>
+    private void Create(LibvirtConnection connection, string xml)
+    {
+        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(Soon))
+        {
+            try
+            {
+                connection.Create(xml);
+                return;
+            }
+            catch (LibvirtException e) when (e.Code is LibvirtCalls.OperationInvalid or LibvirtCalls.OperationFailed)
+            {
+                // "Already active", "already being removed". The codes mean other things as well, which do not pass.
+                if (Stopwatch.GetElapsedTime(since) >= _options.Patience) throw;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
+    {
+        while (true)
+        {
+            var name = vm.Process.Id ?? vm.Process.Vm.Value;
+            if (await LibvirtClient.OnThread(() => Press(name, cancel)).WaitAsync(cancel) is { } known) return known;
+            // libvirt's daemon is away, perhaps for a moment: the guest has its grace to be asked in.
+            await Task.Delay(Again, cancel);
+        }
+    }
+
+    /// <summary>Whether libvirt knows the VM; null where it could not be asked.</summary>
+    private bool? Press(string name, CancellationToken cancel)
+    {
+        try
+        {
+            return _line.Ask<bool?>(connection =>
+            {
+                using var domain = connection.Find(name);
+                if (domain is null) return false;
+                // Later it might be another life of the VM that is asked to end.
+                if (!cancel.IsCancellationRequested) domain.PressPowerButton();
+                return true;
+            });
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<string?> WhyEndedAsync(VmProcess process) => _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
+
+    /// <inheritdoc/>
+    public Task<bool> MayHaveMovedAsync(VmProcess process)
+    {
+        // libvirt notes a migration there before it begins one, and removes the file only when it has dealt with the end.
+        var (status, isFinal) = _follower.End(process);
+        if (status is { MayBeMoving: true }) return Task.FromResult(true);
+        if (isFinal) return Task.FromResult(false);
+        return _line.Hears ? _ends.MayHaveMovedAsync(process.Vm) : Task.FromResult(true);
+    }
+
+    /// <inheritdoc/>
+    public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
+    {
+        // Each driver's VM is settled with all hands: libvirt must not delay those of others.
+        if (!_ours.ContainsKey(vm)) return null;
+        if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        // It may have begun after the stop had looked for the last time.
+        if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
+        try
+        {
+            // Stops are given again and again: one question of each VM at a time.
+            return await _held.GetOrAdd(vm, _ => new SingleFlightWorker<string?>(() => WhyHeld(vm))).Ask().WaitAsync(_options.Patience * 2, cancel);
+        }
+        catch (TimeoutException)
+        {
+            return Silent;
+        }
+    }
+
+    /// <summary>Why libvirt may still have a process for the VM; null where it has none and will make none.</summary>
+    private string? WhyHeld(VmName vm)
+    {
+        try
+        {
+            return _line.Ask(connection => WhyHeld(connection, vm));
+        }
+        catch (IOException e)
+        {
+            if (_options.DaemonRuns()) return $"{e.Message}: it may still start it";
+            if (ImageOwnership.StillToChange(_options, NameOf(vm)) is not { } image) return null;
+            return $"libvirt's daemon is not running, and would change the owner of {image} when it returns, "
+                + "even if the VM ran on another host by then (dynamic_ownership): start libvirtd";
+        }
+    }
+
+    private string NameOf(VmName vm) => _follower.Of(vm)?.Name ?? vm.Value;
+
+    private string? WhyHeld(LibvirtConnection connection, VmName vm)
+    {
+        if (_line.Answers < Leftover) Thread.Sleep(Leftover - _line.Answers);
+        // What it had for a dead process it clears away within milliseconds.
+        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(Soon))
+        {
+            using var domain = connection.Find(NameOf(vm));
+            if (domain is null || !domain.IsActive) return null;
+        }
+
+        return "libvirt still clears away after it, or starts it anew";
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel)
+    {
+        if (_keeper.IsIdle) return [];
+        try
+        {
+            // Nobody waits for this, and libvirt's first look at a QEMU takes seconds.
+            return await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
+        }
+        catch (TimeoutException)
+        {
+            return _keeper.DescribeAll(Silent);
+        }
+        catch (IOException e)
+        {
+            return _keeper.DescribeAll(e.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public string Lacks(VmName vm, string definition)
+    {
+        var (needs, obstacle) = (new HostNeeds(), _keeper.ObstacleTo(vm));
+        LibvirtConnection? connection = null;
+        try
+        {
+            var domain = DomainText.Read(definition, vm, _host, Epoch.None);
+            new DomainNeeds(needs, () => obstacle == Silent ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            obstacle = e.Message;
+        }
+        finally
+        {
+            connection?.Dispose();
+        }
+
+        // libvirt's own refusal often has the same cause as what was found, in less clear words.
+        return needs.AreMet && obstacle is not null ? $"a libvirt that can start it ({obstacle})" : needs.ToString();
+    }
+
+    /// <summary>On libvirt's own thread.</summary>
+    private void Hear(DomainEvent told)
+    {
+        var vm = _ids.VmOf(told.Domain);
+        if (!_ours.ContainsKey(vm)) return;
+        if (told.Kind == DomainEventKind.IoError) _processes.Tell(vm, VmNoticeKind.IoError, $"I/O error on {told.Text}");
+        else _follower.Changed(told.Domain);
+        _ends.Hear(vm, told);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        _follower.Dispose();
+        _line.Close();
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Text;
+using System.Text.Json;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Processes;
+
+/// <summary>
+/// What a QEMU process says of itself by its arguments, whoever has started it. What an adopting agent must know of our own
+/// (VM, epoch, QMP socket) stands there: no file of ours has to be believed.
+/// </summary>
+internal static class Arguments
+{
+    /// <summary>The argument by which a process carries its epoch: <c>-fw_cfg</c>, and this with the number behind it.</summary>
+    internal const string EpochMark = "name=opt/actorha/epoch,string=";
+
+    /// <summary>What each process that we execute ourselves is called: this, and the VM's name.</summary>
+    internal const string NameMark = "ah-";
+
+    /// <summary>
+    /// Reads a process's arguments; null where they are no VM's. Ours are known by their mark, under whatever program
+    /// (systemd-run just before it executes QEMU counts already); foreign ones by QEMU's program name and a
+    /// <c>-name</c>. A QEMU without a name (a capability probe of libvirt) is no VM of anybody.
+    /// </summary>
+    internal static VmProcess? Read(int pid, IReadOnlyList<string> arguments)
+    {
+        if (arguments.Count < 3) return null;
+        string? name = null, qmp = null;
+        Epoch? epoch = null;
+        for (var i = 1; i + 1 < arguments.Count; i++)
+        {
+            var value = arguments[i + 1];
+            switch (arguments[i])
+            {
+                case "-name": name ??= Options(value).Select(o => o.Key is "guest" or "" ? o.Value : null).FirstOrDefault(n => n is not null); break;
+                case "-qmp" when value.StartsWith("unix:", StringComparison.Ordinal): qmp ??= Options(value[5..]).First().Value; break;
+                case "-fw_cfg" when value.StartsWith(EpochMark, StringComparison.Ordinal) && long.TryParse(value.AsSpan(EpochMark.Length), out var n):
+                    epoch ??= new Epoch(n);
+                    break;
+            }
+        }
+
+        if (name is null || (epoch is null && !IsQemu(arguments[0]))) return null;
+        return new VmProcess(new VmName(name), epoch, pid, epoch is null ? null : qmp, Images(arguments));
+    }
+
+    /// <summary>Whether a program, or a process by its name, is QEMU.</summary>
+    internal static bool IsQemu(string program)
+    {
+        var file = Path.GetFileName(program);
+        return file.StartsWith("qemu-system-", StringComparison.Ordinal) || file is "qemu-kvm" or "kvm";
+    }
+
+    /// <summary>Files named as images: <c>file=</c>, <c>filename=</c> in option lists, and the same in JSON arguments.</summary>
+    internal static List<string> Images(IReadOnlyList<string> arguments)
+    {
+        var found = new List<string>();
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            var a = arguments[i];
+            if (a.StartsWith('{'))
+                found.AddRange(InJson(a));
+            else if (a.Contains('=', StringComparison.Ordinal))
+                found.AddRange(Options(a).Where(o => o.Key is "file" or "filename" or "file.filename").Select(o => o.Value));
+            else if (arguments[i - 1] is "-hda" or "-hdb" or "-hdc" or "-hdd" or "-pflash" or "-sd" or "-fda" or "-fdb")
+                found.Add(a);
+        }
+
+        return [.. found.Where(f => f.StartsWith('/')).Distinct()];
+    }
+
+    private static List<string> InJson(string text)
+    {
+        var found = new List<string>();
+        try
+        {
+            using var json = JsonDocument.Parse(text);
+            Walk(json.RootElement);
+        }
+        catch (JsonException)
+        {
+            // Not JSON after all; QEMU will say so itself.
+        }
+
+        return found;
+
+        void Walk(JsonElement e)
+        {
+            if (e.ValueKind != JsonValueKind.Object) return;
+            foreach (var p in e.EnumerateObject())
+            {
+                if (p.Name is "filename" && p.Value.ValueKind == JsonValueKind.String) found.Add(p.Value.GetString()!);
+                else Walk(p.Value);
+            }
+        }
+    }
+
+    /// <summary>QEMU's option lists: <c>key=value,key=value</c>, a first bare value without key, commas doubled inside values.</summary>
+    internal static IEnumerable<(string Key, string Value)> Options(string list)
+    {
+        var part = new StringBuilder();
+        for (var i = 0; i <= list.Length; i++)
+        {
+            if (i < list.Length && (list[i] != ',' || (i + 1 < list.Length && list[i + 1] == ',')))
+            {
+                if (list[i] == ',') i++;
+                part.Append(list[i]);
+                continue;
+            }
+
+            var text = part.ToString();
+            part.Clear();
+            var at = text.IndexOf('=', StringComparison.Ordinal);
+            yield return at < 0 ? ("", text) : (text[..at], text[(at + 1)..]);
+        }
+    }
+}

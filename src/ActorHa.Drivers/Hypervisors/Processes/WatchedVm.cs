@@ -1,0 +1,295 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text.Json;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Qemu;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Processes;
+
+/// <summary>One VM process under our eyes, started or adopted: what it says (QMP) and how it ends (pidfd).</summary>
+internal sealed class WatchedVm : IDisposable
+{
+    private static readonly TimeSpan AgainAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Young = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan Old = TimeSpan.FromSeconds(1);
+    private readonly PidFd _fd;
+    private readonly Func<VmNotice, Task> _tell;
+    private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Qmp?> _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _over = new();
+    private readonly MigrationSigns _signs = new();
+    private Task _listening = Task.CompletedTask;
+    private volatile Qmp? _line;
+    private string? _shutdown;
+    private readonly Dictionary<string, long> _ioErrors = [];
+    private bool _stands;
+    private volatile int _resumed;
+    private volatile bool _ordered;
+
+    /// <param name="process">What it is.</param>
+    /// <param name="fd">Names it for good.</param>
+    /// <param name="backend">Whose hypervisor made it; null where nobody claims it.</param>
+    /// <param name="tell">Hears what happens to it.</param>
+    internal WatchedVm(VmProcess process, PidFd fd, IHypervisorBackend? backend, Func<VmNotice, Task> tell)
+    {
+        Process = process;
+        Backend = backend;
+        _fd = fd;
+        _tell = tell;
+    }
+
+    internal IHypervisorBackend? Backend { get; }
+
+    internal VmProcess Process { get; private set; }
+
+    /// <summary>Its hypervisor has learned since whose it is.</summary>
+    internal void Recognise(VmProcess process)
+    {
+        if (process.Driver is not null && process.Vm != Process.Vm) Process = process;
+    }
+
+    /// <summary>Done when the process has ended and its files are given up; how it ended, where that could be learnt.</summary>
+    internal Task<string?> Ended => _ended.Task;
+
+    /// <summary>Done soon after the end: whether the VM may have been migrated. True where that cannot be told.</summary>
+    internal Task<bool> MayHaveMoved => _moved.Task;
+
+    /// <summary>Done with QEMU's first answer to a command, or with null when it ended without one.</summary>
+    internal Task<Qmp?> Greeted => _greeted.Task;
+
+    /// <summary>The start of this process has been answered: the end of a started one is news, that of a failed one is not.</summary>
+    internal void Answer(bool started) => _answered.TrySetResult(started);
+
+    /// <summary>From here on the end is our own doing and no notice.</summary>
+    internal void Order() => _ordered = true;
+
+    internal bool Kill() => _fd.Kill();
+
+    /// <summary>Told by the watch of ends, on its thread.</summary>
+    internal void End(string? how)
+    {
+        _ended.TrySetResult(how);
+        _over.Cancel();
+    }
+
+    /// <summary>
+    /// Follows the process to its end and tells what happened. A process that was just executed has no socket yet:
+    /// <paramref name="young"/> tries again every 2 ms for as long as it lives (its start's patience bounds that). One that
+    /// was found is as a rule older, but may have been executed just before the last agent died: each second. Where
+    /// another client talks to it we wait in line.
+    /// </summary>
+    internal async Task FollowAsync(bool young)
+    {
+        if (Process.QmpSocket is { } path) await GreetAsync(path, young);
+        if (!young) _greeted.TrySetResult(null);
+        var how = await Ended;
+        _greeted.TrySetResult(null);
+        // What QEMU said last is in the socket still: it explains the end. The line ends with the process, unless a child of
+        // QEMU's holds it.
+        await Task.WhenAny(_listening, Task.Delay(LastWords));
+        var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
+        var moved = await AskWhetherMovedAsync(young);
+        _moved.TrySetResult(moved);
+        // The end of a start that failed is that start's answer and no news.
+        if ((young && !await _answered.Task) || _ordered) return;
+        if (reason is not null) _shutdown = await reason;
+        var (kind, why) = _shutdown switch
+        {
+            "guest-shutdown" => (VmNoticeKind.GuestShutdown, "the guest shut itself down"),
+            null => (VmNoticeKind.Exited, how ?? "the process has ended"),
+            var s => (VmNoticeKind.Exited, $"QEMU ended: {s}"),
+        };
+        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why) { MayHaveMoved = moved });
+    }
+
+    private Task<bool> AskWhetherMovedAsync(bool young)
+    {
+        // Our own child that never answered had no guest to migrate.
+        if (young && Greeted.Result is null) return Task.FromResult(false);
+        if (Process.QmpSocket is not null) return Task.FromResult(_signs.MayHaveMoved);
+        return Backend is null ? Task.FromResult(true) : AskAsync(() => Backend.MayHaveMovedAsync(Process), true);
+    }
+
+    /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs or fails.</summary>
+    private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown)
+    {
+        var answer = Task.Run(ask);
+        await Task.WhenAny(answer, Task.Delay(LastWords));
+        return answer.IsCompletedSuccessfully ? answer.Result : unknown;
+    }
+
+    private async Task GreetAsync(string path, bool young)
+    {
+        while (!_over.IsCancellationRequested)
+        {
+            try
+            {
+                var qmp = await Qmp.ConnectAsync(path, _over.Token);
+                _line = qmp;
+                if (young) _signs.HearFromStart();
+                _listening = ListenAsync(qmp);
+                // The greeting comes from QEMU's monitor thread while its disks are still being opened. The first command
+                // is carried out by the main loop: only its reply says that the machine is there.
+                if (await qmp.AskAsync("qmp_capabilities", _over.Token) is not null) _greeted.TrySetResult(qmp);
+                return;
+            }
+            catch (Exception e) when (e is SocketException or IOException)
+            {
+                // Nobody listens yet, or nobody who greets.
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+
+            await Task.WhenAny(Ended, Task.Delay(young ? Young : Old));
+        }
+    }
+
+    private async Task ListenAsync(Qmp qmp)
+    {
+        using var _ = qmp;
+        var listening = qmp.ListenAsync(Hear);
+        try
+        {
+            await Greeted.WaitAsync(_over.Token);
+            // What was said while nobody listened (an adopted VM) is lost; what became of it is not.
+            await AskStateAsync(qmp);
+        }
+        catch (OperationCanceledException)
+        {
+            // It ended while we asked.
+        }
+
+        await listening;
+        // A line that ends long before its process has not told everything.
+        if (await Task.WhenAny(Ended, Task.Delay(LastWords)) != Ended) _signs.LoseLine();
+    }
+
+    /// <summary>What became of the guest. QEMU stops it for many reasons, of which some are told by nothing but the stop.</summary>
+    private async Task AskStateAsync(Qmp qmp)
+    {
+        var before = _resumed;
+        if (await qmp.AskAsync("query-status", _over.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
+        _signs.HearStatus(status.GetString());
+        switch (status.GetString())
+        {
+            case "guest-panicked":
+                Stand(VmNoticeKind.GuestPanicked, "the guest panicked", before);
+                break;
+            case "io-error":
+                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: I/O error on a disk", before);
+                break;
+            case "internal-error":
+                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: internal error", before);
+                break;
+            case "watchdog":
+                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog ran out", before);
+                break;
+            case "paused":
+                Stand(VmNoticeKind.Paused, "it was paused on a QEMU monitor (cont lets it continue)", before);
+                break;
+            case "postmigrate" or "finish-migrate" or "save-vm":
+                Stand(VmNoticeKind.Paused, "QEMU has paused it for a migration or a snapshot", before);
+                break;
+        }
+    }
+
+    private async Task AskAgainAsync(Qmp qmp)
+    {
+        try
+        {
+            await AskStateAsync(qmp);
+        }
+        catch (OperationCanceledException)
+        {
+            // It ended while we asked.
+        }
+    }
+
+    /// <summary>Told once, until the guest goes on. What was learnt before it went on is past: nobody would take it back.</summary>
+    private void Stand(VmNoticeKind kind, string why, int resumed)
+    {
+        lock (_ioErrors)
+        {
+            if (_stands) return;
+            if (resumed != _resumed) return;
+            _stands = true;
+        }
+        Tell(kind, why);
+    }
+
+    private void HearIoError(JsonElement data)
+    {
+        string? Of(string key)
+        {
+            if (data.ValueKind != JsonValueKind.Object || !data.TryGetProperty(key, out var value)) return null;
+            return value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+        }
+
+        var disk = Of("node-name") is { Length: > 0 } node ? node : Of("device") is { Length: > 0 } device ? device : "a disk";
+        lock (_ioErrors)
+        {
+            // One request in trouble is seldom alone: each disk is told once a minute.
+            if (_ioErrors.TryGetValue(disk, out var told) && Stopwatch.GetElapsedTime(told) < AgainAfter) return;
+            _ioErrors[disk] = Stopwatch.GetTimestamp();
+        }
+        Tell(VmNoticeKind.IoError, $"I/O error on {disk}{(Of("reason") is { } why ? $": {why}" : "")}");
+    }
+
+    private void Hear(string name, JsonElement data)
+    {
+        _signs.HearEvent(name, data);
+        switch (name)
+        {
+            case "SHUTDOWN" when data.ValueKind == JsonValueKind.Object:
+                _shutdown = data.TryGetProperty("reason", out var reason) ? reason.GetString() : "shutdown";
+                break;
+            case "GUEST_PANICKED":
+                Stand(VmNoticeKind.GuestPanicked, "the guest panicked", _resumed);
+                break;
+            case "BLOCK_IO_ERROR":
+                HearIoError(data);
+                break;
+            case "STOP" when _line is { } qmp:
+                _ = AskAgainAsync(qmp);
+                break;
+            case "RESUME":
+                _shutdown = null;
+                GoOn();
+                break;
+            // A guest that QEMU lets run after its panic reboots by itself, and nothing is resumed.
+            case "RESET" when IsGuestsOwn(data):
+                GoOn();
+                break;
+        }
+    }
+
+    private static bool IsGuestsOwn(JsonElement data) =>
+        data.ValueKind == JsonValueKind.Object && data.TryGetProperty("guest", out var guest) && guest.ValueKind == JsonValueKind.True;
+
+    private void GoOn()
+    {
+        bool stood;
+        lock (_ioErrors)
+        {
+            (stood, _stands) = (_stands, false);
+            _resumed++;
+            _ioErrors.Clear();
+        }
+        if (stood) Tell(VmNoticeKind.Resumed, "the guest goes on");
+    }
+
+    private void Tell(VmNoticeKind kind, string why) => _ = _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why));
+
+    /// <summary>Lets go of the process, which goes on: gives up the QMP line, so that the next agent is answered.</summary>
+    public void Dispose()
+    {
+        _over.Cancel();
+        _line?.Dispose();
+    }
+}

@@ -1,0 +1,45 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// A VM with <c>onboot: 1</c> is started by its node at boot, whoever runs it by then. It is 0 while the VM is in the cluster, and given
+/// back when it leaves. The note of it lies where all hosts read it: the VM may leave from another one.
+/// </summary>
+/// <param name="files">Where the notes lie.</param>
+/// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
+/// <param name="set"><c>qm set ID --onboot</c>; null, or what is wrong.</param>
+/// <param name="say">Hears of each change.</param>
+internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> say)
+{
+    /// <summary>Of a VM in the cluster whose configuration stands here; null, or what a person must do.</summary>
+    internal string? Take(string id, VmName vm, VmFile file)
+    {
+        if (!file.StartsAtBoot || numbers.IsManaged(id) != true) return null;
+        var note = Path.Combine(files.Notes, id);
+        // First: what is noted and not taken is taken the next time.
+        Directory.CreateDirectory(files.Notes);
+        File.WriteAllText(note, $"onboot of {vm}\n");
+        if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
+        say($"VM {id} is {vm} of ActorHa now: its onboot was set to 0, and is given back when it leaves");
+        return null;
+    }
+
+    /// <summary>To VMs that have left the cluster, by the host where their configuration stands.</summary>
+    internal void GiveBack(Func<string, bool> standsHere)
+    {
+        if (!Directory.Exists(files.Notes)) return;
+        foreach (var note in Directory.EnumerateFiles(files.Notes))
+        {
+            var id = Path.GetFileName(note);
+            if (numbers.IsManaged(id) != false || !standsHere(id)) continue;
+            if (set(id, true) is { } why)
+            {
+                say($"VM {id} has left ActorHa, and its onboot could not be set to 1 again: {why}");
+                continue;
+            }
+            File.Delete(note);
+            say($"VM {id} has left ActorHa: its onboot is 1 again");
+        }
+    }
+}

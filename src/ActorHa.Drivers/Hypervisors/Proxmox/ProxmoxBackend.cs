@@ -1,0 +1,398 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// VMs of Proxmox VE, known by their numbers. Their configurations stay with Proxmox; its own program <c>qm</c> starts them, asks them to
+/// shut down and clears up after them. None of that is needed to see, kill and flush them.
+/// </summary>
+internal sealed class ProxmoxBackend : IHypervisorBackend
+{
+    internal const string Name = "proxmox";
+    private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
+    private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
+
+    /// <summary>A restart waits no longer to learn that its VM was not migrated.</summary>
+    private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(0.5);
+
+    /// <summary>A VM that was found so lately runs: searches come every few seconds.</summary>
+    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
+
+    private readonly ProxmoxOptions _options;
+    private readonly MemberName _self;
+    private readonly Permits _permits;
+    private readonly VmNumbers _numbers;
+    private readonly ClusterHosts _hosts;
+    private readonly ClusterFiles _files;
+    private readonly PveProgram _programs;
+    private readonly ProcessClaimer _claims;
+    private readonly VmConfigRelocator _relocator;
+    private readonly VmStarter _ways;
+    private readonly VmDescriber _descriptions;
+    private readonly Search<PveTask> _work;
+    private readonly PveQuorum _quorum;
+    private readonly Locks _locks;
+    private readonly Prerequisites _prerequisites;
+    private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
+    private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
+    private readonly ConcurrentDictionary<string, long> _here = new();
+    private DelegatedStart _starts = null!;
+    private GuestStates _guests = null!;
+    private IVmProcessMonitor _processes = null!;
+
+    internal ProxmoxBackend(HypervisorOptions options)
+    {
+        _options = options.Proxmox;
+        _self = options.Qemu.Host;
+        _permits = new Permits(options.Qemu.RuntimeDirectory);
+        _numbers = new VmNumbers(PidFileOf);
+        _hosts = new ClusterHosts(_self);
+        _files = new ClusterFiles(_options.Directory, _self);
+        _work = new Search<PveTask>(PveTask.Now, () => PveTask.OfPerl(ProcessTable.ReadFile), _options.Patience);
+        _programs = new PveProgram(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
+        _claims = new ProcessClaimer(_numbers);
+        _quorum = new PveQuorum(_files, _hosts, _self, _options.WritePatience, Pvecm, options.Say);
+        _relocator = new VmConfigRelocator(_files, _quorum, _self, _options.WritePatience, options.Say);
+        // Asked on a start's own thread.
+        PveTask? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
+        _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
+        _ways = new VmStarter(_files, _hosts, _self, _relocator, _quorum, _locks, new VmNetwork(_files, _options), options.Say);
+        var boots = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
+        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere);
+        _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
+    }
+
+    /// <inheritdoc/>
+    public string Driver => Name;
+
+    /// <inheritdoc/>
+    public void Begin(IVmProcessMonitor processes)
+    {
+        _processes = processes;
+        _guests = new GuestStates(_options.RuntimeDirectory, processes);
+        _starts = new DelegatedStart(processes, _options.StartPatience);
+    }
+
+    /// <inheritdoc/>
+    public void Know(IReadOnlyDictionary<VmName, string> definitions) => _numbers.Know(definitions);
+
+    /// <inheritdoc/>
+    public void Confirm(bool isCurrent) => _numbers.Confirm(isCurrent);
+
+    /// <inheritdoc/>
+    public void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts) => _hosts.Know(hosts);
+
+    /// <inheritdoc/>
+    public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => _claims.Claim(process, arguments);
+
+    /// <inheritdoc/>
+    public VmName? OwnerOf(int pid)
+    {
+        foreach (var (id, vm) in _numbers.Managed)
+            if (PidFileOf(id) == pid) return vm;
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    {
+        StartRefusal? refusal = null;
+        var answer = await _starts.RunAsync(order, () => (refusal = Start(order, mayGoOn))?.Why, mayGoOn);
+        if (answer.Started || refusal is not { } why) return answer;
+        return answer with { IsBlocked = answer.IsBlocked || why.IsBlocked, MayHaveMoved = why.MayHaveMoved };
+    }
+
+    private StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
+    {
+        var id = order.Definition;
+        if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is no VM's number");
+        using var permit = _permits.Lay(Name, id, order.Epoch);
+        // A start that is called off while it hangs is refused by the hook, should it ever go on.
+        using var revoked = mayGoOn.Register(permit.Dispose);
+        CancelReboot(id);
+        var why = _ways.Start(new StartRequest(id, order.ClearHosts, words => Start(order, ["start", id, .. words]), mayGoOn));
+        if (why is null) _here[id] = Stopwatch.GetTimestamp();
+        return why;
+    }
+
+    private string? Start(StartOrder order, string[] words)
+    {
+        var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
+        string[] surroundings = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
+        return Wait(_programs.RunAsync(_options.Qm, $"{order.Definition}.start", words, surroundings));
+    }
+
+    /// <summary>
+    /// Proxmox refuses while another works on the VM, also while it shuts the guest down itself with its host: the button is pressed again
+    /// until the guest has ended or its grace is over.
+    /// </summary>
+    public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
+    {
+        if (vm.Process.Id is not { } id) return false;
+        while (!vm.Ended.IsCompleted)
+        {
+            try
+            {
+                // It waits for the guest, and longer than any grace: what it killed after a time-out of its own would not be our doing.
+                var pressed = _programs.RunAsync(_options.Qm, $"{id}.shutdown", ["shutdown", id, "--timeout", "7200"], []);
+                var end = await pressed.WaitAsync(cancel);
+                if (end.Done) return true;
+                // A paused guest cannot shut down, and would be killed after its grace period.
+                if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
+                    await _programs.RunAsync(_options.Qm, $"{id}.resume", ["resume", id], []).WaitAsync(cancel);
+            }
+            catch (Exception e) when (e is IOException or Win32Exception)
+            {
+                return false;
+            }
+            await Task.WhenAny(vm.Ended, Task.Delay(PressAgain, cancel));
+            cancel.ThrowIfCancellationRequested();
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// Proxmox clears up after each VM, and is told how it ended: that call is seen for as long as it takes, the best part of a second.
+    /// </summary>
+    public async Task<string?> WhyEndedAsync(VmProcess process)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain))
+        {
+            var told = (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
+            if (told is not null) return told.Value ? "guest-shutdown" : null;
+        }
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> MayHaveMovedAsync(VmProcess process)
+    {
+        if (process.Id is not { } id) return true;
+        try
+        {
+            // Tasks first: a migration that ends between the two looks has moved the file by then.
+            var work = await WorkAsync(CancellationToken.None).WaitAsync(MovedTimeout);
+            if (work.Exists(w => w.IsMigrationOf(id))) return true;
+            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { IsMigrating: false } file) return true;
+            return file.Node != _self && !_hosts.IsOver(file.Node);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return true;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
+    {
+        foreach (var id in _numbers.IdsOf(vm))
+            if (await SettleAsync(vm, id, cancel) is { } open) return open;
+        return null;
+    }
+
+    private async Task<string?> SettleAsync(VmName vm, string id, CancellationToken cancel)
+    {
+        _here.TryRemove(id, out _);
+        _relocator.Forget(id);
+        if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        // People have started it for themselves since it was taken out of the cluster.
+        if (IsOthers(id) && await _processes.FindAsync(vm, cancel) is null)
+        {
+            _numbers.Settled(id);
+            return null;
+        }
+
+        var file = await TryReadAsync(id, cancel);
+        if (file?.Node == _self) await AwaitCleanupAsync(id, cancel);
+        if (await WhyBusyAsync(id, file, cancel) is { } busy) return busy;
+        // The last act of a start may have been the VM's process.
+        if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has just taken effect: pid {late.Process.Pid}";
+        if (_relocator.IsMoving(id)) return "its configuration is just being moved here";
+        if (HelpersOf(id) is { Length: > 0 } helpers) return $"its helpers are still there: pid {string.Join(", ", helpers)}";
+        if (file?.Node == _self) await RemoveStaleLockAsync(id, file, cancel);
+        _numbers.Settled(id);
+        return null;
+    }
+
+    private async Task<List<PveTask>> WorkAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await _work.AskAsync(cancel);
+        }
+        catch (TimeoutException)
+        {
+            throw new IOException("what Proxmox is at cannot be read: one of its processes does not answer");
+        }
+    }
+
+    private async Task<PveTask?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
+    {
+        // Where the configuration cannot be read, any backup job may hold its lock.
+        var held = file is null ? "backup" : file.Lock;
+        var workers = (await WorkAsync(cancel)).FindAll(w => w.IsAbout(id, held));
+        return workers.Find(w => !w.IsCleanup(id)) ?? workers.FirstOrDefault();
+    }
+
+    /// <summary>
+    /// Whatever Proxmox is doing with the VM, for whomever: a rollback, a reboot or a backup may start it again, and a late press of the
+    /// power button would end its next run.
+    /// </summary>
+    private async Task<string?> WhyBusyAsync(string id, VmFile? file, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain, cancel))
+        {
+            CancelReboot(id);
+            if (await WorkerAsync(id, file, cancel) is not { } work) return null;
+            if (Stopwatch.GetElapsedTime(began) > _options.Patience) return $"a task of Proxmox may still start it: {work}";
+        }
+    }
+
+    /// <summary><c>qm reboot</c> leaves this file for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet.</summary>
+    private void CancelReboot(string id)
+    {
+        var request = Path.Combine(_options.RuntimeDirectory, $"{id}.reboot");
+        if (File.Exists(request)) File.Delete(request);
+    }
+
+    /// <summary>
+    /// Gives <c>qm cleanup</c> time to begin. It deactivates the VM's volumes and removes the pid file, but only while the configuration
+    /// is still here.
+    /// </summary>
+    private async Task AwaitCleanupAsync(string id, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain, cancel))
+            if (PidFileOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
+    }
+
+    /// <summary>Only this host can see that a lock has no worker. The next host would wait for one that does not exist.</summary>
+    private async Task RemoveStaleLockAsync(string id, VmFile file, CancellationToken cancel)
+    {
+        // A migration's task may run on the other node, and a hibernated VM keeps its lock until it starts.
+        if (file.Lock is null or "migrate" or "suspended") return;
+        if (await TryReadAsync(id, cancel) is not { } now || now.Lock != file.Lock) return;
+        await Task.Factory.StartNew(() => _locks.Remove(id, now, _self), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
+
+    private bool IsOthers(string id) => PidFileOf(id) is { } pid && ProcessClaimer.IsVm(pid, id) && _numbers.VmOf(id, pid) is null;
+
+    /// <summary>On a thread of its own: the cluster's file system may hang.</summary>
+    private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => _files.Find(id))).Ask();
+
+    /// <summary>A stop must finish without the cluster's file system, too.</summary>
+    private async Task<VmFile?> TryReadAsync(string id, CancellationToken cancel)
+    {
+        try
+        {
+            return await ReadAsync(id).WaitAsync(_options.Patience / 4, cancel);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
+    private string[] HelpersOf(string id)
+    {
+        try
+        {
+            return File.ReadAllLines(Path.Combine(_options.Scopes, $"{id}.scope", "cgroup.procs"));
+        }
+        catch (IOException)
+        {
+            // There is none any more.
+            return [];
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _descriptions.AskAsync(_options.Patience, cancel);
+
+    /// <inheritdoc/>
+    public string Lacks(VmName vm, string definition)
+    {
+        try
+        {
+            // A configuration that is missing is missing everywhere, and the VM's description says so.
+            if (_files.Find(definition) is not { } file) return "";
+            if (!_files.KnowsUs) return $"a Proxmox node named {_self}";
+            return string.Join(", ", _prerequisites.Missing(definition, file).Append(_quorum.Lack()).OfType<string>());
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"readable configuration files ({e.Message})";
+        }
+    }
+
+    /// <summary>
+    /// Only a start of ours says whose a VM is: one that Proxmox moves has two processes, and its configuration follows by itself.
+    /// </summary>
+    public void KeepHouse(VmProcess process)
+    {
+        if (process.Id is not { } id) return;
+        if (process.Epoch is not null) _here[id] = Stopwatch.GetTimestamp();
+        _guests.Look(process, id);
+    }
+
+    /// <summary>Whether a VM of ours runs here now: of one that went elsewhere since the configuration must not be fetched back.</summary>
+    private bool RunsHere(string id)
+    {
+        if (!_here.TryGetValue(id, out var seen) || Stopwatch.GetElapsedTime(seen) >= Lately) return false;
+        return PidFileOf(id) is { } pid && ProcessClaimer.IsVm(pid, id);
+    }
+
+    private int? PidFileOf(string id)
+    {
+        var file = ProcessTable.ReadFile(Path.Combine(_options.RuntimeDirectory, $"{id}.pid"));
+        return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
+    }
+
+    /// <summary>Starts that lack quorum ask at the same time, and share one call.</summary>
+    private string? Pvecm(string[] words) => Bounded(() =>
+    {
+        lock (_calls)
+        {
+            if (_calls.TryGetValue(words[0], out var last) && !last.IsCompleted) return last;
+            return _calls[words[0]] = _programs.RunAsync(_options.Pvecm, words[0], words, []);
+        }
+    });
+
+    /// <summary>A short call about one VM. While one hangs it is not waited for again: others' VMs are next.</summary>
+    private string? Call(string command, string id, params string[] words)
+    {
+        if (_calls.TryGetValue(id, out var last) && !last.IsCompleted) return "an earlier call of qm about it has not ended";
+        return Bounded(() => _calls[id] = _programs.RunAsync(_options.Qm, $"{id}.{command}", [command, id, .. words], []));
+    }
+
+    private string? Bounded(Func<Task<ProgramEnd>> call)
+    {
+        try
+        {
+            return Wait(call().WaitAsync(_options.Patience));
+        }
+        catch (Exception e) when (e is IOException or Win32Exception or TimeoutException)
+        {
+            return e.Message;
+        }
+    }
+
+    private static string? Wait(Task<ProgramEnd> call) => call.GetAwaiter().GetResult() is { Done: false } end ? end.Said : null;
+
+    /// <summary>Nothing further is begun. What Proxmox is at it carries through.</summary>
+    public ValueTask DisposeAsync()
+    {
+        _relocator.Dispose();
+        _programs.Dispose();
+        return ValueTask.CompletedTask;
+    }
+}

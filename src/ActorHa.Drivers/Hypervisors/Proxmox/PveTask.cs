@@ -1,0 +1,96 @@
+using System.Text;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// What Proxmox is at on this host. Its tasks are processes that say so: <c>task UPID:NODE:…:qmstart:101:root@pam:</c>; before it has made
+/// its task, and after a VM's end, so does <c>qm</c> itself.
+/// </summary>
+/// <param name="Pid">The process.</param>
+/// <param name="Words">What it says.</param>
+internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
+{
+    /// <summary>Tasks that only show a console. They last as long as somebody watches.</summary>
+    private static readonly string[] Consoles = ["vncproxy", "termproxy", "spiceproxy"];
+
+    /// <summary>Commands of <c>qm</c> that neither start nor lock a VM. Any other may, also one that a later version adds.</summary>
+    private static readonly string[] Passive =
+        ["status", "config", "pending", "showcmd", "listsnapshot", "terminal", "vncproxy", "monitor", "wait", "agent", "sendkey"];
+
+    /// <summary>All of it, now.</summary>
+    /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
+    internal static List<PveTask> Now() => Now(_ => true, ProcessTable.ReadFile);
+
+    /// <summary>The same, without a word from processes that are none of Proxmox's programs, all of which are written in Perl.</summary>
+    /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
+    internal static List<PveTask> OfPerl(Func<string, byte[]?> read) =>
+        Now(path => new FileInfo($"{path}/exe").LinkTarget?.Contains("perl", StringComparison.Ordinal) != false, read);
+
+    private static List<PveTask> Now(Func<string, bool> isAsked, Func<string, byte[]?> read)
+    {
+        var found = new List<PveTask>();
+        foreach (var path in Directory.EnumerateDirectories("/proc"))
+        {
+            if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid) || !isAsked(path)) continue;
+            if (read($"{path}/cmdline") is not { Length: > 0 } line || !MayBe(line)) continue;
+            found.Add(new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0')));
+        }
+        return found;
+    }
+
+    private static bool MayBe(ReadOnlySpan<byte> line) => line.StartsWith("task UPID:"u8) || line.IndexOf("qm\0"u8) >= 0;
+
+    /// <summary>Whether it may start, stop, lock or move this VM.</summary>
+    /// <param name="id">The VM's number.</param>
+    /// <param name="held">The lock in the VM's configuration; null where there is none.</param>
+    internal bool IsAbout(string id, string? held)
+    {
+        if (Task is not var (kind, vm)) return QmCall(id) is [var command, ..] && !Passive.Contains(command);
+        if (kind == "vzdump" && vm.Length == 0) return held == "backup" || IsBackingUp(id);
+        return vm == id && !Consoles.Contains(kind);
+    }
+
+    /// <summary>Whether it is the call that cleans up after this VM's process.</summary>
+    internal bool IsCleanup(string id) => QmCall(id) is ["cleanup", ..];
+
+    /// <summary>Whether it migrates this VM, to another node or to another cluster.</summary>
+    internal bool IsMigrationOf(string id) => Task == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
+
+    /// <summary>
+    /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.
+    /// </summary>
+    internal bool? GuestShutDown(string id) => QmCall(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
+
+    private (string Kind, string Vm)? Task =>
+        Words[0].Split(':') is ["task UPID", _, _, _, _, var kind, var vm, ..] ? (kind, vm) : null;
+
+    /// <summary>
+    /// A backup job of several guests names none of them, and may run for hours. It has the log of the current guest open, until after it
+    /// has removed the lock and started that guest again.
+    /// </summary>
+    private bool IsBackingUp(string id)
+    {
+        try
+        {
+            var open = Directory.EnumerateFileSystemEntries($"/proc/{Pid}/fd").Select(fd => new FileInfo(fd).LinkTarget);
+            return open.Any(file => Path.GetFileName(file) == $"qemu-{id}.log");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return Directory.Exists($"/proc/{Pid}");
+        }
+    }
+
+    /// <summary>The arguments of <c>qm COMMAND ID …</c>; null where it is another program, or about another VM.</summary>
+    private string[]? QmCall(string id)
+    {
+        for (var i = 0; i + 2 < Words.Count; i++)
+            if (Path.GetFileName(Words[i]) == "qm" && Words[i + 2] == id) return [.. Words.Skip(i + 1)];
+        return null;
+    }
+
+    /// <summary>For people.</summary>
+    public override string ToString() => $"{PlainText.Short(string.Join(' ', Words), 120)} (pid {Pid})";
+}

@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// Moves configurations into this host's directory, so that Proxmox and its web interface know where a VM runs. After a node's death
+/// writes stall for seconds, and without Proxmox's quorum they are refused.
+/// </summary>
+internal sealed class VmConfigRelocator : IDisposable
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// A write that stands still may hold its folder against who opens another file there for the first time: no move begins before the
+    /// starts that read from there have been over for so long.
+    /// </summary>
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
+
+    private readonly ClusterFiles _files;
+    private readonly PveQuorum _quorum;
+    private readonly MemberName _self;
+    private readonly TimeSpan _patience;
+    private readonly Action<string> _say;
+    private readonly ConcurrentDictionary<string, Request> _wanted = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly SingleFlightWorker<bool> _work;
+    private volatile string? _moving;
+    private long _read = Stopwatch.GetTimestamp();
+    private int _reading;
+
+    /// <param name="files">Where they stand.</param>
+    /// <param name="quorum">Needed for each write.</param>
+    /// <param name="self">This host.</param>
+    /// <param name="patience">With one that cannot be written.</param>
+    /// <param name="say">Hears what was done.</param>
+    internal VmConfigRelocator(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan patience, Action<string> say)
+    {
+        (_files, _quorum, _self, _patience, _say) = (files, quorum, self, patience, say);
+        _work = new SingleFlightWorker<bool>(BringAll);
+    }
+
+    /// <summary>Why a VM's configuration could not be brought here yet; null where nothing is known against it.</summary>
+    internal string? Trouble(string id) => _wanted.GetValueOrDefault(id)?.Trouble;
+
+    /// <summary>Whether one is being moved at this moment: the file system cannot be stopped in it.</summary>
+    internal bool IsMoving(string id) => _moving == id;
+
+    /// <summary>Whether it is still to be fetched from that node, which was proven off while the VM ran here.</summary>
+    internal bool IsAsked(string id, MemberName from) => _wanted.GetValueOrDefault(id)?.From == from;
+
+    /// <summary>The VM runs here: its configuration follows as soon as it can. Returns at once; asked again, it is tried again.</summary>
+    /// <param name="id">The VM's number.</param>
+    /// <param name="from">A node that is proven off. The file is taken from no other.</param>
+    internal void Ask(string id, MemberName from)
+    {
+        if (!IsAsked(id, from)) _wanted[id] = new Request(from, null);
+        _ = _work.Ask();
+    }
+
+    /// <summary>The VM does not run here any more: its configuration stays where it is.</summary>
+    internal void Forget(string id) => _wanted.TryRemove(id, out _);
+
+    /// <summary>While something is started from another node's folder nothing is moved out of it.</summary>
+    internal T WhileReading<T>(Func<T> start)
+    {
+        Interlocked.Increment(ref _reading);
+        try
+        {
+            return start();
+        }
+        finally
+        {
+            Volatile.Write(ref _read, Stopwatch.GetTimestamp());
+            Interlocked.Decrement(ref _reading);
+        }
+    }
+
+    /// <summary>Brings one, and waits for it.</summary>
+    /// <param name="id">The VM's number.</param>
+    /// <param name="whyNot">Asked before each attempt: the file may have moved or been locked since the last one.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    /// <returns>Null when it stands here, else why not.</returns>
+    internal StartRefusal? Bring(string id, Func<VmFile, StartRefusal?> whyNot, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); !cancel.IsCancellationRequested; cancel.WaitHandle.WaitOne(Pause))
+        {
+            if (!_files.KnowsUs) return new StartRefusal($"Proxmox has no node {_self}: members must be named as their nodes");
+            if (_quorum.Ensure(cancel) is { } noQuorum) return noQuorum;
+            if (_files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id} any more");
+            if (file.Node == _self) return null;
+            if (whyNot(file) is { } refused) return refused;
+            if (Try(id, file.Node) is not { } why) return null;
+            if (Stopwatch.GetElapsedTime(began) > _patience)
+                return new StartRefusal($"Proxmox keeps the configuration of VM {id} on {file.Node}: {why}");
+        }
+
+        return StartRefusal.Cancelled;
+    }
+
+    private string? Try(string id, MemberName from)
+    {
+        _moving = id;
+        try
+        {
+            _files.Bring(id, from);
+            _say($"the configuration of VM {id} was moved from {from} to {_self}");
+            return null;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return "it has no quorum";
+        }
+        catch (IOException e)
+        {
+            // Its nodes are just finding each other; or somebody else was quicker, as the next look shows.
+            return e.Message;
+        }
+        finally
+        {
+            _moving = null;
+        }
+    }
+
+    private bool BringAll()
+    {
+        while (!_closing.IsCancellationRequested && IsBeingRead) _closing.Token.WaitHandle.WaitOne(Pause);
+        foreach (var (id, request) in _wanted)
+        {
+            string? why;
+            try
+            {
+                why = Bring(id, file => WhyNotInBackground(id, file), _closing.Token)?.Why;
+            }
+            catch (IOException e)
+            {
+                why = e.Message;
+            }
+            if (why is null) _wanted.TryRemove(id, out _);
+            else _wanted.TryUpdate(id, request with { Trouble = why }, request);
+        }
+        return true;
+    }
+
+    private StartRefusal? WhyNotInBackground(string id, VmFile file)
+    {
+        if (!IsAsked(id, file.Node)) return StartRefusal.Cancelled;
+        return file.IsMigrating ? new StartRefusal($"Proxmox has locked VM {id} (migrate) on {file.Node}") : null;
+    }
+
+    private bool IsBeingRead => Volatile.Read(ref _reading) > 0 || Stopwatch.GetElapsedTime(Volatile.Read(ref _read)) < Quiet;
+
+    /// <summary>Nothing further is begun.</summary>
+    public void Dispose() => _closing.Cancel();
+
+    private sealed record Request(MemberName From, string? Trouble);
+}

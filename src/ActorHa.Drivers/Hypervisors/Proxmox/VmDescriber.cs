@@ -1,0 +1,91 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>
+/// Looks at the configurations that Proxmox has of the cluster's VMs, and sets right what is ours to set right: where they stand, and that
+/// no node starts them by itself.
+/// </summary>
+internal sealed class VmDescriber
+{
+    private readonly ClusterFiles _files;
+    private readonly VmNumbers _numbers;
+    private readonly ClusterHosts _hosts;
+    private readonly PveQuorum _quorum;
+    private readonly MemberName _self;
+    private readonly VmStarter _starts;
+    private readonly VmConfigRelocator _relocator;
+    private readonly OnbootOverride _boots;
+    private readonly Func<string, bool> _runsHere;
+    private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
+
+    internal VmDescriber(
+        ClusterFiles files,
+        VmNumbers numbers,
+        ClusterHosts hosts,
+        PveQuorum quorum,
+        MemberName self,
+        VmStarter starts,
+        VmConfigRelocator relocator,
+        OnbootOverride boots,
+        Func<string, bool> runsHere)
+    {
+        (_files, _numbers, _self, _starts, _relocator, _boots, _runsHere) = (files, numbers, self, starts, relocator, boots, runsHere);
+        (_hosts, _quorum) = (hosts, quorum);
+        _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Look);
+    }
+
+    /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
+    /// <exception cref="TimeoutException">It does at this moment.</exception>
+    /// <exception cref="IOException">Nothing can be read.</exception>
+    internal Task<IReadOnlyList<VmDescription>> AskAsync(TimeSpan patience, CancellationToken cancel) =>
+        _look.Ask().WaitAsync(patience, cancel);
+
+    private List<VmDescription> Look()
+    {
+        var managed = _numbers.Managed;
+        // On a host without Proxmox there is nothing to look at, and nothing to say.
+        if (managed.Count == 0 && !Directory.Exists(_files.Notes)) return [];
+        var nodes = _files.Nodes();
+        var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
+        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes) with { NeedsOthersOff = needsOthersOff }).ToList();
+        if (managed.Count > 0) _quorum.WarnOfTwoVotes();
+        _boots.GiveBack(id => nodes.TryGetValue(id, out var node) && node == _self);
+        return told;
+    }
+
+    private VmDescription Describe(string id, VmName vm, IReadOnlyDictionary<string, MemberName> nodes)
+    {
+        if (!nodes.TryGetValue(id, out var node) || _files.Find(id, node) is not { } file)
+            return new VmDescription(vm, 0, null, $"Proxmox has no configuration of VM {id}");
+        var misplaced = Follow(id, file);
+        var trouble = _starts.WhyNever(id, file) ?? misplaced;
+        // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.
+        var isWritable = file.Node == _self && file.Lock is null && _files.HasQuorum;
+        if (trouble is null && isWritable) trouble = _boots.Take(id, vm, file);
+        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
+        {
+            Disks = ProxmoxDisks.Exclusive(file),
+            LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
+        };
+    }
+
+    /// <summary>Has the configuration follow a VM that runs here; null, or why it does not.</summary>
+    private string? Follow(string id, VmFile file)
+    {
+        var from = file.Node;
+        // A migration moves the file seconds before the source's process ends.
+        if (from == _self || file.IsMigrating || !_runsHere(id))
+        {
+            _relocator.Forget(id);
+            return null;
+        }
+
+        if (!_hosts.IsOver(from) && !_relocator.IsAsked(id, from))
+            return $"VM {id} runs on {_self}, but Proxmox has its configuration on {from}, which is running. If the VM has no process "
+                + $"there, move nodes/{_files.NodeOf(from)}/qemu-server/{id}.conf in /etc/pve to the directory of {_self}";
+        _relocator.Ask(id, from);
+        return _relocator.Trouble(id);
+    }
+}

@@ -1,0 +1,124 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>One start.</summary>
+/// <param name="Id">The VM's number.</param>
+/// <param name="ClearHosts">See <see cref="Ports.StartOrder.ClearHosts"/>.</param>
+/// <param name="Run"><c>qm start ID</c> with these arguments; null, or its error.</param>
+/// <param name="Cancel">Checked before each step.</param>
+internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHosts, Func<string[], string?> Run, CancellationToken Cancel);
+
+/// <summary>
+/// Starts a VM wherever its configuration stands. From the folder of a node that is proven off it is started at once, as Proxmox's own
+/// moves do it, and the configuration follows (<see cref="VmConfigRelocator"/>). Everywhere else, and where that way fails, the configuration
+/// comes first.
+/// </summary>
+/// <remarks>Blocks: <see cref="DelegatedStart"/> gives it a thread.</remarks>
+internal sealed class VmStarter(
+    ClusterFiles files,
+    ClusterHosts hosts,
+    MemberName self,
+    VmConfigRelocator relocator,
+    PveQuorum quorum,
+    Locks locks,
+    VmNetwork network,
+    Action<string> say)
+{
+    /// <summary>Carries out an order; null when the VM was started, else why not.</summary>
+    internal StartRefusal? Start(StartRequest start)
+    {
+        var id = start.Id;
+        if (files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id}");
+        if (locks.AwaitIdle(id, file, start.Cancel) is { } busy) return busy;
+        if (WhyNever(id, file) is { } never) return new StartRefusal(never);
+        if (file.Node == self) return StartAtHome(start, self);
+        if (WhyNotFetch(start, file) is { } refused) return refused;
+        if (!hosts.IsOver(file.Node) || !MayStartInPlace(id, file)) return StartAtHome(start, file.Node);
+        if (quorum.Ensure(start.Cancel) is { } noQuorum) return noQuorum;
+        if (relocator.WhileReading(() => start.Run(["--migratedfrom", files.NodeOf(file.Node)])) is not { } why)
+        {
+            relocator.Ask(id, file.Node);
+            return null;
+        }
+
+        say($"VM {id} could not be started from {file.Node}'s folder ({why}): its configuration is moved first");
+        return StartAtHome(start, file.Node);
+    }
+
+    /// <summary>What only a person can change; null where nothing is against a start.</summary>
+    internal string? WhyNever(string id, VmFile file)
+    {
+        if (files.IsUnderOwnHa(id)) return $"Proxmox's own HA manages VM {id}, too: ha-manager remove vm:{id}";
+        if (file.IsTemplate) return $"Proxmox has VM {id} as a template: it never runs";
+        if (!hosts.Has(file.Node))
+            return $"Proxmox has VM {id} on {file.Node}, which is no host of this cluster: move it to one (qm migrate {id})";
+        return file.Lock is { } held && Locks.NeedsAPerson(held) ? Locks.WayOut(id, held) : null;
+    }
+
+    /// <summary>Why a VM may not be taken from the node that has its configuration; null where it may.</summary>
+    private StartRefusal? WhyNotFetch(StartRequest start, VmFile file)
+    {
+        var (id, from) = (start.Id, file.Node);
+        if (WhyNever(id, file) is { } never) return new StartRefusal(never);
+        if (!hosts.IsOver(from) && start.ClearHosts?.Contains(from) == false)
+            return new StartRefusal($"Proxmox has VM {id} on {from}, where it may be running") { MayHaveMoved = true };
+        if (ProxmoxDisks.WhyLocal(id, file, files) is { Length: > 0 } local)
+            return new StartRefusal($"VM {id} cannot leave {from}: {local}");
+        if (hosts.IsOver(from)) return WhyMigrationMayLive(start, file);
+        // A worker on that node can be seen only there.
+        return file.Lock is { } held ? Locks.HeldElsewhere(id, held, from) : null;
+    }
+
+    /// <summary>
+    /// The file does not say which node is the other end of a migration, and only the source runs its task. So any living host may be at
+    /// it until that host has searched.
+    /// </summary>
+    private StartRefusal? WhyMigrationMayLive(StartRequest start, VmFile file)
+    {
+        if (!file.IsMigrating) return null;
+        var unclear = hosts.LivingOthers.FindAll(host => start.ClearHosts?.Contains(host) != true);
+        if (unclear.Count == 0) return null;
+        if (start.ClearHosts is null) return Locks.HeldElsewhere(start.Id, "migrate", unclear[0]);
+        var why = $"Proxmox has locked VM {start.Id} (migrate): it may be running on {string.Join(" or ", unclear)}";
+        return new StartRefusal(why) { MayHaveMoved = true };
+    }
+
+    /// <summary>A start with <c>--migratedfrom</c> does not write the cloud-init image, which a local storage then lacks.</summary>
+    private bool MayStartInPlace(string id, VmFile file)
+    {
+        if (!file.MayStartInPlace) return false;
+        if (file.AllDrives.Any(d => d.IsCloudInit && !ProxmoxDisks.IsShared(d, files.Storages()))) return false;
+        return !network.NeedsOrdinaryStart(id, file);
+    }
+
+    private StartRefusal? StartAtHome(StartRequest start, MemberName from)
+    {
+        var id = start.Id;
+        StartRefusal? WhyNot(VmFile now)
+        {
+            from = now.Node;
+            return WhyNotFetch(start, now);
+        }
+
+        if (relocator.Bring(id, WhyNot, start.Cancel) is { } stays) return stays;
+        if (from != self) network.Fetched(id);
+        if (files.Find(id) is not { } file || file.Node != self)
+            return new StartRefusal($"the configuration of VM {id} has just left {self}") { MayHaveMoved = true };
+        if (file.Lock is { } held && Unlock(start, file, held, from) is { } locked) return locked;
+        network.AwaitFirewall(id, file, start.Cancel);
+        if (start.Cancel.IsCancellationRequested) return StartRefusal.Cancelled;
+        if (start.Run([]) is not { } why) return null;
+        // Quorum may have been lost, or a task may have taken the VM, while qm was loading.
+        if (!files.HasQuorum) return quorum.Ensure(start.Cancel) ?? new StartRefusal(why) { IsBlocked = true };
+        return new StartRefusal(why) { IsBlocked = Locks.SaysLocked(why) };
+    }
+
+    private StartRefusal? Unlock(StartRequest start, VmFile file, string held, MemberName from)
+    {
+        // It had no lock a moment before it was moved, so a worker on that node has just begun.
+        if (from != self && !hosts.IsOver(from))
+            return new StartRefusal($"{from} locked VM {start.Id} ({held}) while its configuration was moved") { MayHaveMoved = true };
+        return WhyMigrationMayLive(start, file) ?? locks.Remove(start.Id, file, from);
+    }
+}

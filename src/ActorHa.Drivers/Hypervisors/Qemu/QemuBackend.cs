@@ -1,0 +1,124 @@
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Qemu;
+
+/// <summary>
+/// VMs as plain QEMU processes, started without a shell, in a session (and a systemd scope) of their own; their events come by QMP.
+/// </summary>
+internal sealed class QemuBackend : IHypervisorBackend
+{
+    private readonly QemuOptions _options;
+    private readonly string? _binary;
+    private readonly string? _systemdRun;
+    private IVmProcessMonitor _processes = null!;
+
+    internal QemuBackend(QemuOptions options)
+    {
+        _options = options;
+        _binary = Programs.OnPath(options.Binary);
+        if (options.UseScopes ?? Directory.Exists("/run/systemd/system")) _systemdRun = Programs.OnPath("systemd-run");
+    }
+
+    /// <inheritdoc/>
+    public string Driver => "qemu";
+
+    /// <inheritdoc/>
+    public void Begin(IVmProcessMonitor processes) => _processes = processes;
+
+    /// <inheritdoc/>
+    public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) =>
+        // Others may carry our epoch; a line of ours to talk on is what we alone give.
+        process is { Epoch: not null, QmpSocket: not null } ? process with { Driver = Driver } : null;
+
+    /// <inheritdoc/>
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    {
+        var asked = Stopwatch.GetTimestamp();
+        if (_binary is null) return No(order, $"{_options.Binary} is not installed");
+        var plan = PlanOf(order.Vm, order.Epoch);
+        if (plan.QmpSocket.Length > 107) return No(order, $"{plan.QmpSocket} is too long for a socket's path (107)");
+        var arguments = CommandLine.Build(plan, order.Definition);
+        Prepare(plan);
+        string program = _binary;
+        if (_systemdRun is not null)
+        {
+            // Each start has a name of its own: systemd refuses one whose scope it has not seen empty yet, which takes as long as
+            // it is busy, or as a child of the last process lives.
+            var scope = $"--unit=actorha-vm-{order.Vm}-{Environment.TickCount64}.scope";
+            arguments.InsertRange(0, ["--scope", "--quiet", "--collect", scope, "--", _binary]);
+            program = _systemdRun;
+        }
+
+        if (mayGoOn.IsCancellationRequested) return No(order, "the start was called off");
+        if (_processes.Execute(order.Vm, program, arguments, plan.Log) is not { } vm)
+            return No(order, "the process could not be watched: killed");
+        return ImageLocks.Judge(await GreetAsync(order, vm, plan, asked, mayGoOn));
+    }
+
+    private async Task<StartAnswer> GreetAsync(StartOrder order, WatchedVm vm, StartPlan plan, long asked, CancellationToken mayGoOn)
+    {
+        var executed = Stopwatch.GetElapsedTime(asked);
+        var patience = Task.Delay(_options.StartPatience, mayGoOn);
+        await Task.WhenAny(vm.Greeted, vm.Ended, patience);
+        var hasAnswered = vm.Greeted.IsCompletedSuccessfully && vm.Greeted.Result is not null;
+        var started = hasAnswered && !vm.Ended.IsCompleted && !mayGoOn.IsCancellationRequested;
+        vm.Answer(started);
+        if (started)
+            return new StartAnswer(order.Vm, order.Epoch, true, vm.Process.Pid,
+                $"executed after {executed.TotalMilliseconds:0.0} ms, "
+                + $"QMP answered after {Stopwatch.GetElapsedTime(asked).TotalMilliseconds:0.0} ms");
+
+        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, patience); // the line has ended, so does the process
+        if (vm.Ended.IsCompleted) return No(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
+        var why = mayGoOn.IsCancellationRequested
+            ? "the start was called off"
+            : $"no answer by QMP within {_options.StartPatience.TotalSeconds:0.#} s";
+        return No(order, await _processes.KillAsync(vm) ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} does not die");
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
+    {
+        if (await vm.Greeted.WaitAsync(cancel) is not { } qmp) return false;
+        await qmp.AskAsync("system_powerdown", cancel);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public string Lacks(VmName vm, string definition)
+    {
+        try
+        {
+            var (needs, plan) = (new HostNeeds(), PlanOf(vm, default));
+            if (_binary is null || !File.Exists(_binary)) needs.Lack($"the program {_options.Binary}");
+            new QemuNeeds(needs, plan.Directory).Check(CommandLine.Build(plan, definition));
+            return needs.ToString();
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void KeepHouse(VmProcess process) => VmLog.Shorten(PlanOf(process.Vm, default).Log, _options.LogLimit);
+
+    private StartPlan PlanOf(VmName vm, Epoch epoch) => new(vm, epoch, _options.Host, Path.Combine(_options.RuntimeDirectory, vm.Value));
+
+    /// <summary>Clears what an earlier life left behind (no process of this VM is there) and cuts the log.</summary>
+    private static void Prepare(StartPlan plan)
+    {
+        Directory.CreateDirectory(plan.Directory);
+        File.Delete(plan.QmpSocket);
+        File.Delete(plan.PidFile);
+        VmLog.Begin(plan.Log);
+    }
+
+    private static StartAnswer No(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+}

@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
+using ActorHa.Core;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Journal.Etcd;
+
+/// <summary>Reads the figures that one member of etcd keeps of itself, and makes of them what was so lately.</summary>
+internal sealed class EtcdMetricsScraper : IDisposable
+{
+    /// <summary>What is told to people is the average of so long.</summary>
+    public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly Uri Metrics = new("/metrics", UriKind.Relative);
+
+    private readonly HttpClient _http;
+    private readonly Queue<(long At, EtcdReading Reading)> _readings = new();
+    private readonly SemaphoreSlim _turn = new(1);
+    private volatile StoreFigures? _now;
+    private volatile StoreFigures? _lately;
+    private volatile CertificateTerm? _certificate;
+
+    /// <summary>Asks nothing yet.</summary>
+    public EtcdMetricsScraper(EtcdEndpoint member, EtcdTls? tls)
+    {
+        Member = member.Name;
+        var handler = new SocketsHttpHandler
+        {
+            ConnectTimeout = Patience,
+            ConnectCallback = new EtcdDialer(member, tls) { Shown = Note }.ConnectAsync,
+            // A certificate is shown at the beginning of a connection alone: one that was renewed, or has ended, would not be seen.
+            PooledConnectionLifetime = Window / 2,
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+        };
+        _http = new HttpClient(handler) { BaseAddress = member.Address, Timeout = Patience };
+    }
+
+    /// <summary>Whose figures.</summary>
+    public MemberName Member { get; }
+
+    /// <summary>On the average of the last minute; null when the last question was not answered.</summary>
+    public StoreFigures? Now => _now;
+
+    /// <summary>The same since the reading before the last.</summary>
+    public StoreFigures? Lately => _lately;
+
+    /// <summary>When the certificate that it shows is valid; null where none was seen yet.</summary>
+    public CertificateTerm? Certificate => _certificate;
+
+    /// <summary>Reads them anew.</summary>
+    public async Task ReadAsync(CancellationToken cancel)
+    {
+        await _turn.WaitAsync(cancel);
+        try
+        {
+            await ReadOnceAsync(cancel);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _http.Dispose();
+        _turn.Dispose();
+    }
+
+    private void Note(X509Certificate2 shown) => _certificate = new CertificateTerm(shown.NotBefore, shown.NotAfter);
+
+    private async Task ReadOnceAsync(CancellationToken cancel)
+    {
+        if (await TryAsync(cancel) is not { } reading)
+        {
+            (_now, _lately) = (null, null);
+            return;
+        }
+        // The last of those that are older than the window begins it.
+        while (_readings.Count > 1 && Stopwatch.GetElapsedTime(_readings.ElementAt(1).At) >= Window) _readings.Dequeue();
+        _lately = reading.Since(_readings.Count > 0 ? _readings.Last().Reading : null);
+        _now = reading.Since(_readings.Count > 0 ? _readings.Peek().Reading : null);
+        _readings.Enqueue((Stopwatch.GetTimestamp(), reading));
+    }
+
+    private async Task<EtcdReading?> TryAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await using var body = await _http.GetStreamAsync(Metrics, cancel);
+            using var text = new StreamReader(body);
+            return await EtcdReading.ParseAsync(text, cancel);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+}

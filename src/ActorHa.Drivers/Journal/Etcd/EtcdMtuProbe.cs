@@ -1,0 +1,118 @@
+using System.Net.Sockets;
+using System.Text;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Journal.Etcd;
+
+/// <summary>
+/// Whether large packets arrive at a peer's etcd. Where a tunnel, a VLAN or a switch drops them without a word, everything small goes on,
+/// beats and pulses too, until an entry is larger than a packet may be: most often the one that is to recover a host's VMs.
+/// </summary>
+/// <remarks>
+/// Asked by a question as large as a large entry, and not by a large write: that would stand in etcd's log before all later ones, and where
+/// the leader is the member behind nobody could write any more.
+/// </remarks>
+internal sealed class EtcdMtuProbe : IDisposable
+{
+    /// <summary>More than a packet of any network: jumbo frames have 9,000 bytes.</summary>
+    private const int Large = 20_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly Uri Version = new("/version", UriKind.Relative);
+    private static readonly string Ballast = new('x', Large);
+
+    private readonly Uri _address;
+    private readonly Func<HttpClient> _connect;
+    private HttpClient _http;
+
+    /// <summary>Asks nothing yet.</summary>
+    public EtcdMtuProbe(EtcdEndpoint peer, EtcdTls? tls)
+    {
+        (Peer, _address) = (peer.Name, peer.Address);
+        var dialer = new EtcdDialer(peer, tls);
+        _connect = () =>
+        {
+            var handler = new SocketsHttpHandler
+            {
+                ConnectTimeout = Patience,
+                ConnectCallback = dialer.ConnectAsync,
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+            };
+            return new HttpClient(handler) { BaseAddress = peer.Address, Timeout = Patience };
+        };
+        _http = _connect();
+    }
+
+    /// <summary>To whom.</summary>
+    public MemberName Peer { get; }
+
+    /// <summary>Small packets arrive there, large ones do not.</summary>
+    public bool LosesLarge { get; private set; }
+
+    /// <summary>Tries it. A connection that is stuck is given up for a new one before anything is said.</summary>
+    public async Task TryAsync(CancellationToken cancel)
+    {
+        if (await IsLargeLostAsync(cancel) && await AnewAsync(cancel)) LosesLarge = await IsSmallHeardAsync(cancel);
+        else LosesLarge = false;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _http.Dispose();
+
+    private async Task<bool> AnewAsync(CancellationToken cancel)
+    {
+        _http.Dispose();
+        _http = _connect();
+        return await IsLargeLostAsync(cancel);
+    }
+
+    /// <summary>Only silence says so: who refuses has heard us, or is away.</summary>
+    private async Task<bool> IsLargeLostAsync(CancellationToken cancel)
+    {
+        using var question = new HttpRequestMessage(HttpMethod.Get, Version);
+        question.Headers.TryAddWithoutValidation("X-Ballast", Ballast);
+        try
+        {
+            using var answer = await _http.SendAsync(question, cancel);
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return true;
+        }
+        catch (HttpRequestException e)
+        {
+            // A connection that could not be made in time: the handshake of TLS has large packets of its own.
+            return e.InnerException is OperationCanceledException or TimeoutException;
+        }
+    }
+
+    /// <summary>
+    /// A living etcd answers a few bytes, if only by hanging up where it expects TLS. The kernel of a dead or frozen one does not.
+    /// </summary>
+    private async Task<bool> IsSmallHeardAsync(CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Patience);
+        try
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            await socket.ConnectAsync(_address.Host, _address.Port, limit.Token);
+            await socket.SendAsync(Encoding.ASCII.GetBytes("GET /version HTTP/1.0\r\n\r\n"), limit.Token);
+            await socket.ReceiveAsync(new byte[64], limit.Token);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return false;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.ConnectionReset;
+        }
+    }
+}

@@ -1,0 +1,216 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Reflection;
+using System.Text.Json;
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Clustering;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using Akka.Actor;
+using Akka.Remote;
+using Akka.Remote.Transport;
+using Xunit.Abstractions;
+using static ActorHa.Agent.Tests.Clustering.SiteBench;
+
+namespace ActorHa.Agent.Tests.Clustering;
+
+/// <summary>An order that is given at any member takes effect at the one that can take it.</summary>
+public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
+{
+    private const string ForABusyMachine = "akka.remote.dot-netty.tcp.connection-timeout = 15s";
+    private static readonly Decided NotHere = new(false, "ask another member", Elsewhere: true);
+    private readonly SiteBench _bench = new(output);
+    private readonly ActorSystem _minds = ActorSystem.Create("minds");
+    private readonly ConcurrentDictionary<MemberName, Decided?> _say = new();
+    private readonly ConcurrentQueue<string> _asked = new();
+    private readonly Dictionary<MemberName, CommandForwarder> _orders = [];
+    private readonly Dictionary<MemberName, Guest> _guests = new() { [A] = new(), [B] = new(), [W] = new() };
+
+    public async Task InitializeAsync()
+    {
+        foreach (var member in new[] { A, B, W })
+        {
+            var gateway = new CommandGateway(TimeSpan.FromSeconds(20));
+            gateway.Quorum = _minds.ActorOf(Props.Create(() => new Mind(this, member, gateway)));
+            _orders[member] = new CommandForwarder(gateway, Read, () => _bench[member].Now, m => m != W);
+            _bench.Start(member, akka: ForABusyMachine, services: [_orders[member], _guests[member]]);
+        }
+        await _bench.TogetherAsync(A, B, W);
+        foreach (var member in new[] { B, W }) await UntilAnsweredAsync(member);
+        // Who was long in answering counts as away for some seconds more.
+        await _bench.TogetherAsync(A, B, W);
+    }
+
+    public async Task DisposeAsync() => await _bench.DisposeAsync();
+
+    public void Dispose() => _minds.Dispose();
+
+    [Fact]
+    public async Task It_is_decided_by_another_host_as_if_it_were_given_there()
+    {
+        (_say[A], _say[B]) = (NotHere, new(true, "ann switches applejack off", 17));
+        var result = await OffAsync(A);
+        Assert.Equal(new CommandResult(true, "ann switches applejack off", 17) { DecidedBy = "rainbowdash" }, result);
+        Assert.Equal(["applejack: ann", "rainbowdash: ann"], _asked);
+    }
+
+    [Fact]
+    public async Task What_the_cluster_refuses_goes_no_further()
+    {
+        (_say[A], _say[B]) = (NotHere, new(false, "maintenance"));
+        Assert.Equal(new CommandResult(false, "maintenance") { DecidedBy = "rainbowdash" }, await OffAsync(A));
+        _say[A] = new(false, "maintenance");
+        Assert.Equal(new CommandResult(false, "maintenance"), await OffAsync(A));
+        Assert.Equal(["applejack: ann", "rainbowdash: ann", "applejack: ann"], _asked);
+    }
+
+    [Fact]
+    public async Task Who_cannot_take_it_either_is_named_with_the_reason()
+    {
+        (_say[A], _say[B], _say[W]) = (NotHere, new(false, "not quorate", Elsewhere: true), new(true, "by the witness", 18));
+        Assert.Equal("witness", (await OffAsync(A)).DecidedBy);
+        await _bench.KillAsync(W);
+        var result = await OffAsync(A);
+        Assert.False(result.Accepted);
+        Assert.Matches("^ask another member \\(rainbowdash: not quorate; witness: .+\\)$", result.Because);
+        Assert.Null(result.DecidedBy);
+    }
+
+    [Fact]
+    public async Task Silence_is_no_refusal_and_nobody_else_is_asked()
+    {
+        (_say[A], _say[B], _say[W]) = (NotHere, null, new(true, "twice"));
+        var unknown = await Assert.ThrowsAsync<TimeoutException>(() => OffAsync(A));
+        Assert.Equal("rainbowdash was handed the order and has not said what became of it", unknown.Message);
+        Assert.DoesNotContain(_asked, a => a.StartsWith("witness", StringComparison.Ordinal));
+    }
+
+    /// <summary>A host that lives refuses to be called dead: nobody else may be asked, and nobody would listen.</summary>
+    [Fact]
+    public async Task What_a_person_vouches_for_is_given_in_person()
+    {
+        _say[A] = NotHere;
+        var confirm = new ConfirmFence(A, "applejack", "ann");
+        Assert.Equal(new CommandResult(false, "ask another member"), await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
+        foreach (var path in new[] { ApiContract.FenceConfirm, ApiContract.JournalAccept, ApiContract.ConfigApply })
+        {
+            var turn = await AskAsync<Turn>(new TicketRequested());
+            var answer = await AskAsync<CommandDecided>(new CommandForwarded(turn.Ticket, path, "{}"));
+            Assert.Equal(new(false, $"{path} is given in person", null, Elsewhere: false), answer);
+        }
+        Assert.Equal(["applejack: ann"], _asked);
+    }
+
+    [Fact]
+    public async Task A_turn_is_for_one_order_and_for_now()
+    {
+        _say[B] = new(true, "done", 19);
+        var order = new CommandForwarded((await AskAsync<Turn>(new TicketRequested())).Ticket, ApiContract.Power, Order);
+        Assert.True((await AskAsync<CommandDecided>(order)).Accepted);
+        Assert.Equal(new(false, "it came too late", null, Elsewhere: true), await AskAsync<CommandDecided>(order));
+        var old = await AskAsync<Turn>(new TicketRequested());
+        await Task.Delay(TimeSpan.FromSeconds(3.1));
+        Assert.False((await AskAsync<CommandDecided>(order with { Ticket = old.Ticket })).Accepted);
+        Assert.Equal(["rainbowdash: ann"], _asked);
+    }
+
+    /// <summary>
+    /// A busy machine's call that comes through after it was given up. Akka reads its own connection to the caller no more from then on.
+    /// </summary>
+    [Theory]
+    [InlineData("applejack", "rainbowdash")]
+    [InlineData("rainbowdash", "applejack")]
+    public async Task A_second_connection_that_ends_at_once_leaves_nobody_deaf(string from, string to)
+    {
+        var room = _guests[new(from)].Room!;
+        var second = await CallAsync(room, new(to));
+        await Task.Delay(500);
+        second.Disassociate("given up", room.Actors.Log);
+        await Task.Delay(500);
+        await UntilAnsweredAsync(B);
+    }
+
+    /// <summary>
+    /// About one greeting in six arrives before the one who is called has done with TLS. Its answer must not wait for the caller's next
+    /// heartbeat. A busy machine may hold up one or two.
+    /// </summary>
+    [Fact]
+    public async Task Calls_are_answered_at_once()
+    {
+        var room = _guests[A].Room!;
+        var late = 0;
+        for (var calls = 0; calls < 100; calls++)
+        {
+            var clock = Stopwatch.StartNew();
+            var call = await CallAsync(room, B);
+            if (clock.Elapsed > TimeSpan.FromSeconds(3)) late++;
+            call.Disassociate("answered", room.Actors.Log);
+        }
+        Assert.InRange(late, 0, 2);
+    }
+
+    private static Task<AssociationHandle> CallAsync(ClusterContext room, MemberName to) => TransportOf(room).Associate(room.AddressOf(to));
+
+    /// <summary>Akka has no public way to a second connection.</summary>
+    private static Transport TransportOf(ClusterContext room)
+    {
+        var remoting = ((IRemoteActorRefProvider)((ExtendedActorSystem)room.Actors).Provider).Transport;
+        var field = remoting.GetType().GetField("_transportMapping", BindingFlags.NonPublic | BindingFlags.Instance)!;
+        var pair = ((System.Collections.IDictionary)field.GetValue(remoting)!).Values.Cast<IEnumerable<object>>().Single().Single();
+        return (Transport)pair.GetType().GetProperty("ProtocolTransport")!.GetValue(pair)!;
+    }
+
+    private const string Order = """{"host":"applejack","action":"off","operator":"ann","force":false}""";
+
+    private Task<CommandResult> OffAsync(MemberName at) => _orders[at].GiveAsync(ApiContract.Power, Order, Read(ApiContract.Power, Order));
+
+    private Task<T> AskAsync<T>(object message) => _guests[A].Room!.Find(B, "orders")!.Ask<T>(message, TimeSpan.FromSeconds(20));
+
+    /// <summary>What is said while a connection is being made may be lost.</summary>
+    private async Task UntilAnsweredAsync(MemberName member)
+    {
+        for (var asked = 1; !await AnswersAsync(member); asked++) Assert.True(asked < 20, $"{member} never answers\n{_bench.Log}");
+    }
+
+    private async Task<bool> AnswersAsync(MemberName member)
+    {
+        try
+        {
+            await _guests[A].Room!.Find(member, "orders")!.Ask<Turn>(new TicketRequested(), TimeSpan.FromSeconds(2));
+            return true;
+        }
+        catch (AskTimeoutException)
+        {
+            return false;
+        }
+    }
+
+    private static Command Read(string path, string json)
+    {
+        var body = JsonSerializer.Deserialize<PowerCommand>(json, ApiContract.Json)!;
+        return new PowerHost(new(body.Host), body.Action == PowerAction.On, body.Force, body.Operator);
+    }
+
+    /// <summary>What a member's mind answers; <c>null</c> = nothing.</summary>
+    private sealed record Decided(bool Accepted, string Because, long Index = 0, bool Elsewhere = false);
+
+    private sealed class Mind : ReceiveActor
+    {
+        public Mind(CommandForwarderTests test, MemberName member, CommandGateway gateway) => Receive<Commanded>(c =>
+        {
+            test._asked.Enqueue($"{member}: {c.Command.Operator}");
+            if (test._say[member] is { } said)
+                gateway.Answer(new AnswerCommand(c.Ticket, said.Accepted, said.Because, said.Index) { Elsewhere = said.Elsewhere });
+        });
+    }
+
+    /// <summary>Lends the test its room in the site system of a member.</summary>
+    private sealed class Guest : IClusterService
+    {
+        public ClusterContext? Room { get; private set; }
+
+        public IEnumerable<ClusterMessageType> Messages => [];
+
+        public void MoveIn(ClusterContext room) => Room = room;
+    }
+}

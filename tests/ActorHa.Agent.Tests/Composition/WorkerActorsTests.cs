@@ -1,0 +1,202 @@
+using System.Net;
+using System.Threading.Channels;
+using ActorHa.Agent.Actors;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Core.Wire;
+using ActorHa.Ports;
+using ActorHa.TestKit;
+using Akka.Actor;
+using Akka.TestKit;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorHa.Agent.Tests.Composition;
+
+/// <summary>What the crew hands on of the state that the mind has come to.</summary>
+public sealed class WorkerActorsTests
+{
+    private static readonly MemberName Self = new("rainbowdash"), Peer = new("applejack");
+    private static readonly VmName Mail = new("mail");
+
+    [Fact]
+    public async Task The_beats_follow_the_configuration_that_is_in_force()
+    {
+        await using var stage = new CrewStage(new PowerOnly());
+        var state = PowerOnly.Site(Peer, "192.0.2.7");
+        stage.WorkerActors.Know(state with { Config = state.Config with { Timers = state.Config.Timers with { Beat = TimeSpan.FromMilliseconds(20) } } });
+        // At the pace it starts with sixty beats would take two minutes.
+        await Eventually.True(() => stage.Beats.Counters.Sent >= 60, "it beats fifty times a second");
+    }
+
+    /// <summary>Every start reads the configurations one after the other: whom the first one did not know is a host all the same.</summary>
+    [Fact]
+    public async Task A_host_that_a_later_configuration_brings_is_watched_as_one()
+    {
+        var asked = 0;
+        await using var stage = new CrewStage(new PowerOnly { Reading = () => { Interlocked.Increment(ref asked); return Task.FromResult(PowerReading.Unknown("")); } });
+        var state = PowerOnly.Site(Peer, "192.0.2.7");
+        stage.WorkerActors.Know(state with { Config = state.Config with { Hosts = state.Config.Hosts.Clear() } });
+        stage.WorkerActors.Know(state with { ConfigNumber = 2 });
+        await Eventually.True(() => Volatile.Read(ref asked) > 0, "nothing is heard of it: its power is asked");
+    }
+
+    /// <summary>A fresh one would not know of the SET that the one before has sent, and call it answered.</summary>
+    [Fact]
+    public async Task A_fencer_that_fails_ends_the_agent()
+    {
+        await using var stage = new CrewStage(new PowerOnly(), new Broken("fencer"));
+        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
+        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        Assert.Equal($"fencer-{Peer}", (await Eventually.Done(stage.Escalated)).Actor);
+    }
+
+    /// <summary>A life that was declared over kills its VMs, and switches nobody off any more.</summary>
+    [Fact]
+    public async Task Who_has_to_kill_everything_takes_its_fence_orders_back()
+    {
+        await using var stage = new CrewStage(new PowerOnly { Off = () => new SwitchAnswer(SwitchResult.Answered, "") });
+        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
+        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
+        // Others speak as well. What never comes is told by the probe's own patience.
+        while (await stage.Mind.NextAsync<object>() is not FencerSaid { Report: { Outcome: FencerOutcome.StoodDown, Switch: 7 } })
+            Assert.False(stage.Escalated.IsCompleted);
+    }
+
+    /// <summary>Its start waited for a hypervisor that was silent. Somebody else may be running the VM by now.</summary>
+    [Fact]
+    public async Task Who_has_to_kill_everything_starts_nothing_any_more()
+    {
+        var hypervisor = new Searched { Silent = true };
+        await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
+        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
+        await stage.HearAsync(m => m is VmSaid { Seen.Condition: VmCondition.Unknown });
+        stage.WorkerActors.Obey(Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
+        hypervisor.Silent = false;
+        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
+        await stage.HearAsync(m => m is VmSaid { Seen.Condition: VmCondition.Absent });
+        // Once more: what follows from the first search has been done then.
+        stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
+        await stage.HearAsync(m => m is WellSaid { Well: true });
+        await stage.HearAsync(m => m is WellSaid { Well: true });
+        Assert.Equal(0, hypervisor.Starts);
+    }
+
+    /// <summary>A fresh one would not know of the start that the journal permits, and nobody would tell it again: the VM would never run.</summary>
+    [Fact]
+    public async Task A_supervisor_that_fails_ends_the_agent()
+    {
+        await using var stage = new CrewStage(new PowerOnly(), new Broken("vm", times: 1), new Searched());
+        stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
+        Assert.Equal($"vm-{Mail}", (await Eventually.Done(stage.Escalated)).Actor);
+    }
+
+    /// <summary>A log that fails whoever writes into it.</summary>
+    private sealed class Broken(string category, int times = int.MaxValue) : ILoggerFactory, ILogger
+    {
+        private int _left = times;
+
+        public void AddProvider(ILoggerProvider provider)
+        {
+        }
+
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public ILogger CreateLogger(string categoryName) => categoryName == category ? this : NullLogger.Instance;
+
+        public void Dispose()
+        {
+        }
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (Interlocked.Decrement(ref _left) >= 0) throw new InvalidOperationException("broken");
+        }
+    }
+
+    /// <summary>A crew whose mind is a probe, and whose only peer is silent.</summary>
+    private sealed class CrewStage : IAsyncDisposable
+    {
+        private readonly ActorTestBed _stage = new(TimeProvider.System);
+        private readonly FencePlugs _bench;
+
+        public CrewStage(PowerOnly device, ILoggerFactory? logs = null, IHypervisor? hypervisor = null)
+        {
+            _bench = new FencePlugs((_, _, _) => device);
+            var clock = MonotonicClock.System;
+            var boot = new BootId(Guid.NewGuid().ToString());
+            var run = new AgentRun("run");
+            var hub = new HeartbeatRouter(Self, WireIds.Of(boot), clock, new ClusterReadModel());
+            Beats = new HeartbeatThread(
+                new HeartbeatOptions(Self, boot, run, "pony", new byte[32], new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(2)), hub, hub, NullLogger.Instance, clock);
+            Beats.Start([new HeartbeatPeer(Peer, Beats.Local)]);
+            var who = new MemberIdentity(Self, "pony", true, boot, run, [], "", "0");
+            var traps = new ChassisTraps(TimeProvider.System, NullLogger.Instance);
+            WorkerActors = new WorkerActors(
+                who, _stage.Sys, _bench, hypervisor, new Deaf(), hub, Beats, clock, traps, logs ?? NullLoggerFactory.Instance);
+            Mind = _stage.CreateTestProbe("quorum");
+            WorkerActors.Begin(Mind, [Peer]);
+        }
+
+        public TestProbe Mind { get; }
+
+        public Task<Escalation> Escalated => _stage.Mind.Escalated;
+
+        public HeartbeatThread Beats { get; }
+
+        public WorkerActors WorkerActors { get; }
+
+        /// <summary>Others speak as well.</summary>
+        public async Task HearAsync(Func<QuorumMessage, bool> wanted)
+        {
+            while (!wanted(await Mind.NextAsync<QuorumMessage>())) Assert.False(Escalated.IsCompleted);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            Assert.True(await _stage.Mind.StopAsync());
+            WorkerActors.Dispose();
+            Beats.Dispose();
+            await _bench.DisposeAsync();
+            _stage.Dispose();
+        }
+    }
+
+    private sealed class Deaf : IPeerProbe
+    {
+        public Task<bool> AnswersAsync(MemberName peer, TimeSpan timeout, CancellationToken cancel) => Task.FromResult(false);
+    }
+
+    /// <summary>No VM runs, and none comes up.</summary>
+    private sealed class Searched : IHypervisor
+    {
+        private int _starts;
+
+        public volatile bool Silent;
+
+        public int Starts => Volatile.Read(ref _starts);
+
+        public ChannelReader<VmNotice> Notices { get; } = Channel.CreateUnbounded<VmNotice>().Reader;
+
+        public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => Silent ? throw new IOException("silent") : Task.FromResult<IReadOnlyList<FoundVm>>([]);
+
+        public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
+        {
+            Interlocked.Increment(ref _starts);
+            return Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, "no"));
+        }
+
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Task.FromResult(new StopAnswer(vm, true, ""));
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}

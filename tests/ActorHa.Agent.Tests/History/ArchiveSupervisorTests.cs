@@ -1,0 +1,34 @@
+using ActorHa.Agent.Actors;
+using ActorHa.Agent.History;
+using ActorHa.TestKit;
+using Akka.Actor;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorHa.Agent.Tests.History;
+
+/// <summary>In the mind's system whoever fails ends the agent; a copy must not.</summary>
+public sealed class ArchiveSupervisorTests
+{
+    [Fact]
+    public async Task What_fails_behind_it_ends_alone()
+    {
+        await using var engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
+        var (shelved, bare) = (Props.Create(() => new Clumsy()), Props.Create(() => new Clumsy()));
+        var shelf = engine.Actors.ActorOf(Props.Create(() => new ArchiveSupervisor(shelved)));
+        Assert.Equal("well", await shelf.Ask<string>("how are you", Eventually.Limit));
+        shelf.Tell("fail");
+        await Task.Delay(200);
+        Assert.False(engine.Escalated.IsCompleted);
+        engine.Actors.ActorOf(bare).Tell("fail");
+        Assert.Contains("clumsy", (await Eventually.Done(engine.Escalated)).Reason, StringComparison.Ordinal);
+    }
+
+    private sealed class Clumsy : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is "fail") throw new InvalidOperationException("clumsy");
+            Sender.Tell("well");
+        }
+    }
+}

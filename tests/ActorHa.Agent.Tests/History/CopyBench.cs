@@ -1,0 +1,133 @@
+using ActorHa.Agent.Actors;
+using ActorHa.Agent.History;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.TestKit;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorHa.Agent.Tests.History;
+
+/// <summary>A journal that grows when told, a mind that has read all of it, and what it is copied to.</summary>
+internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
+{
+    public static readonly MemberName Applejack = new("applejack");
+    public static readonly MemberName Rainbowdash = new("rainbowdash");
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(1);
+    private static readonly ArchiveTiming Quick = new()
+    {
+        Settle = TimeSpan.Zero,
+        Calm = TimeSpan.FromMilliseconds(5),
+        RetryFirst = TimeSpan.FromMilliseconds(50),
+        RetryMost = TimeSpan.FromMilliseconds(200),
+        StateEvery = 50,
+    };
+
+    private readonly CancellationTokenSource _stop = new();
+    private LocalActorSystem? _engine;
+    private Task _runs = Task.CompletedTask;
+
+    public HistoryDatabase Database { get; } = database;
+
+    /// <summary>Longest pause after a try that failed.</summary>
+    public TimeSpan RetryMost { get; init; } = Quick.RetryMost;
+
+    public ClusterReadModel ClusterReadModel { get; } = new();
+
+    public MemoryJournal Journal { get; private set; } = new();
+
+    public ClusterState State { get; private set; } = ClusterState.Empty;
+
+    public JournalHead Head { get; private set; } = JournalHead.Empty;
+
+    public JournalArchiver? Copy { get; private set; }
+
+    /// <summary>Why the mind decides nothing; null = it does.</summary>
+    public string? ReadOnly { get; set; }
+
+    /// <summary>A moment for each entry, a minute apart.</summary>
+    public static DateTimeOffset At(long index) => new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddMinutes(index);
+
+    /// <summary>The copy begins to work, as with an agent's start.</summary>
+    public CopyBench Start(string cluster = "pony")
+    {
+        _engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
+        var pace = Quick with { RetryMost = RetryMost };
+        Copy = new JournalArchiver(Database, cluster, _engine.Actors, new MemoryJournalStore(Journal), ClusterReadModel, pace, NullLogger.Instance);
+        _runs = Copy.RunAsync(_stop.Token);
+        return this;
+    }
+
+    /// <summary>Entries are committed, and the mind reads them.</summary>
+    public async Task<CopyBench> WriteAsync(int count, Func<long, Event>? make = null)
+    {
+        await using var store = new MemoryJournalStore(Journal);
+        for (var i = 0; i < count; i++)
+        {
+            var index = Head.Index + 1;
+            Event e = make?.Invoke(index) ?? new VmWanted(new(index % 2 == 0 ? "mail" : "lists"), index % 3 == 0, "operator");
+            State = State.Evolve([e], index);
+            var (id, because, after) = ($"applejack/run/{index}", $"because of {index}", JournalCodec.Hash(State));
+            var entry = new JournalEntry(Head.Lineage, index, id, Applejack, At(index), "test", because, ["seen"], Head.Hash, after, [e]);
+            var bytes = JournalCodec.Encode(entry);
+            var next = new JournalHead(entry.Lineage, index, JournalCodec.Hash(bytes));
+            var outcome = await store.AppendAsync(Head, next, bytes, TimeLimit, CancellationToken.None);
+            Assert.IsType<Ports.AppendCommitted>(outcome);
+            Head = next;
+        }
+        Show();
+        return this;
+    }
+
+    /// <summary>What the mind knows is shown.</summary>
+    public void Show()
+    {
+        ClusterReadModel.Show(new Snapshot(State, Head, Head.Index, new View { Self = Applejack, Run = new("run") }, [], ReadOnly));
+        Copy?.Wake();
+    }
+
+    /// <summary>All entries of the journal.</summary>
+    public async Task<IReadOnlyList<JournalEntry>> EntriesAsync() =>
+        [.. (await StoredAsync()).Select(e => JournalCodec.Decode(e.Bytes.Span))];
+
+    private async Task<IReadOnlyList<Ports.StoredEntry>> StoredAsync() =>
+        (await new MemoryJournalStore(Journal).ReadAsync(0, TimeLimit, CancellationToken.None)).Entries;
+
+    /// <summary>The same journal, read by another.</summary>
+    public void Goes(CopyBench with)
+    {
+        (Journal, State, Head) = (with.Journal, with.State, with.Head);
+        Show();
+    }
+
+    /// <summary>An older state of the journal stands in the place of the newest.</summary>
+    public async Task PutBackAsync(long to)
+    {
+        var kept = (await StoredAsync()).Take((int)to).ToList();
+        Journal.Restore(to, JournalCodec.Hash(kept[^1].Bytes.Span));
+        (State, Head) = (kept.Aggregate(ClusterState.Empty, (s, e) => s.Evolve(JournalCodec.Decode(e.Bytes.Span))), Journal.Head!);
+    }
+
+    /// <summary>Waits until all is copied, and holds it against the journal.</summary>
+    public async Task CopiedAsync()
+    {
+        await Eventually.True(() => Copy!.Standing is { Fault: null } s && s.Index == Head.Index, $"entry {Head.Index} is copied");
+        using var connection = Database.Open();
+        var id = $"journal-{Head.Lineage}";
+        Assert.Equal(Head.Index, connection.Scalar<long>("select count(*) from journal where persistence_id = @id", ("id", id)));
+        const string one = "select message from journal where persistence_id = @id and sequence_number = @n";
+        foreach (var entry in await StoredAsync())
+            Assert.Equal(entry.Bytes.ToArray(), connection.Scalar<byte[]>(one, ("id", id), ("n", entry.Index)));
+        Assert.Equal(Head.Index, connection.Scalar<long>("select max(entry) from history where line = @line", ("line", Head.Lineage)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Eventually.Done(_runs);
+        // Whatever befell the copy was nobody else's business.
+        Assert.NotEqual(true, _engine?.Escalated.IsCompleted);
+        if (_engine is not null) await _engine.DisposeAsync();
+        Copy?.Dispose();
+        _stop.Dispose();
+    }
+}

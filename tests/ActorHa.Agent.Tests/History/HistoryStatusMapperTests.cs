@@ -1,0 +1,29 @@
+using ActorHa.Agent.History;
+
+namespace ActorHa.Agent.Tests.History;
+
+/// <summary>What an operator reads of a copy that does not go on, or is still being made.</summary>
+public sealed class HistoryStatusMapperTests
+{
+    [Fact]
+    public void A_fault_is_an_alarm_with_its_page()
+    {
+        var alarm = Assert.Single(Of(new(17, "database or disk is full")).Alarms);
+        Assert.Equal("history-not-kept", alarm.Name);
+        Assert.Equal("the history is not kept on applejack since entry 17: database or disk is full", alarm.Because);
+        Assert.Empty(Of(new(17, "database or disk is full")).Refusals(100_000));
+        Assert.Empty(Of(new(17, null)).Alarms);
+    }
+
+    [Theory]
+    [InlineData(0, 100_000, false)]
+    [InlineData(45_000, 100_000, true)]
+    [InlineData(99_990, 100_000, false)]
+    public void A_copy_that_is_being_made_is_said_and_one_that_is_a_second_behind_is_not(long index, long newest, bool said)
+    {
+        var words = Of(new(index, null)).Refusals(newest).Select(r => r.Because);
+        Assert.Equal(said ? ["the history is being copied: 45000 of 100000 entries are there"] : [], words);
+    }
+
+    private static HistoryStatusMapper Of(ArchiveStatus standing) => new(CopyBench.Applejack, () => standing);
+}

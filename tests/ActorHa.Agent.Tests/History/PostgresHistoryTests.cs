@@ -1,0 +1,62 @@
+using ActorHa.Agent.History;
+using ActorHa.Core;
+using ActorHa.TestKit;
+
+namespace ActorHa.Agent.Tests.History;
+
+/// <summary>A copy in a real PostgreSQL, which is absent, restarted and slow: only the copy waits for it.</summary>
+public sealed class PostgresHistoryTests
+{
+    [PostgresFact]
+    public async Task What_is_missed_while_the_server_is_away_is_copied_when_it_is_back()
+    {
+        using var server = new PostgresServer();
+        await using var bench = new CopyBench(Of(server, "applejack")).Start();
+        await bench.WriteAsync(100);
+        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "there is no server");
+        server.Start();
+        await bench.CopiedAsync();
+        server.Stop();
+        await bench.WriteAsync(100);
+        await Eventually.True(() => bench.Copy!.Standing.Fault is not null, "the server is gone");
+        server.Start();
+        await bench.CopiedAsync();
+    }
+
+    [PostgresFact]
+    public async Task Members_share_a_database_and_not_their_copies()
+    {
+        using var server = new PostgresServer();
+        server.Start();
+        await using var one = new CopyBench(Of(server, "applejack")).Start();
+        await using var other = new CopyBench(Of(server, new string('r', 32))).Start();
+        await one.WriteAsync(60);
+        await other.WriteAsync(70);
+        await one.CopiedAsync();
+        await other.CopiedAsync();
+        using var connection = one.Database.Open();
+        await Eventually.True(() => ArchivedState.Newest(connection)?.Head == one.Head, "the state is kept");
+        Assert.Equal(JournalCodec.Hash(one.State), JournalCodec.Hash(ArchivedState.Newest(connection)!.Value.State));
+    }
+
+    [PostgresFact]
+    public async Task A_server_that_answers_late_delays_the_copy_alone()
+    {
+        using var server = new PostgresServer();
+        server.Start();
+        await using var bench = new CopyBench(Of(server, "applejack")).Start();
+        await (await bench.WriteAsync(10)).CopiedAsync();
+        using (var busy = bench.Database.Open())
+        {
+            using var whole = busy.BeginTransaction();
+            busy.Execute("lock table journal in exclusive mode");
+            await bench.WriteAsync(100);
+            await Task.Delay(500);
+            Assert.Equal(10, bench.Copy!.Standing.Index);
+        }
+        await bench.CopiedAsync();
+    }
+
+    private static PostgresHistory Of(PostgresServer server, string member) =>
+        new(server.Connection, null, "a-cluster-with-a-rather-long-name", new(member));
+}

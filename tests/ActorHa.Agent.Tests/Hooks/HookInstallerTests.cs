@@ -1,0 +1,66 @@
+using ActorHa.Agent.Hooks;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorHa.Agent.Tests.Hooks;
+
+/// <summary>VMs that came after the hook are made to ask it, too, but never while a host could not start them then.</summary>
+public sealed class HookInstallerTests
+{
+    private static readonly HookState Late = new("proxmox", true, false, 2, "102 do not name it yet") { IsToFinish = true };
+    private static readonly MemberName[] Hosts = [new("applejack"), new("rainbowdash")];
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    [InlineData(null, 0)]
+    public async Task They_ask_once_every_host_has_it(bool? there, int finished)
+    {
+        var hook = new Scripted { State = Late };
+        await Finisher(hook, Word("applejack", true), Word("rainbowdash", there)).LookAsync();
+        Assert.Equal(finished, hook.Finished);
+    }
+
+    [Fact]
+    public async Task Where_all_ask_nobody_is_troubled()
+    {
+        var hook = new Scripted { State = Late with { IsToFinish = false } };
+        await Finisher(hook, Word("applejack", true), Word("rainbowdash", true)).LookAsync();
+        Assert.Equal(0, hook.Finished);
+    }
+
+    private static HookInstaller Finisher(IHook hook, params MemberWordDto[] words) =>
+        new("/list", [hook], () => Hosts, () => Task.FromResult(new SiteDto(true, "", words, [])), NullLogger.Instance);
+
+    private static MemberWordDto Word(string name, bool? installed)
+    {
+        if (installed is not { } has) return new MemberWordDto(name, "", "no answer");
+        var hooks = new HooksDto("/list", "/permits", null, [new HookDto("proxmox", has, false, 2, "")]);
+        return new MemberWordDto(name, "0.2.0", "", new OwnWordDto("0.2.0", 1, [], [], null, null, [], hooks));
+    }
+
+    private sealed class Scripted : IHook
+    {
+        public required HookState State { get; init; }
+
+        public int Finished { get; private set; }
+
+        public string Driver => "proxmox";
+
+        public bool IsHere => true;
+
+        public HookState Look(string? list) => State;
+
+        public HookReport On(HookSettings settings, IReadOnlyList<string> without) => throw new NotSupportedException();
+
+        public HookReport Finish(string list)
+        {
+            Finished++;
+            return new HookReport(["VM 102 asks it"], []);
+        }
+
+        public HookReport Off() => throw new NotSupportedException();
+    }
+}

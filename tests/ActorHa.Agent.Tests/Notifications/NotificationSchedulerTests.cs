@@ -1,0 +1,87 @@
+using ActorHa.Agent.Notifications;
+
+namespace ActorHa.Agent.Tests.Notifications;
+
+/// <summary>Each thing once, whoever reports it; again ever more rarely; its end.</summary>
+public sealed class NotificationSchedulerTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
+    private static readonly NotificationItem Unprotected = new(
+        "alarm/not-protected/applejack", "not-protected", "applejack is not protected", Lasts: true);
+    private static readonly NotificationItem Recovered = new("recovery/1/17", "recovery", "mail runs on rainbowdash", Lasts: false);
+    private readonly NotificationScheduler _gateway = new("pony", "witness");
+    private TimeSpan _now;
+
+    [Fact]
+    public void An_alarm_that_two_report_is_told_once_when_it_has_lasted_and_its_end_when_both_are_quiet()
+    {
+        Assert.Empty(Step(5, ("applejack", [Unprotected]), ("witness", [Unprotected])));
+        Assert.Equal(["Alarm applejack is not protected"], Step(10, ("applejack", [Unprotected]), ("witness", [Unprotected])));
+        Assert.Empty(Step(60, ("applejack", []), ("witness", [Unprotected])));
+        Assert.Equal(["End applejack is not protected"], Step(60, ("applejack", []), ("witness", [])));
+        Assert.Empty(Step(60, ("applejack", []), ("witness", [])));
+    }
+
+    [Fact]
+    public void What_comes_and_goes_is_not_told() =>
+        Assert.Empty(Enumerable.Range(0, 20).SelectMany(i => Step(5, ("witness", i % 2 == 0 ? [Unprotected] : []))));
+
+    [Fact]
+    public void What_lasts_is_told_again_ever_more_rarely_and_not_for_ever()
+    {
+        var hours = new List<int>();
+        for (var hour = 0; hour < 24 * 9; hour++)
+            if (Step(3600, ("witness", [Unprotected])).Count > 0) hours.Add(hour);
+        Assert.Equal([0, 1, 4, 24, 48, 72, 96, 120, 144, 168], hours);
+    }
+
+    [Fact]
+    public void A_recovery_is_told_at_once_and_only_once()
+    {
+        Assert.Equal(["Recovery mail runs on rainbowdash"], Step(5, ("applejack", [Recovered])));
+        Assert.Empty(Step(5, ("applejack", [Recovered]), ("witness", [Recovered])));
+        Assert.Empty(Step(90, ("applejack", []), ("witness", [])));
+        Assert.Empty(Step(5, ("applejack", [Recovered])));
+    }
+
+    [Fact]
+    public void Whoever_takes_over_tells_nothing_again_and_still_tells_the_end()
+    {
+        Step(5, ("witness", [Unprotected, Recovered]));
+        Step(15, ("witness", [Unprotected, Recovered]));
+        var next = new NotificationScheduler("pony", "applejack");
+        next.Learn(_gateway.Told);
+        next.Take(new NotificationReport("applejack", [Unprotected, Recovered], []), TimeSpan.Zero);
+        Assert.Empty(next.Step(TimeSpan.FromSeconds(20), Noon));
+        foreach (var second in new[] { 30, 59 })
+        {
+            next.Take(new NotificationReport("applejack", [], []), TimeSpan.FromSeconds(second));
+            Assert.Empty(next.Step(TimeSpan.FromSeconds(second), Noon));
+        }
+        next.Take(new NotificationReport("applejack", [], []), TimeSpan.FromSeconds(61));
+        Assert.Equal(NotificationKind.End, Assert.Single(next.Step(TimeSpan.FromSeconds(61), Noon)).Kind);
+    }
+
+    /// <summary>A member that has died knows nothing any more. Where nobody reports at all, nothing is known to be over.</summary>
+    [Fact]
+    public void Silence_is_no_end()
+    {
+        Step(5, ("witness", [Unprotected]));
+        Assert.Single(Step(15, ("witness", [Unprotected])));
+        Assert.Empty(Step(300));
+        Assert.Empty(Step(300));
+    }
+
+    /// <summary>Time passes, and all report every five seconds.</summary>
+    private List<string> Step(int seconds, params (string Member, NotificationItem[] Items)[] reports)
+    {
+        var notices = new List<Notice>();
+        for (var passed = 0; passed < seconds; passed += 5)
+        {
+            _now += TimeSpan.FromSeconds(5);
+            foreach (var (member, items) in reports) _gateway.Take(new NotificationReport(member, items, []), _now);
+            notices.AddRange(_gateway.Step(_now, Noon + _now));
+        }
+        return [.. notices.Select(n => $"{n.Kind} {n.Text}")];
+    }
+}

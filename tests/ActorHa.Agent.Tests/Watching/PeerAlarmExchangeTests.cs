@@ -1,0 +1,85 @@
+using System.Text;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using ActorHa.TestKit;
+
+namespace ActorHa.Agent.Tests.Watching;
+
+/// <summary>What is wrong with one member's machine stands on every member's page.</summary>
+public sealed class PeerAlarmExchangeTests
+{
+    private static readonly MemberName Own = new("applejack"), Other = new("witness");
+    private readonly FakeTimeProvider _time = new();
+    private readonly List<AlarmDto> _trouble = [new("disk-full", "/ of witness has 3 of 400 MiB left\u001b[31m")];
+
+    private PeerAlarmExchange Notes(MemberName member) => new(member, () => member == Other ? _trouble : [], _time);
+
+    private static Dictionary<MemberName, ReadOnlyMemory<byte>> Pulse(MemberName member, byte[] pulse) => new() { [member] = pulse };
+
+    [Fact]
+    public void Every_member_says_it_until_it_is_over()
+    {
+        var (here, there) = (Notes(Own), Notes(Other));
+        here.Read(Pulse(Other, there.Write(new Instant(1))));
+        var heard = Assert.Single(here.Alarms);
+        Assert.Equal("disk-full", heard.Name);
+        Assert.StartsWith("/ of witness has 3 of 400 MiB left", heard.Because, StringComparison.Ordinal);
+        Assert.DoesNotContain(heard.Because, char.IsControl);
+        _trouble.Clear();
+        here.Read(Pulse(Other, there.Write(new Instant(2))));
+        Assert.Empty(here.Alarms);
+    }
+
+    [Fact]
+    public void A_paused_guest_is_known_to_all_and_is_no_alarm_for_an_earlier_version()
+    {
+        var (here, mail) = (Notes(Own), new VmName("mail"));
+        var pulse = new PeerAlarmExchange(Other, () => [], _time) { PausedHere = () => [mail] }.Write(new Instant(1));
+        here.Read(Pulse(Other, pulse));
+        Assert.Equal((true, false), (here.IsPaused(Other, mail), here.IsPaused(Own, mail)));
+        Assert.Empty(here.Alarms);
+        var asEarlier = System.Text.Json.JsonSerializer.Deserialize<List<AlarmDto>>(pulse.AsSpan(sizeof(long)), ApiContract.Json)!;
+        Assert.Null(Assert.Single(asEarlier).Name);
+    }
+
+    [Fact]
+    public void Many_alarms_of_one_kind_leave_room_for_another()
+    {
+        for (var i = 0; i < 20; i++) _trouble.Add(new("guest-stands-still", $"vm{i}"));
+        _trouble.Add(new("failover-would-fail", "mail"));
+        var here = Notes(Own);
+        here.Read(Pulse(Other, Notes(Other).Write(new Instant(1))));
+        Assert.Contains(here.Alarms, alarm => alarm.Name == "failover-would-fail");
+    }
+
+    [Fact]
+    public void A_pulse_that_stays_the_same_is_a_dead_members()
+    {
+        var (here, pulse) = (Notes(Own), Notes(Other).Write(new Instant(1)));
+        here.Read(Pulse(Other, pulse));
+        _time.Advance(TimeSpan.FromSeconds(40));
+        here.Read(Pulse(Other, pulse));
+        Assert.Empty(here.Alarms);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\u0001")]
+    [InlineData("12345678")]
+    [InlineData("12345678[{\"name\":null},null]")]
+    [InlineData("12345678{\"newer\":true}")]
+    public void What_another_version_writes_does_no_harm(string pulse)
+    {
+        var here = Notes(Own);
+        here.Read(Pulse(Other, Encoding.UTF8.GetBytes(pulse)));
+        Assert.Empty(here.Alarms);
+    }
+
+    [Fact]
+    public void What_a_member_says_is_bounded()
+    {
+        for (var i = 0; i < 1000; i++) _trouble.Add(new("disk-full", new string('x', 10_000)));
+        Assert.InRange(Notes(Other).Write(new Instant(1)).Length, 100, 4096);
+    }
+}
