@@ -70,13 +70,13 @@ public static class ClusterDecider
     {
         var no = new Refusals();
         if (s.ConfigNumber == 0)
-            return new(null, [new(v.Self.Value, "no configuration is applied yet: actorha config apply FILE", AlarmPage.NoConfiguration)]);
+            return new(null, [new(v.Self.Value, "no configuration is applied yet: actorha config apply FILE", AlarmKind.NoConfiguration)]);
         if (!v.Quorate)
         {
             var because = $"not quorate: asks for nothing, starts nothing, leaves what runs; {WayBack(s, v)}";
-            return new(null, [new(v.Self.Value, because, v.Full ? AlarmPage.EtcdFull : AlarmPage.NotQuorate)]);
+            return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
-        if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmPage.TwoOfOneName)]);
+        if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);
         foreach (var rule in rules)
         {
             if (rule(s, v, no) is not { Acts: true } decision) continue;
@@ -85,7 +85,7 @@ public static class ClusterDecider
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
             else if (ScarceRoom.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
             else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)
-                no.Alarm(AlarmPage.EntryTooLarge, v.Self.Value, $"rule \"{decision.Rule}\" makes {large}");
+                no.Alarm(AlarmKind.EntryTooLarge, v.Self.Value, $"rule \"{decision.Rule}\" makes {large}");
             else return new(decision, no.All);
         }
         return new(null, no.All);
@@ -103,7 +103,7 @@ internal sealed class Refusals
     public Decision? Say(string subject, string because) => Add(new(subject, because));
 
     /// <summary>What the operator should look at, and the page that explains it.</summary>
-    public Decision? Alarm(AlarmPage page, string subject, string because) => Add(new(subject, because, page));
+    public Decision? Alarm(AlarmKind page, string subject, string because) => Add(new(subject, because, page));
 
     /// <summary>Adds a refusal.</summary>
     public Decision? Add(Refusal refusal)

@@ -25,11 +25,11 @@ public sealed record Decision(string Rule, string Because, ImmutableArray<Event>
 /// <summary>A refusal to act that stands at this moment: about whom, and why. Logged when it changes, shown in the status.</summary>
 /// <param name="Subject">A host, a VM, or the member itself.</param>
 /// <param name="Because">The sentence.</param>
-/// <param name="Page">Where the operator should look: the page that explains it. Null = it passes by itself, or is as it should be.</param>
-public sealed record Refusal(string Subject, string Because, AlarmPage? Page = null)
+/// <param name="Kind">The alarm that it raises; null if it passes by itself, or is as it should be.</param>
+public sealed record Refusal(string Subject, string Because, AlarmKind? Kind = null)
 {
     /// <summary>Whether the operator should look.</summary>
-    public bool Alarm => Page is not null;
+    public bool Alarm => Kind is not null;
 }
 
 /// <summary>What the decider found: the next entry, if there is one, and every refusal.</summary>

@@ -142,8 +142,7 @@ public sealed class ProxmoxHook(Host host) : IHook
             }
 
             Directory.CreateDirectory(_earlier);
-            File.WriteAllText($"{file}.new", text);
-            File.Move($"{file}.new", file, overwrite: true);
+            AtomicFile.Write(file, text, durable: false);
         });
         try
         {

@@ -9,19 +9,20 @@ public sealed class FenceDrillTests
 
     private static HistoryEntryDto Entry(long index, string command, string because) => new(index, Noon, "witness", command, because, [], []);
 
-    private static async Task<FakeAgent> DrillsAsync(string end)
+    private static async Task<FakeAgent> DrillsAsync(string end, DrillResultDto? result = null)
     {
         var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /fence/drill"] = new CommandResult(true, "twilight drills rainbowdash: it is switched off (e9)", 20);
         // An agent that restarts in between is waited for.
         var asked = 0;
+        var last = Entry(23, "drill-ended", end) with { Drill = result };
         agent.Answers["GET /history"] = async (HttpContext context) =>
         {
             asked++;
             if (asked == 2) { context.Abort(); return; }
             await context.Response.WriteAsJsonAsync(asked == 1
                 ? new HistoryDto([Entry(21, "prove", "rainbowdash is proven off")], 21)
-                : new HistoryDto([Entry(22, "drill-ended", "drill of applejack: good: another"), Entry(23, "drill-ended", end)], 23), ApiContract.Json);
+                : new HistoryDto([Entry(22, "drill-ended", "drill of applejack: good: another"), last], 23), ApiContract.Json);
         };
         return agent;
     }
@@ -39,8 +40,18 @@ public sealed class FenceDrillTests
         Assert.Contains(agent.Heard, h => h.Request == "GET /history?after=21&limit=1000");
     }
 
+    [Theory]
+    [InlineData("good", ExitCodes.Ok)]
+    [InlineData("slow", ExitCodes.Ok)]
+    [InlineData("failed", ExitCodes.Refused)]
+    public async Task The_exit_code_follows_the_result_field_whatever_the_sentence_says(string grade, int code)
+    {
+        await using var agent = await DrillsAsync("the drill is over", new DrillResultDto("rainbowdash", grade));
+        Assert.Equal(code, (await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes")).Code);
+    }
+
     [Fact]
-    public async Task A_failed_drill_is_an_exit_code()
+    public async Task A_failed_drill_is_an_exit_code_also_with_an_older_agent()
     {
         await using var agent = await DrillsAsync("drill of rainbowdash: failed: it did not join within 20 min");
         Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes")).Code);

@@ -27,6 +27,7 @@ public static class Faulty
             Journal = new MortalJournal(real.Journal, wish),
             Hypervisor = real.Hypervisor is null ? null : new MortalHypervisor(real.Hypervisor, wish),
             MakeWatchdog = LabWatchdogDevice.Socket() is { } socket ? _ => new LabWatchdogDevice(socket) : real.MakeWatchdog,
+            DecorateJob = new FailingJobs(settings.StateDir).Decorate,
             MakeDevice = (name, device, plug) => new MortalDevice(real.MakeDevice(name, device, plug), wish),
         };
     }

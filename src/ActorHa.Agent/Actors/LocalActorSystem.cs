@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorHa.Core;
 using ActorHa.Ports.Api;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -65,7 +66,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
 
     /// <summary>Who loses messages.</summary>
     public IEnumerable<AlarmDto> Alarms => Mailboxes.Where(m => m.Dropped > 0)
-        .Select(m => new AlarmDto("mailbox-full", $"{m.Actor} lost {m.Dropped} messages: it is too slow"));
+        .Select(m => AlarmKind.MailboxFull.Raise($"{m.Actor} lost {m.Dropped} messages: it is too slow"));
 
     /// <summary>
     /// Letters that wait or are in hand, and effects under way. 0: nothing will happen before somebody tells something or time goes on.

@@ -46,7 +46,10 @@ internal static class HistoryRoute
     {
         var e = found.Entry;
         return new(
-            e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost);
+            e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
+        {
+            Drill = e.Events.OfType<DrillEnded>().Select(d => new DrillResultDto(d.Host.Value, $"{d.Grade}".ToLowerInvariant())).FirstOrDefault(),
+        };
     }
 
     /// <summary>A configuration's text is long and stands under /config.</summary>

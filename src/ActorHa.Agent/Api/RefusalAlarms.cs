@@ -11,14 +11,14 @@ public static class RefusalAlarms
     public static IEnumerable<AlarmDto> Of(Snapshot now, ClusterReadModel readModel)
     {
         foreach (var refusal in now.Refusals)
-            if (refusal.Page is { } page)
-                yield return new AlarmDto(AlarmNames.Of(page), refusal.Because + WhyNotOff(now.State, refusal, readModel));
+            if (refusal.Kind is { } kind)
+                yield return kind.Raise(refusal.Because + WhyNotOff(now.State, refusal, readModel));
     }
 
     /// <summary>Of a host that is not proven off: what its device has answered.</summary>
     private static string WhyNotOff(ClusterState s, Refusal refusal, ClusterReadModel readModel)
     {
-        if (refusal.Page != AlarmPage.NotProvenOff) return "";
+        if (refusal.Kind != AlarmKind.NotProvenOff) return "";
         return FenceRequestStatusMapper.FailureOf(s.Host(new(refusal.Subject)), readModel) is { } why ? $"; {why}" : "";
     }
 }

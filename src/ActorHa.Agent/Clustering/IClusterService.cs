@@ -5,8 +5,8 @@ using Akka.Cluster;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>
-/// Something that lives in the site system: a service of this member for the others, or a cluster singleton. Give it to
-/// <see cref="ClusterSystemHost"/> when the agent is put together (<c>AgentHost</c>); it is moved in anew at the start of each life of the system.
+/// Something that lives in the site system: a service of this member for the others, or a cluster singleton. Its module adds it to
+/// <c>AgentContext.ClusterServices</c>; its actors are created again each time the system starts.
 /// <para>
 /// The system may end at any time, and all its actors with it: what must outlast that (a queue, an outbox) is kept by the tenant itself,
 /// outside. What must happen once only is an entry in the journal; a singleton only saves work, and for a while there may be two of it.

@@ -18,7 +18,7 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     private readonly long _began = Stopwatch.GetTimestamp();
 
     /// <summary>What keeps others from starting VMs on this host; null on a witness.</summary>
-    public Func<HooksDto?> Hooks { get; init; } = () => null;
+    public Func<HooksDto?> Hooks { get; set; } = () => null;
 
     /// <summary>The word now.</summary>
     public OwnWordDto Say()

@@ -57,7 +57,7 @@ public sealed class MemberStatusCollector(MemberName self, LocalStatusProvider o
             var isLiving = member == self || engine.View.Peer(member).IsHeard;
             if (time < Long || !isLiving || IsOld(engine.State, member)) continue;
             var why = member == self ? now.WhyNot : now.Peers[member];
-            yield return new AlarmDto("not-in-site", $"{member} lives and is not in the site's cluster for {time.TotalSeconds:0} s: {why}");
+            yield return AlarmKind.NotInSite.Raise($"{member} lives and is not in the site's cluster for {time.TotalSeconds:0} s: {why}");
         }
     }
 

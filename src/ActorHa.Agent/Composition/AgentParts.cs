@@ -1,4 +1,5 @@
 using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Modules;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -11,7 +12,7 @@ namespace ActorHa.Agent.Composition;
 /// <param name="Probe">Asks peers' other processes.</param>
 /// <param name="Hypervisor">Null on a witness.</param>
 /// <param name="MakeDevice">Makes fence devices.</param>
-/// <param name="KeepStore">Each keeps something of the journal's store in order, until cancelled.</param>
+/// <param name="StoreJobs">Background jobs that maintain the journal's store, by name.</param>
 /// <param name="Dispose">Ends what the drivers hold.</param>
 /// <param name="MakeWatchdog">Makes this host's watchdog; null on a witness.</param>
 public sealed record AgentParts(
@@ -21,6 +22,10 @@ public sealed record AgentParts(
     IPeerProbe Probe,
     IHypervisor? Hypervisor,
     MakeDevice MakeDevice,
-    IReadOnlyList<Func<CancellationToken, Task>> KeepStore,
+    IReadOnlyList<(string Name, BackgroundJob Job)> StoreJobs,
     Func<ValueTask> Dispose,
-    Func<WatchdogConfig, IWatchdogDevice>? MakeWatchdog = null);
+    Func<WatchdogConfig, IWatchdogDevice>? MakeWatchdog = null)
+{
+    /// <summary>Wraps each background job, by its name.</summary>
+    public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
+}

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>The drivers that ship, for a member's settings: the only place that knows both agent and drivers.</summary>
+/// <summary>The drivers that ship, for a member's settings: only this and <see cref="DeviceRegistry"/> know the drivers.</summary>
 public static class RealParts
 {
     /// <summary>Makes them. Nothing is asked of the world yet.</summary>
@@ -41,7 +41,7 @@ public static class RealParts
             new EtcdPeerProbe(members),
             hypervisor,
             devices.Make,
-            [leader.RunAsync, space.RunAsync],
+            [("etcd leader", leader.RunAsync), ("etcd space", space.RunAsync)],
             async () =>
             {
                 if (hypervisor is not null) await hypervisor.DisposeAsync();

@@ -39,7 +39,7 @@ public sealed class WorkerActors(
     private WatchdogThread? _watchdog;
 
     /// <summary>Guests of this host that stand still.</summary>
-    public GuestStateMonitor Troubles { get; } = new(who.Name);
+    public GuestStateMonitor Guests { get; init; } = new(who.Name);
 
     private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("the crew has no mind yet");
 
@@ -55,7 +55,7 @@ public sealed class WorkerActors(
         if (hypervisor is not null)
         {
             var log = logs.CreateLogger("host");
-            _host = actors.ActorOf(Props.Create(() => new HostWatcherActor(hypervisor, quorum, log, Troubles)), "host");
+            _host = actors.ActorOf(Props.Create(() => new HostWatcherActor(hypervisor, quorum, log, Guests)), "host");
         }
     }
 

@@ -1,46 +1,44 @@
-using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Modules;
 using ActorHa.Configuration;
-using ActorHa.Core;
-using ActorHa.Ports;
-using Akka.Actor;
-using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>A member's copy of the journal, put together.</summary>
+/// <summary>Archives the journal in this member's history database, and answers queries from it.</summary>
 public sealed class HistoryModule : IDisposable
 {
-    private readonly SnapshotLoader _start;
+    private readonly JournalArchiver _archiver;
 
-    /// <summary>Puts it together; nothing is opened yet.</summary>
-    /// <exception cref="ArgumentException">The member's settings name a database that cannot be one.</exception>
-    public HistoryModule(MemberSettings settings, ActorSystem actors, IJournalStore journal, ClusterReadModel readModel, ILoggerFactory logs)
+    /// <summary>Registers the module. The database is not opened yet.</summary>
+    /// <exception cref="ArgumentException">The member's settings have an invalid connection string.</exception>
+    public HistoryModule(AgentContext agent)
     {
-        var log = logs.CreateLogger("copy");
-        Database = Place(settings);
-        _start = new SnapshotLoader(Database, readModel, log);
-        Journal = new JournalArchiver(Database, settings.Cluster, actors, journal, readModel, new ArchiveTiming(), log);
-        Words = new HistoryStatusMapper(settings.Name, () => Journal.Standing);
+        var (settings, model, log) = (agent.Settings, agent.ReadModel, agent.Logs.CreateLogger("copy"));
+        var database = Place(settings);
+        var loader = new SnapshotLoader(database, model, log);
+        _archiver = new JournalArchiver(database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
+        Status = new HistoryStatusMapper(settings.Name, () => _archiver.Standing);
+        Queries = new HistoryQueryService(model, database);
+        agent.OnNewHead += _ => _archiver.Wake();
+        agent.Alarms.Add(() => Status.Alarms);
+        var isFirstRun = true;
+        agent.Jobs.Add("history", async stop =>
+        {
+            // The decision loop can begin from the archived state. A restarted job does not offer it again.
+            var offer = isFirstRun;
+            isFirstRun = false;
+            if (offer && await Task.Run(loader.Read, stop) is { } archived) agent.Commands.Tell(archived);
+            await _archiver.RunAsync(stop);
+        });
     }
 
-    /// <summary>Where it lies.</summary>
-    public HistoryDatabase Database { get; }
+    /// <summary>What the status says about the database.</summary>
+    public HistoryStatusMapper Status { get; }
 
-    /// <summary>What keeps it.</summary>
-    public JournalArchiver Journal { get; }
-
-    /// <summary>What there is to say of it.</summary>
-    public HistoryStatusMapper Words { get; }
-
-    /// <summary>Says where the mind may begin, then follows it until cancelled.</summary>
-    public async Task RunAsync(Action<StateCopied> begin, CancellationToken cancel)
-    {
-        if (await Task.Run(_start.Read, cancel) is { } copied) begin(copied);
-        await Journal.RunAsync(cancel);
-    }
+    /// <summary>Answers queries.</summary>
+    public HistoryQueryService Queries { get; }
 
     /// <inheritdoc/>
-    public void Dispose() => Journal.Dispose();
+    public void Dispose() => _archiver.Dispose();
 
     private static HistoryDatabase Place(MemberSettings settings)
     {

@@ -13,7 +13,7 @@ public sealed class HistoryStatusMapper(MemberName member, Func<ArchiveStatus> s
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms => standing() is { Fault: { } fault } s
-        ? [new("history-not-kept", $"the history is not kept on {member}{(s.Index > 0 ? $" since entry {s.Index}" : "")}: {fault}")]
+        ? [AlarmKind.HistoryNotKept.Raise($"the history is not kept on {member}{(s.Index > 0 ? $" since entry {s.Index}" : "")}: {fault}")]
         : [];
 
     /// <summary>What is still to be copied.</summary>

@@ -55,7 +55,7 @@ public sealed class ManagedListWriter(MemberName self, ClusterReadModel readMode
         get
         {
             const string list = "the list of managed VMs, which the hypervisors' hooks read,";
-            if (Fault is { } why) yield return new AlarmDto("state-not-kept", $"{list} cannot be kept on this member's disk: {why}");
+            if (Fault is { } why) yield return AlarmKind.StateNotKept.Raise($"{list} cannot be kept on this member's disk: {why}");
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class ManagedListWriter(MemberName self, ClusterReadModel readMode
     {
         try
         {
-            var state = await _states.Reader.ReadAsync(stop);
+            var state = _seen ?? await _states.Reader.ReadAsync(stop);
             while (true)
             {
                 if (!ReferenceEquals(state, _kept) || !_list.Exists) Write(state);

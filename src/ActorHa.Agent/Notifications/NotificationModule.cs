@@ -1,13 +1,12 @@
 using ActorHa.Agent.Composition;
+using ActorHa.Agent.Modules;
 using ActorHa.Agent.Quorum;
-using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
-using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Notifications;
 
-/// <summary>All that tells people, put together for one agent.</summary>
+/// <summary>Sends notifications of alarms and failovers.</summary>
 public sealed class NotificationModule : IDisposable
 {
     /// <summary>A server that restarts is no alarm.</summary>
@@ -21,21 +20,22 @@ public sealed class NotificationModule : IDisposable
     private readonly NotificationSender _sender;
     private readonly Outbox _outbox;
 
-    /// <summary>Nothing is sent before <see cref="Office"/> runs.</summary>
-    public NotificationModule(MemberSettings settings, MemberIdentity who, ClusterReadModel readModel, Func<IEnumerable<AlarmDto>> alarms, ILogger log)
+    /// <summary>Registers the module.</summary>
+    public NotificationModule(AgentContext agent)
     {
-        (_who, _readModel) = (who, readModel);
-        _sender = new NotificationSender(settings.PasswordOf);
-        _outbox = new Outbox(settings.StateDir, _sender.SendAsync, TimeProvider.System, log);
-        Office = new NotificationCoordinator(who.Name, who.Cluster, readModel, alarms, _outbox, TimeProvider.System);
+        (_who, _readModel) = (agent.Who, agent.ReadModel);
+        _sender = new NotificationSender(agent.Settings.PasswordOf);
+        _outbox = new Outbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
+        IEnumerable<AlarmDto> Current() => _readModel.Now is null ? [] : agent.Alarms.For(AlarmTargets.Notifications);
+        var coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
+        agent.ClusterServices.Add(coordinator);
+        agent.Jobs.Add("notifications", coordinator.RunAsync);
+        agent.Alarms.Add(() => Alarms);
     }
 
-    /// <summary>Who reports and tells.</summary>
-    public NotificationCoordinator Office { get; }
-
-    /// <summary>That nobody can be told is itself an alarm.</summary>
-    public IEnumerable<AlarmDto> Alarms => _outbox.Refusing.Where(r => r.For > Long).Select(r => new AlarmDto(
-        "nobody-is-told", $"{r.Target} takes no notices for {r.For.TotalMinutes:0} min, {_outbox.Waiting} wait: {r.Why}"));
+    /// <summary>That nobody can be notified is itself an alarm.</summary>
+    private IEnumerable<AlarmDto> Alarms => _outbox.Refusing.Where(r => r.For > Long).Select(r => AlarmKind.NobodyIsTold.Raise(
+        $"{r.Target} takes no notices for {r.For.TotalMinutes:0} min, {_outbox.Waiting} wait: {r.Why}"));
 
     /// <summary>Sends a notice by every way at once, beside what waits.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)

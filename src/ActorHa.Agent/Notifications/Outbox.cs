@@ -150,9 +150,7 @@ public sealed class Outbox
     {
         try
         {
-            var temporary = _path + ".new";
-            File.WriteAllText(temporary, JsonSerializer.Serialize(_letters));
-            File.Move(temporary, _path, overwrite: true);
+            AtomicFile.Write(_path, JsonSerializer.Serialize(_letters), durable: false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -15,6 +15,9 @@ public sealed class CommandGateway(TimeSpan? timeout = null)
     /// <summary>Where commands go; set once by the composition.</summary>
     public IActorRef? Quorum { get; set; }
 
+    /// <summary>Sends the decision loop a message that has no answer.</summary>
+    public void Tell(QuorumMessage message) => (Quorum ?? throw new InvalidOperationException("there is no decision loop yet")).Tell(message);
+
     /// <summary>Gives a command and waits for what becomes of it.</summary>
     /// <exception cref="TimeoutException">Nothing became of it in time: it may still be recorded, which is no refusal.</exception>
     public async Task<CommandResult> IssueAsync(Command command) => ResultOf(await DecideAsync(command));

@@ -23,7 +23,7 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms => Fault is { } why
-        ? [new("state-not-kept", $"what this member has seen of the journal cannot be kept on its disk: {why}")]
+        ? [AlarmKind.StateNotKept.Raise($"what this member has seen of the journal cannot be kept on its disk: {why}")]
         : [];
 
     /// <summary>What was seen before; null the first time.</summary>
@@ -84,15 +84,5 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
         }
     }
 
-    private void Write(JournalHead head)
-    {
-        var temporary = _path + ".new";
-        using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
-        {
-            file.Write(System.Text.Encoding.ASCII.GetBytes(head + "\n"));
-            // Before the name: some file systems keep a name without its content over a loss of power, and an empty file is a damaged one.
-            file.Flush(flushToDisk: true);
-        }
-        File.Move(temporary, _path, overwrite: true);
-    }
+    private void Write(JournalHead head) => AtomicFile.Write(_path, head + "\n", durable: true);
 }

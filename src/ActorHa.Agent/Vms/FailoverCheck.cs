@@ -16,7 +16,7 @@ namespace ActorHa.Agent.Vms;
 /// <param name="time">The clock.</param>
 public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, TimeProvider time)
 {
-    private const string Alarm = "failover-would-fail";
+    private const AlarmKind Alarm = AlarmKind.FailoverWouldFail;
 
     /// <summary>Alarms travel with the pulses, which have room for few. One missing mount is the same news of every VM.</summary>
     private const int MostAlarms = 3;
@@ -69,10 +69,10 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     {
         var lacks = _results.Where(vm => vm.Value.IsConfirmed).OrderBy(vm => vm.Key).GroupBy(vm => vm.Value.Missing, vm => vm.Key).ToList();
         var alarms = lacks.Take(MostAlarms)
-            .Select(vms => new AlarmDto(Alarm, $"{Names(vms)} could not fail over to {self}, which lacks {vms.Key}"))
+            .Select(vms => Alarm.Raise($"{Names(vms)} could not fail over to {self}, which lacks {vms.Key}"))
             .ToList();
         if (lacks.Count > MostAlarms)
-            alarms.Add(new(Alarm, $"{Names(lacks.Skip(MostAlarms).SelectMany(vms => vms))} could not fail over to {self} either"));
+            alarms.Add(Alarm.Raise($"{Names(lacks.Skip(MostAlarms).SelectMany(vms => vms))} could not fail over to {self} either"));
         _alarms = alarms;
     }
 

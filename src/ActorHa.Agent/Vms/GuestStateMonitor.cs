@@ -52,7 +52,7 @@ public sealed class GuestStateMonitor(MemberName host, TimeProvider? time = null
 
     private bool IsAlarming(Standstill guest) => guest.Notice.Kind != VmNoticeKind.Paused || _time.GetElapsedTime(guest.Since) >= LongPause;
 
-    private AlarmDto AlarmOf(VmNotice notice) => new("guest-stands-still", notice.Kind == VmNoticeKind.Paused
+    private AlarmDto AlarmOf(VmNotice notice) => AlarmKind.GuestStandsStill.Raise(notice.Kind == VmNoticeKind.Paused
         ? $"{notice.Vm} has been paused on {host} for more than a minute: {notice.Detail}"
         : $"{notice.Vm} runs on {host}, and its guest stands still: {notice.Detail}");
 

@@ -25,8 +25,8 @@ public static class StoreAlarms
     {
         foreach (var (member, store) in members.OrderBy(m => m.Key))
         {
-            if (store.Sync >= SlowDisk) yield return new AlarmDto("slow-disk", SaySlow(member, store));
-            if (Part(store) >= NearlyFull) yield return new AlarmDto("etcd-full", SayFull(member, store));
+            if (store.Sync >= SlowDisk) yield return AlarmKind.SlowDisk.Raise(SaySlow(member, store));
+            if (Part(store) >= NearlyFull) yield return AlarmKind.EtcdFull.Raise(SayFull(member, store));
         }
     }
 
@@ -40,7 +40,7 @@ public static class StoreAlarms
         // All of them cannot be behind it: this one is.
         var behind = lost.Count == voters && voters > 1 ? self.Value : string.Join(", ", lost);
         var between = $"{self} and {string.Join(", ", lost)}";
-        return new AlarmDto("large-packets", $"{behind} is behind a path that drops large packets, which are lost between {between}: "
+        return AlarmKind.LargePackets.Raise($"{behind} is behind a path that drops large packets, which are lost between {between}: "
             + "all seems well until a host dies, and then nothing is recovered; look at MTU, VLAN and tunnels there");
     }
 

@@ -32,13 +32,19 @@ internal static class FenceDrillCommands
             {
                 index = entry.Index;
                 await TellAsync(call, began, entry.Because);
-                if (entry.Command == "drill-ended" && entry.Because.StartsWith($"drill of {host}: ", StringComparison.Ordinal))
-                    return entry.Because.StartsWith($"drill of {host}: failed", StringComparison.Ordinal) ? ExitCodes.Refused : ExitCodes.Ok;
+                if ((entry.Drill ?? ResultOfOlderAgent(entry)) is { } result && result.Host == host)
+                    return result.Grade == "failed" ? ExitCodes.Refused : ExitCodes.Ok;
             }
         }
         await call.Terminal.Error.WriteLineAsync($"actorha: no result of the drill after {Patience.TotalMinutes:0} min; actorha history tells how it ended");
         return ExitCodes.NoAnswer;
     }
+
+    /// <summary>An agent before 0.3.0 gives the result only as a sentence: "drill of HOST: GRADE: details".</summary>
+    private static DrillResultDto? ResultOfOlderAgent(HistoryEntryDto entry) =>
+        entry.Command == "drill-ended" && entry.Because.Split(": ") is [var subject, var grade, ..]
+            ? new DrillResultDto(subject.Split(' ')[^1], grade)
+            : null;
 
     private static Task TellAsync(Call call, long began, string because) =>
         call.Terminal.Out.WriteLineAsync(Terminal.Plain($"{call.Terminal.Clock.GetElapsedTime(began).TotalSeconds,6:0.0} s  {because}"));

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using ActorHa.Cli.Views;
+using ActorHa.Core;
 using ActorHa.Ports.Api;
+using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Cli.Commands;
 
@@ -56,17 +58,11 @@ internal static class StatusCommand
         if (!status.Quorate || status.ConfigNumber == 0) return false;
         // Nothing is recovered meanwhile, and a VM that has ended still counts as active.
         if (status.Maintenance.On) return false;
-        if (status.Alarms.Any(alarm => alarm.Name == "guest-stands-still")) return false;
-        if (status.Alarms.Any(alarm => alarm.Name is "failover-would-fail" or "local-disk" or "vm-disks" or "vm-search")) return false;
+        if (status.Alarms.Any(alarm => AlarmKinds.Named(alarm.Name).FailsStatus())) return false;
         if (status.Vms.Any(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed })) return false;
-        if (status.Alarms.Any(EndsTolerance)) return false;
         var hosts = status.Members.Where(m => m.Role == "host").ToList();
         // One that had no VM is not fenced, and stays admitted. "unknown" is a gap of a moment.
         if (hosts.Exists(m => m.Verdict is not ("alive" or "unknown"))) return false;
         return hosts.Count > 0 && hosts.TrueForAll(m => m is { Admitted: true, Protection.Ready: true });
     }
-
-    /// <summary>A vote is missing, or a member could not do its part of a recovery.</summary>
-    private static bool EndsTolerance(AlarmDto alarm) =>
-        alarm.Name is "no-tolerance" or "large-packets" or "etcd-silent" or "read-only" or "degraded" or "no-host-left";
 }

@@ -16,7 +16,7 @@ internal static class DiskRules
             if (change is not null && !s.AllRead(change))
             {
                 no.Alarm(
-                    AlarmPage.VmDisks,
+                    AlarmKind.VmDisks,
                     own.Vm.Value,
                     $"{own.Vm} now writes to {change.Disks}, which cannot be recorded before all members run version 0.3.0: "
                     + "a failover would use its former disks");
@@ -48,7 +48,7 @@ internal static class DiskRules
             if (pin == s.Vm(vm).Pin || !DescribeRules.IsMine(s, v, vm)) continue;
             var pinned = new VmPinned(vm, pin);
             if (s.AllRead(pinned)) return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
-            no.Alarm(AlarmPage.LocalDisk, vm.Value, Tied(vm, pin!));
+            no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin!));
         }
         return null;
     }
@@ -59,10 +59,10 @@ internal static class DiskRules
         foreach (var alarm in s.Derived.Disks(v).Alarms) no.Add(alarm);
         foreach (var (vm, state) in s.Derived.Vms)
         {
-            if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm)) no.Alarm(AlarmPage.LocalDisk, vm.Value, Tied(vm, pin));
+            if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm)) no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
             // One that was released has its alarm from placement.
             if (state is not { Wanted: true, Owner: not null } || s.PhaseOf(vm) is not (VmPhase.Waiting or VmPhase.Assigned)) continue;
-            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why) no.Alarm(AlarmPage.VmDisks, vm.Value, $"{vm} {why}");
+            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why) no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
         }
         return null;
     }

@@ -88,6 +88,6 @@ internal sealed class DiskUsers
             yield return new(
                 running[0].Value,
                 $"{string.Join(" and ", running)} are running with the same disk {disk}, which is not declared shared: stop one of them",
-                AlarmPage.VmDisks);
+                AlarmKind.VmDisks);
     }
 }

@@ -13,7 +13,7 @@ internal static class FenceRules
     {
         if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me || me.Boot != v.Boot || r.Incarnation != me.Joined) return null;
         if (r.Operator is { } person) return no.Say(v.Self.Value, $"{v.Self} is being powered off by order of {person}");
-        if (!v.Well) return no.Alarm(AlarmPage.Degraded, v.Self.Value, $"{v.Self} is challenged and not well: it does not refute");
+        if (!v.Well) return no.Alarm(AlarmKind.Degraded, v.Self.Value, $"{v.Self} is challenged and not well: it does not refute");
         if (r.EverSwitched && !MemberRules.Quiet(s, v, v.Self))
         {
             // Said before anybody switches it once more, who may be deaf to it (found by the simulation).
@@ -126,18 +126,18 @@ internal static class FenceRules
             if (h.IsClosed || !(h.IsLiving || RestoreRules.IsAwaited(s, h) || RestoreRules.IsToLook(s, h))) continue;
             if (peer.Verdict == Verdict.Contradiction)
             {
-                no.Alarm(AlarmPage.DeviceNotBelieved, host.Value, $"{host} answers while its power reads off: the device is not believed");
+                no.Alarm(AlarmKind.DeviceNotBelieved, host.Value, $"{host} answers while its power reads off: the device is not believed");
                 continue;
             }
             if (peer.Verdict == Verdict.AgentSilent && peer.HeardAt is { } at && v.Now - at > s.Config.Timers.AgentGrace && !s.Config.Policies.FenceWhenAgentLost)
-                no.Alarm(AlarmPage.AgentSilent, host.Value, AgentIsAway(host));
+                no.Alarm(AlarmKind.AgentSilent, host.Value, AgentIsAway(host));
             if (peer is { Verdict: Verdict.Alive, Direct: false })
                 no.Alarm(
-                    AlarmPage.LinkBroken,
+                    AlarmKind.LinkBroken,
                     host.Value,
                     $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
             if (peer.Verdict == Verdict.Degraded)
-                no.Alarm(AlarmPage.Degraded, host.Value, $"{host} says that it is not well: its hypervisor does not answer");
+                no.Alarm(AlarmKind.Degraded, host.Value, $"{host} says that it is not well: its hypervisor does not answer");
             if (!IsGone(s, v, h, peer)) continue;
             if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is { } why) { no.Add(why); continue; }
 
@@ -179,11 +179,11 @@ internal static class FenceRules
                     return Decision.Record("arm", $"fencing of {host} is armed: {p.Detail}", new FencingArmed(host, p.Fingerprint, p.Detail));
                 if (newer && p is { Wrong: true } && h.Armed.Length > 0)
                     return Decision.Record("disarm", $"fencing of {host} is off: {p.Detail}", new FencingDisarmed(host, p.Detail));
-                if (!p.Ready) no.Alarm(AlarmPage.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
+                if (!p.Ready) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
                 // The device is well, and yet: the host could sleep, its map is not proven (docs/cases.md, 54).
-                else if (why.Length > 0) no.Alarm(AlarmPage.NotProtected, host.Value, $"{host} is not protected: {why}");
+                else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
             }
-            else if (why.Length > 0) no.Alarm(AlarmPage.NotProtected, host.Value, $"{host} is not protected: {why}");
+            else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
         }
         return null;
     }

@@ -15,13 +15,13 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     {
         if (_phase == FencePhase.Disputed)
             return Alarm(
-                AlarmPage.SetMayStrike,
+                AlarmKind.SetMayStrike,
                 $"{host} says in the journal that it lives; it stays closed while a SET may still take effect");
         if (!request.EverSwitched) return null;
-        if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmPage.AgentSilent, FenceRules.AgentIsAway(host));
+        if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, FenceRules.AgentIsAway(host));
         if (v.SinceLearned(request.Index) <= _timers.TakeoverAfter) return null;
         return Alarm(
-            AlarmPage.NotProvenOff,
+            AlarmKind.NotProvenOff,
             $"{host} is still not proven off by its fence device (level {request.Level + 1}; power {_peer.Power}): "
             + $"its VMs wait for that, {OrForWhom}");
     }
@@ -37,11 +37,11 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     /// <summary>Why this member may not switch it at all; null when it may.</summary>
     public Refusal? WhyNotUs()
     {
-        if (s.Maintenance is not null) return Alarm(AlarmPage.Maintenance, $"{host} is not switched off: maintenance");
+        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not switched off: maintenance");
         if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} does not execute: it is not admitted, or closed");
         // A wrong plug would cut the power of who survives.
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
-            return Alarm(AlarmPage.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
+            return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
         // A person who orders it has looked: what is heard here does not matter.
         if (request.Operator is not null) return null;
         if (_peer.Verdict == Verdict.AgentSilent && FenceRules.NobodyToTakeOver(s, v, host))
@@ -157,5 +157,5 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
 
     private Refusal Waits(string because) => new(host.Value, because);
 
-    private Refusal Alarm(AlarmPage page, string because) => new(host.Value, because, page);
+    private Refusal Alarm(AlarmKind page, string because) => new(host.Value, because, page);
 }

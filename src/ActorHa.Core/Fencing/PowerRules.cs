@@ -111,7 +111,7 @@ internal static class PowerRules
             if (h.Fences >= s.Config.Policies.MaxFences)
             {
                 no.Alarm(
-                    AlarmPage.Quarantine,
+                    AlarmKind.Quarantine,
                     host.Value,
                     $"{host} was fenced {h.Fences} times: it stays off until released (actorha host release {host})");
                 continue;

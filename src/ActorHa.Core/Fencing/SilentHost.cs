@@ -16,19 +16,19 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private Refusal? WhyLeftAlone()
     {
         if (!IsNeededOff && WhyNotForOthers() is { } alone) return alone;
-        if (s.Maintenance is not null) return Alarm(AlarmPage.Maintenance, $"{host} is {_seems}: it would be fenced, but for maintenance");
+        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it would be fenced, but for maintenance");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
-        return FenceRules.Brake(s, host) is { } brake ? Alarm(AlarmPage.Brake, brake) : null;
+        return FenceRules.Brake(s, host) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
     }
 
     /// <summary>It holds no VM. It is still proven off where a start elsewhere waits for its search, or for its vote at the hypervisor.</summary>
     private Refusal? WhyNotForOthers()
     {
-        if (WaitingVm is not { } vm) return Alarm(AlarmPage.NothingToRecover, $"{host} is {_seems}; it owns nothing that may move: left alone");
+        if (WaitingVm is not { } vm) return Alarm(AlarmKind.NothingToRecover, $"{host} is {_seems}; it owns nothing that may move: left alone");
         if (h.Leaving && !_readsOff)
             return Alarm(
-                AlarmPage.VmWaits,
+                AlarmKind.VmWaits,
                 $"{vm} waits for {host}, which was shut down and may be rebooting: left alone (or actorha power off {host})");
         return null;
     }
@@ -50,11 +50,11 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private Refusal? WhyNotByUs()
     {
         if (v.IsHost && !s.Host(v.Self).IsFit)
-            return Alarm(AlarmPage.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or closed: it asks nothing");
+            return Alarm(AlarmKind.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or closed: it asks nothing");
         if (!v.IsHost && v.Now - Lived < _timers.SuspectAfter + _timers.TakeoverAfter)
             return Waits($"{host} is {_seems}: the surviving host comes first");
         if (FenceRules.NobodyToTakeOver(s, v, host))
-            return Alarm(AlarmPage.Brake, $"{host} is {_seems}; no other host is alive to take its VMs");
+            return Alarm(AlarmKind.Brake, $"{host} is {_seems}; no other host is alive to take its VMs");
         return v.IsLate(_timers) ? Waits($"{v.Self} slept, or is behind: it listens before it asks for {host}") : null;
     }
 
@@ -64,12 +64,12 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         if (_readsOff) return null;
         // Who hears nobody is more likely deaf than alone in a dead world.
         if (!v.HearsAnyone && v.Now - Heard < _timers.AgentGrace)
-            return Alarm(AlarmPage.Deaf, $"{v.Self} hears no member at all: it may be deaf, and waits");
+            return Alarm(AlarmKind.Deaf, $"{v.Self} hears no member at all: it may be deaf, and waits");
         if (h.Refuted.TryGetValue(v.Self, out var refuted))
         {
             if (!v.HasSignOf(peer, since: refuted))
                 return Alarm(
-                    AlarmPage.Deaf,
+                    AlarmKind.Deaf,
                     $"{host} lives, as was said when {v.Self} asked, which is deaf to it: no request before it hears it again");
             // The graces of two members do not end at the same moment.
             if (peer.Verdict == Verdict.AgentSilent && v.SinceLearned(refuted) < _timers.SuspectAfter)
@@ -146,5 +146,5 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     private Refusal Waits(string because) => new(host.Value, because);
 
-    private Refusal Alarm(AlarmPage page, string because) => new(host.Value, because, page);
+    private Refusal Alarm(AlarmKind page, string because) => new(host.Value, because, page);
 }

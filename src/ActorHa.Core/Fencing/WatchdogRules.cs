@@ -28,7 +28,7 @@ internal static class WatchdogRules
         if (config is null) return null;
         if (failed)
             return no.Alarm(
-                AlarmPage.Watchdog,
+                AlarmKind.Watchdog,
                 v.Self.Value,
                 $"{v.Self} is not protected by its watchdog: {v.Watchdog.Detail}; it takes and starts no VM");
         if (v.Stopping || !Needed(s, v)) return null;
@@ -44,14 +44,14 @@ internal static class WatchdogRules
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
         if (wait > config.TakeoverWithin)
             no.Alarm(
-                AlarmPage.Watchdog,
+                AlarmKind.Watchdog,
                 v.Self.Value,
                 $"by the watchdog of {v.Self} its VMs are taken over after {wait.TotalSeconds:0} s, "
                 + $"later than takeover-within = {config.TakeoverWithin.TotalSeconds:0} s: "
                 + $"it resets the host after {promise.Timeout.TotalSeconds:0} s without a feeding");
         if (v.Watchdog.StopsAtReboot)
             no.Alarm(
-                AlarmPage.Watchdog,
+                AlarmKind.Watchdog,
                 v.Self.Value,
                 $"the kernel switches the watchdog of {v.Self} off at a reboot, and a host that hangs there stays hung: "
                 + "put watchdog.stop_on_reboot=0 on its command line");
@@ -84,7 +84,7 @@ internal static class WatchdogRules
             if (two && r.Half is null)
             {
                 no.Alarm(
-                    AlarmPage.TwoProofs,
+                    AlarmKind.TwoProofs,
                     host.Value,
                     $"{host} must have been reset by its watchdog; two proofs are required, the device has not proven it off");
                 continue;
@@ -121,14 +121,14 @@ internal static class WatchdogRules
 
     private static Refusal? WhyNotExpired(ClusterState s, View v, MemberName host, FenceRequest r)
     {
-        Refusal Alarm(AlarmPage page, string because) => new(host.Value, because, page);
+        Refusal Alarm(AlarmKind page, string because) => new(host.Value, because, page);
         Refusal Waits(string because) => new(host.Value, because);
         if (s.Host(host).Watchdog is not { } promise || promise.Incarnation != r.Incarnation)
         {
             var forWhom = NeedsTwo(s, host) ? $"; without that second proof its VMs wait for a person (actorha fence confirm {host})" : "";
-            return Alarm(AlarmPage.Watchdog, $"{host} is not protected by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
+            return Alarm(AlarmKind.Watchdog, $"{host} is not protected by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
         }
-        if (s.Maintenance is not null) return Alarm(AlarmPage.Maintenance, $"{host}: its watchdog proves nothing to us now: maintenance");
+        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog proves nothing to us now: maintenance");
         if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} is not admitted, or closed: it proves nothing about {host}");
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
         if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
@@ -136,7 +136,7 @@ internal static class WatchdogRules
         // It has been silent to all at the end, or the timer did not do what it promised.
         return v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff ? null
             : Alarm(
-                AlarmPage.DeviceNotBelieved,
+                AlarmKind.DeviceNotBelieved,
                 $"{host} must have been reset by its watchdog {wait.TotalSeconds:0.#} s after request {r.Number}, "
                 + $"but it is {v.Peer(host).Verdict}: its watchdog is not believed");
     }

@@ -162,7 +162,7 @@ internal static class RestoreRules
             if (IsLookedFor(s, v, vm)) continue;
             var because = $"{v.Self} does not know yet whether {vm} runs here";
             return s.Restored > 0
-                ? no.Alarm(AlarmPage.JournalPutBack, v.Self.Value, $"the journal was put back; {because}")
+                ? no.Alarm(AlarmKind.JournalPutBack, v.Self.Value, $"the journal was put back; {because}")
                 : no.Say(v.Self.Value, because);
         }
         var runs = about.Where(vm => v.Vms[vm] is { Condition: VmCondition.Running } seen && !IsPeoplesOwn(s, vm, seen)).ToList();

@@ -223,9 +223,9 @@ public static class Placer
     /// <summary>The alarm of a VM that runs nowhere. The journal keeps the words of the reason alone; they are written here.</summary>
     internal static Refusal Tell(VmName vm, string reason)
     {
-        var page = AlarmPage.VmWaits;
-        if (reason.StartsWith(FailedTooOften, StringComparison.Ordinal)) page = AlarmPage.VmFailed;
-        if (reason.EndsWith(PutBack, StringComparison.Ordinal)) page = AlarmPage.JournalPutBack;
+        var page = AlarmKind.VmWaits;
+        if (reason.StartsWith(FailedTooOften, StringComparison.Ordinal)) page = AlarmKind.VmFailed;
+        if (reason.EndsWith(PutBack, StringComparison.Ordinal)) page = AlarmKind.JournalPutBack;
         return new(vm.Value, $"{vm} {reason}", page);
     }
 }

@@ -337,7 +337,7 @@ public sealed partial class DecisionEngine
         if (now - _behindSince < BehindIsLoud) return true;
         var who = _view.Peers.First(p => p.Value.IsHeard && p.Value.JournalPosition == _newestHeard).Key;
         var why = $"{who} has seen entry {JournalHead.Name(_newestHeard)}, the journal as {_view.Self} reads it ends at {JournalHead.Name(_head.Position)}: nothing is decided on it";
-        Refuse([new(_view.Self.Value, $"read-only: {why}", AlarmPage.ReadOnly)], todo);
+        Refuse([new(_view.Self.Value, $"read-only: {why}", AlarmKind.ReadOnly)], todo);
         AnswerAll(why, todo);
         return true;
     }
@@ -360,7 +360,7 @@ public sealed partial class DecisionEngine
         if (++_inSecond > AppendsPerSecond)
         {
             var loud = $"{AppendsPerSecond} entries in a second: rule \"{d.Rule}\" waits";
-            Refuse([new(_view.Self.Value, loud, AlarmPage.ManyEntries)], todo);
+            Refuse([new(_view.Self.Value, loud, AlarmKind.ManyEntries)], todo);
             if (command is not null) Requeue(command, todo);
             return;
         }
@@ -376,7 +376,7 @@ public sealed partial class DecisionEngine
         if (bytes.Length > JournalCodec.MostBytes)
         {
             var large = $"an entry of {bytes.Length} bytes: the journal takes {JournalCodec.MostBytes} at most";
-            if (command is null) Refuse([new(_view.Self.Value, $"rule \"{d.Rule}\" makes {large}", AlarmPage.EntryTooLarge)], todo);
+            if (command is null) Refuse([new(_view.Self.Value, $"rule \"{d.Rule}\" makes {large}", AlarmKind.EntryTooLarge)], todo);
             else todo.Add(new AnswerCommand(command.Ticket, false, $"this makes {large}", 0));
             return;
         }

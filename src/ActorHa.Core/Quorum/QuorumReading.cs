@@ -24,7 +24,7 @@ public sealed partial class DecisionEngine
 
     /// <summary>Why this process believes nothing that stands there any more, and the page that explains it.</summary>
     private string? _readOnly;
-    private AlarmPage _distrusted = AlarmPage.ReadOnly;
+    private AlarmKind _distrusted = AlarmKind.ReadOnly;
 
     /// <summary>Why nothing is decided as long as it ends before what this member has seen.</summary>
     private string? _short;
@@ -206,7 +206,7 @@ public sealed partial class DecisionEngine
             : "";
     }
 
-    private void Distrust(string why, AlarmPage page = AlarmPage.ReadOnly)
+    private void Distrust(string why, AlarmKind page = AlarmKind.ReadOnly)
     {
         if (_readOnly is not null) return;
         (_readOnly, _distrusted) = (why, page);
@@ -216,7 +216,7 @@ public sealed partial class DecisionEngine
     private void StartAnew(long lineage, List<QuorumEffect> todo)
     {
         if (_readOnly is not null) return;
-        Distrust($"the journal was put back, and its line {lineage} begun: this agent starts anew", AlarmPage.JournalPutBack);
+        Distrust($"the journal was put back, and its line {lineage} begun: this agent starts anew", AlarmKind.JournalPutBack);
         todo.Add(new StartAgentAnew(_readOnly!));
     }
 
@@ -225,7 +225,7 @@ public sealed partial class DecisionEngine
         _view.Self.Value,
         $"the journal as {_view.Self} reads it ends before entry {JournalHead.Name(_head.Position)}, which it has seen: "
         + "it was put back, or is read from the past",
-        AlarmPage.ReadOnly);
+        AlarmKind.ReadOnly);
 
     /// <summary>An entry that follows the one before, and the state that it leads to here.</summary>
     private readonly record struct ReadEntry(JournalEntry Entry, ReadOnlyMemory<byte> Bytes, ClusterState After)

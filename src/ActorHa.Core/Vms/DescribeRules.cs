@@ -54,7 +54,7 @@ internal static class DescribeRules
         foreach (var (vm, told) in v.Described)
         {
             if (!s.Config.Vms.TryGetValue(vm, out var config)) continue;
-            if (IsToSay(s, v, config, told)) no.Alarm(AlarmPage.HypervisorSays, vm.Value, $"{vm}, as its hypervisor says: {told.Trouble}");
+            if (IsToSay(s, v, config, told)) no.Alarm(AlarmKind.HypervisorSays, vm.Value, $"{vm}, as its hypervisor says: {told.Trouble}");
             var memory = config.MemoryIsTold && told.MemoryMb > 0 ? told.MemoryMb : s.Vm(vm).MemoryMb;
             if (memory == s.Vm(vm).MemoryMb && told.Home == s.Vm(vm).Home) continue;
             if (!IsMine(s, v, vm)) continue;

@@ -20,7 +20,7 @@ internal static class FailureWarnings
                     vm.Value,
                     $"{vm} runs on {owner}, and has no host left to fail over to: "
                     + $"it failed too often on {string.Join(", ", state.GaveUpOn)}",
-                    AlarmPage.NoHostLeft);
+                    AlarmKind.NoHostLeft);
         foreach (var (host, h) in s.Derived.Hosts)
         {
             var here = failed.Where(vm => vm.Value.GaveUpOn.Contains(host)).Select(vm => vm.Key).ToList();
@@ -29,7 +29,7 @@ internal static class FailureWarnings
                     host.Value,
                     $"{string.Join(", ", here)} failed one after the other on {host}: "
                     + "look for what they share there, as storage or a network",
-                    AlarmPage.HostFailsVms);
+                    AlarmKind.HostFailsVms);
         }
     }
 

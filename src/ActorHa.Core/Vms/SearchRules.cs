@@ -183,7 +183,7 @@ internal static class SearchRules
         if (s.Vm(vm) is not { Wanted: true, Search: { } search } || !s.Config.Vms.ContainsKey(vm)) return;
         if (v.SinceLearned(search.Index) <= AlarmAfter || WhyOpen(s, v, vm) is not { } why) return;
         var after = s.PhaseOf(vm) == VmPhase.Active ? "would not be restarted: it " : "";
-        no.Alarm(AlarmPage.VmSearch, vm.Value, $"{vm} {after}{why}");
+        no.Alarm(AlarmKind.VmSearch, vm.Value, $"{vm} {after}{why}");
     }
 
     private static string Sentence(View v, List<VmSearched> results, List<VmName> complete)

@@ -27,11 +27,11 @@ internal static class VmRules
             if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
             if (s.Maintenance is not null)
             {
-                no.Alarm(AlarmPage.Maintenance, vm.Value, $"{vm} runs on {v.Self} without permission: left alone, maintenance");
+                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} runs on {v.Self} without permission: left alone, maintenance");
                 continue;
             }
             if (SearchRules.MayKeep(s, v, found)) continue;
-            no.Alarm(AlarmPage.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: it is stopped");
+            no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: it is stopped");
             // A further copy that came after that one was stopped is another one (found by the simulation).
             if (state.Stray is { } known && known.Host == v.Self && known.Run == v.Run && v.OwnEntries.Contains(known.Index) && seen.Order != known.Index) continue;
             return Decision.Record("stray", $"{vm} runs on {v.Self} without permission (pid {seen.Pid}): it is stopped",
@@ -62,7 +62,7 @@ internal static class VmRules
             if (!lost && !ended) continue;
             if (s.Maintenance is not null)
             {
-                no.Alarm(AlarmPage.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): nothing is done, maintenance");
+                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): nothing is done, maintenance");
                 continue;
             }
             if (seen.Blocked > 0)
@@ -133,7 +133,7 @@ internal static class VmRules
                 // Uninterruptible sleep, most often: it may still write, so it stays owned here (docs/cases.md, 41).
                 if (IsThere(seen) && v.SinceLearned(state.Stop.Index) > s.StopGraceOf(vm) + KillTakes)
                     no.Alarm(
-                        AlarmPage.VmDoesNotEnd,
+                        AlarmKind.VmDoesNotEnd,
                         vm.Value,
                         $"{vm} does not end on {v.Self}, though it was killed: it starts nowhere before it has");
                 else no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
@@ -157,12 +157,12 @@ internal static class VmRules
     public static Decision? Take(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
-        if (!v.Well) no.Alarm(AlarmPage.Degraded, v.Self.Value, $"{v.Self} is not well: {v.WhyUnwell}: it takes no VM");
+        if (!v.Well) no.Alarm(AlarmKind.Degraded, v.Self.Value, $"{v.Self} is not well: {v.WhyUnwell}: it takes no VM");
         var takes = Takes(s, v);
         if (!takes.Events.IsEmpty) return new Decision("take", takes.Sentence, takes.Events, []);
         if (RestoreRules.Awaited(s) is { } awaited)
             return no.Alarm(
-                AlarmPage.JournalPutBack,
+                AlarmKind.JournalPutBack,
                 awaited.Value,
                 $"the journal was put back: nothing starts before {awaited} has reported what it runs, or is proven off");
         if (WatchdogRules.WhyNotStart(s, v) is { } unarmed && WatchdogRules.Needed(s, v)) no.Say(v.Self.Value, $"{v.Self} takes and starts no VM yet: {unarmed}");
@@ -171,7 +171,7 @@ internal static class VmRules
         foreach (var placed in Placer.Place(s, Usable(s, v)))
             if (placed.Host == v.Self && RestoreRules.UpAndUnlooked(s, v, placed.Vm) is { } host)
                 no.Alarm(
-                    AlarmPage.VmWaits,
+                    AlarmKind.VmWaits,
                     placed.Vm.Value,
                     $"{placed.Vm} waits for the agent of {host}, which has power: it may run there already (or actorha power off {host})");
         return null;

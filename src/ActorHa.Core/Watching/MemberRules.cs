@@ -8,12 +8,12 @@ internal static class MemberRules
     {
         var asHost = s.Config.Hosts.ContainsKey(v.Self);
         if (!asHost && !s.Config.Witnesses.Contains(v.Self))
-            return no.Alarm(AlarmPage.NoConfiguration, v.Self.Value, $"{v.Self} is not in configuration {s.ConfigNumber}");
+            return no.Alarm(AlarmKind.NoConfiguration, v.Self.Value, $"{v.Self} is not in configuration {s.ConfigNumber}");
         if (asHost != v.IsHost)
         {
             var own = v.IsHost ? "host" : "witness";
             return no.Alarm(
-                AlarmPage.NoConfiguration,
+                AlarmKind.NoConfiguration,
                 v.Self.Value,
                 $"{v.Self} is {Role(asHost)} in configuration {s.ConfigNumber}, its own file says member.role = {own}: it does not join");
         }
@@ -52,7 +52,7 @@ internal static class MemberRules
         foreach (var (member, heard) in v.Namesakes)
             if (v.Now - heard < s.Config.Timers.QuorumTimeout)
                 no.Alarm(
-                    AlarmPage.TwoOfOneName,
+                    AlarmKind.TwoOfOneName,
                     member.Value,
                     $"another machine is called {member}: it decides nothing; stop its agent and give it a name of its own");
         return null;
@@ -69,7 +69,7 @@ internal static class MemberRules
         // Said first, and also to a life that was admitted: it was declared over while it lived.
         if (!me.IsLiving)
             return no.Alarm(
-                AlarmPage.LifeOver,
+                AlarmKind.LifeOver,
                 v.Self.Value,
                 $"this life of {v.Self} was declared over: its VMs are killed; it needs a reboot");
         if (me.Admitted == me.Joined) return null;
@@ -91,9 +91,9 @@ internal static class MemberRules
             return new(
                 host.Value,
                 $"{host} was fenced {fences} times: not admitted until released (actorha host release {host})",
-                AlarmPage.Quarantine);
+                AlarmKind.Quarantine);
         if (Quiet(s, v, host)) return null;
-        return new(host.Value, $"{host} joined; a SET against it may still take effect: not admitted yet", AlarmPage.SetMayStrike);
+        return new(host.Value, $"{host} joined; a SET against it may still take effect: not admitted yet", AlarmKind.SetMayStrike);
     }
 
     /// <summary>
@@ -114,7 +114,7 @@ internal static class MemberRules
         { For: { } time, Index: var at } when v.SinceLearned(at) > time =>
             Decision.Record("maintenance", "maintenance is over: its time has passed", SearchRules.EndMaintenance(s, "time")),
         { } m => no.Alarm(
-            AlarmPage.Maintenance,
+            AlarmKind.Maintenance,
             "cluster",
             $"maintenance, set by {m.Operator}: nothing is started, stopped or fenced"),
         null => null,
@@ -135,12 +135,12 @@ internal static class MemberRules
             var answers = peer.Verdict == Verdict.AgentSilent || answersStill;
             if (peer.Verdict == Verdict.Silent && !answers)
                 no.Alarm(
-                    AlarmPage.NoTolerance,
+                    AlarmKind.NoTolerance,
                     witness.Value,
                     $"{witness} is silent: no tolerance left, with another loss nothing can be decided");
             if (answers && v.Now - v.HeardOf(peer) > s.Config.Timers.AgentGrace)
                 no.Alarm(
-                    AlarmPage.AgentSilent,
+                    AlarmKind.AgentSilent,
                     witness.Value,
                     $"the agent of {witness} is silent, its etcd member answers: it votes, but takes no fence over");
         }
@@ -152,7 +152,7 @@ internal static class MemberRules
             if (h.IsLiving) continue;
             // Who ordered it, or empties it for planned work, knows.
             no.Alarm(
-                AlarmPage.NoTolerance,
+                AlarmKind.NoTolerance,
                 host.Value,
                 $"{host} is off: no tolerance left, with another loss nothing can be recovered");
         }

@@ -24,8 +24,7 @@ internal sealed class Permits(string runtimeDirectory)
         Directory.CreateDirectory(folder);
         var file = Path.Combine(folder, id);
         // Whole or not at all: a hook may look at any moment.
-        File.WriteAllText(file + ".new", epoch.Number.ToString(CultureInfo.InvariantCulture));
-        File.Move(file + ".new", file, overwrite: true);
+        AtomicFile.Write(file, epoch.Number.ToString(CultureInfo.InvariantCulture), durable: false);
         return new Permit(file);
     }
 

@@ -65,6 +65,10 @@ public sealed record HistoryEntryDto(
     DateTimeOffset? Learned = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Lost = false)
 {
+    /// <summary>The result, if this entry ends a fence drill. Agents before 0.3.0 do not send it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DrillResultDto? Drill { get; init; }
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public HistoryEntryDto(
         long Index, DateTimeOffset When, string Who, string Command, string Because, IReadOnlyList<string> Evidence,
@@ -89,6 +93,11 @@ public sealed record HistoryEntryDto(
         Learned = this.Learned;
     }
 }
+
+/// <summary>How a fence drill ended.</summary>
+/// <param name="Host">The host that was drilled.</param>
+/// <param name="Grade"><c>good</c>, <c>slow</c> or <c>failed</c>.</param>
+public sealed record DrillResultDto(string Host, string Grade);
 
 /// <summary>The configuration in force.</summary>
 /// <param name="Number">Its number; 0 = none was applied yet, and <paramref name="Text"/> is empty.</param>

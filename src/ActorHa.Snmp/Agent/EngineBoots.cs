@@ -14,13 +14,7 @@ public static class EngineBoots
             throw new InvalidDataException($"{file} holds no count of boots");
         // At its end the count stays, and with it all authentication, until the engine gets new keys (RFC 3414 section 2.2.1).
         var next = last == int.MaxValue ? last : last + 1;
-        var fresh = file + ".new";
-        using (var stream = new FileStream(fresh, FileMode.Create))
-        {
-            stream.Write(System.Text.Encoding.ASCII.GetBytes(next.ToString(CultureInfo.InvariantCulture)));
-            stream.Flush(flushToDisk: true);
-        }
-        File.Move(fresh, file, overwrite: true);
+        AtomicFile.Write(file, next.ToString(CultureInfo.InvariantCulture), durable: true);
         return next;
     }
 }

@@ -1,4 +1,3 @@
-using ActorHa.Agent.Api;
 using ActorHa.Core;
 
 namespace ActorHa.Agent.Tests.Api;
@@ -12,7 +11,7 @@ public sealed class AlarmNamesTests
     public void Each_page_is_there_and_in_the_index()
     {
         var index = File.ReadAllText(Path.Combine(Pages, "README.md"));
-        Assert.All(AlarmNames.All, p =>
+        Assert.All(Enum.GetValues<AlarmKind>().Select(AlarmKinds.Name), p =>
         {
             var page = File.ReadAllText(Path.Combine(Pages, $"{p}.md")).ReplaceLineEndings("\n");
             Assert.StartsWith($"# {p}\n", page, StringComparison.Ordinal);
@@ -21,8 +20,8 @@ public sealed class AlarmNamesTests
     }
 
     [Theory]
-    [InlineData(AlarmPage.NotProvenOff, "not-proven-off")]
-    [InlineData(AlarmPage.VmDoesNotEnd, "vm-does-not-end")]
-    [InlineData(AlarmPage.TwoOfOneName, "two-of-one-name")]
-    public void An_alarm_is_called_as_its_page(AlarmPage page, string name) => Assert.Equal(name, AlarmNames.Of(page));
+    [InlineData(AlarmKind.NotProvenOff, "not-proven-off")]
+    [InlineData(AlarmKind.VmDoesNotEnd, "vm-does-not-end")]
+    [InlineData(AlarmKind.TwoOfOneName, "two-of-one-name")]
+    public void An_alarm_is_called_as_its_page(AlarmKind page, string name) => Assert.Equal(name, page.Name());
 }

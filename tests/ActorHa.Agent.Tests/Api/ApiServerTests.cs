@@ -70,15 +70,14 @@ public sealed class ApiServerTests : IDisposable
 
     /// <summary>By the site's cluster: an order reads there as it would here, and what is no order is none.</summary>
     [Fact]
-    public async Task An_order_from_another_member_reads_like_a_request()
+    public void An_order_from_another_member_reads_like_a_request()
     {
-        using var folder = new TempFolder();
-        await using var server = Server(Path.Combine(folder.Path, "s"));
-        var read = server.Read(ApiContract.Power, """{"host":"applejack","action":"off","operator":"ann","force":true}""");
+        var parser = new CommandParser("pony");
+        var read = parser.Parse(ApiContract.Power, """{"host":"applejack","action":"off","operator":"ann","force":true}""");
         Assert.Equal(new PowerHost(Self, false, true, "ann"), read);
-        Assert.Throws<FormatException>(() => server.Read(ApiContract.Power, """{"host":"applejack"}"""));
-        Assert.Throws<FormatException>(() => server.Read(ApiContract.Power, "null"));
-        Assert.Throws<FormatException>(() => server.Read("/status", "{}"));
+        Assert.Throws<FormatException>(() => parser.Parse(ApiContract.Power, """{"host":"applejack"}"""));
+        Assert.Throws<FormatException>(() => parser.Parse(ApiContract.Power, "null"));
+        Assert.Throws<FormatException>(() => parser.Parse("/status", "{}"));
     }
 
     private async Task<(HttpStatusCode Status, string Error)> PostAsync<T>(string path, T command)

@@ -106,7 +106,7 @@ public sealed class StatusPageTests
         Event ended = new FenceEnded(request.Number, Host, 3, true, reason);
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);
         readModel.Keep(entry, DateTimeOffset.UnixEpoch);
-        Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmPage.NotProvenOff);
+        Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmKind.NotProvenOff);
         readModel.Show(new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
         var page = PageOf(readModel).Page();
         Assert.Equal($"{stands.Because}; {reason}", Assert.Single(page.Alarms).Because);

@@ -1,12 +1,17 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ActorHa.Agent.Composition;
+using ActorHa.Agent.Modules;
 using ActorHa.Agent.Tests.Os;
 using ActorHa.Configuration;
+using ActorHa.Core;
 using ActorHa.TestKit;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Hosting.Systemd;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Composition;
 
@@ -55,15 +60,28 @@ public sealed class AgentProgramTests : IDisposable
         }
     }
 
-    /// <summary>Else etcd's leader would stay where it is, and nobody would make room there, until somebody wonders why.</summary>
     [Fact]
-    public async Task Who_fails_to_keep_the_journals_store_in_order_ends_the_agent()
+    public async Task Every_background_job_comes_back_after_it_has_thrown_and_the_agent_goes_on()
     {
         if (!OperatingSystem.IsLinux()) return;
-        static Task GoesOn(CancellationToken stop) => Task.Delay(Timeout.Infinite, stop);
-        static Task Fails(CancellationToken stop) => Task.FromException(new InvalidOperationException("a mistake of ours"));
-        AgentParts Build(MemberSettings settings, ILoggerFactory logs) => RealParts.Build(settings, logs) with { KeepStore = [GoesOn, Fails] };
-        Assert.Equal(70, await Eventually.Done(AgentProgram.RunAsync(["--config", MemberFile("")], Build)));
+        var runs = new ConcurrentDictionary<string, int>();
+        BackgroundJob FailOnce(string name, BackgroundJob job)
+        {
+            runs[name] = 0;
+            return stop => ++runs[name] == 1 ? throw new InvalidOperationException("a bug") : job(stop);
+        }
+
+        var settings = MemberSettingsReader.Load(MemberFile("")).Whole();
+        var who = new MemberIdentity(settings.Name, "pony", false, new BootId($"{Guid.NewGuid()}"), new AgentRun("run"), [], "", "0");
+        var logs = NullLoggerFactory.Instance;
+        var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var parts = RealParts.Build(settings, logs) with { DecorateJob = FailOnce };
+        await using var agent = new AgentHost(settings, who, parts, logs, new SystemdNotifier(), lifetime);
+        await agent.StartAsync(CancellationToken.None);
+
+        await Eventually.True(() => runs.Values.All(count => count == 2), "every job has been restarted");
+        Assert.Superset(new HashSet<string> { "history", "notifications", "etcd leader", "journal watch" }, runs.Keys.ToHashSet());
+        Assert.False(lifetime.ApplicationStopping.IsCancellationRequested);
     }
 
     private static async Task HearAsync(Socket systemd, string wanted)

@@ -141,10 +141,7 @@ internal sealed class RecordKeeper
             }
 
             // A snapshot's record holds the domain's passwords.
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            using (var beside = new StreamWriter(file + ".new", options)) beside.Write($"{_process}\n{records}\n");
-            File.Move(file + ".new", file, overwrite: true);
+            AtomicFile.Write(file, $"{_process}\n{records}\n", durable: false, AtomicFile.Private);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

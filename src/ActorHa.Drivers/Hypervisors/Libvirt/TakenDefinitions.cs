@@ -41,15 +41,7 @@ internal sealed class TakenDefinitions(string directory)
         const UnixFileMode own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         if (OperatingSystem.IsWindows()) throw new PlatformNotSupportedException("libvirt's VMs run on Linux");
         Directory.CreateDirectory(directory, own | UnixFileMode.UserExecute);
-        var file = FileOf(vm);
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = own };
-        using (var beside = new FileStream(file + ".new", options))
-        {
-            JsonSerializer.Serialize(beside, taken);
-            beside.Flush(flushToDisk: true);
-        }
-
-        File.Move(file + ".new", file, overwrite: true);
+        AtomicFile.Write(FileOf(vm), JsonSerializer.Serialize(taken), durable: true, own);
     }
 
     /// <summary>libvirt has it again.</summary>

@@ -1,9 +1,9 @@
+using System.Text.Json;
+
 namespace ActorHa.Core;
 
-/// <summary>
-/// The page in docs/alarms that explains an alarm, with the way out. The rule that raises it names it: so its sentence may be reworded.
-/// </summary>
-public enum AlarmPage
+/// <summary>Every kind of alarm, whether a rule or the agent raises it. Each has a runbook in docs/alarms.</summary>
+public enum AlarmKind
 {
     /// <summary>An agent is away, its host answers.</summary>
     AgentSilent,
@@ -106,4 +106,73 @@ public enum AlarmPage
 
     /// <summary>A host is not protected by its watchdog.</summary>
     Watchdog,
+
+    /// <summary>An actor has dropped messages.</summary>
+    MailboxFull,
+
+    /// <summary>Heartbeats were sent late.</summary>
+    LateBeats,
+
+    /// <summary>A file in the agent's state directory cannot be written.</summary>
+    StateNotKept,
+
+    /// <summary>The history database cannot be written.</summary>
+    HistoryNotKept,
+
+    /// <summary>An etcd member does not answer.</summary>
+    EtcdSilent,
+
+    /// <summary>Notifications are failing.</summary>
+    NobodyIsTold,
+
+    /// <summary>A running member is not in the management cluster.</summary>
+    NotInSite,
+
+    /// <summary>An etcd member's disk is slow.</summary>
+    SlowDisk,
+
+    /// <summary>A disk that a member needs is nearly full.</summary>
+    DiskFull,
+
+    /// <summary>A disk that a member needs cannot be written.</summary>
+    DiskReadOnly,
+
+    /// <summary>A network path drops large packets.</summary>
+    LargePackets,
+
+    /// <summary>A certificate is about to expire, or is not valid.</summary>
+    Certificate,
+
+    /// <summary>Two members have different heartbeat keys.</summary>
+    HeartbeatKey,
+
+    /// <summary>A guest is paused or hung.</summary>
+    GuestStandsStill,
+
+    /// <summary>A host lacks something that a VM needs.</summary>
+    FailoverWouldFail,
+
+    /// <summary>A background job of the agent keeps failing.</summary>
+    JobFailing,
+
+    /// <summary>An alarm that has no runbook of its own.</summary>
+    Other,
+}
+
+/// <summary>What follows from the kind of an alarm.</summary>
+public static class AlarmKinds
+{
+    /// <summary>The name in the status, in notifications and of the runbook. It never changes.</summary>
+    public static string Name(this AlarmKind kind) => JsonNamingPolicy.KebabCaseLower.ConvertName(kind.ToString());
+
+    /// <summary>The kind with this name; <see cref="AlarmKind.Other"/> for a name of a newer version.</summary>
+    public static AlarmKind Named(string name) => Enum.GetValues<AlarmKind>().FirstOrDefault(kind => kind.Name() == name, AlarmKind.Other);
+
+    /// <summary>
+    /// Whether such an alarm alone makes <c>actorha status</c> exit with 4: a guest does not work, or the next failover would not.
+    /// </summary>
+    public static bool FailsStatus(this AlarmKind kind) => kind
+        is AlarmKind.GuestStandsStill
+        or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
+        or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded;
 }

@@ -4,42 +4,42 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>Which page explains an alarm, where one sentence could be taken for another.</summary>
-public sealed class AlarmPageTests
+public sealed class AlarmKindTests
 {
     /// <summary>The journal holds the words of a reason alone.</summary>
     [Theory]
     [InlineData(
         "waits for memory: needs 900 MiB, applejack has 100; it failed too often on rainbowdash (actorha vm start tries again)",
-        AlarmPage.VmWaits)]
+        AlarmKind.VmWaits)]
     [InlineData(
         "failed too often on applejack: it is tried again in ever longer pauses (actorha vm start tries at once)",
-        AlarmPage.VmFailed)]
+        AlarmKind.VmFailed)]
     [InlineData(
         "waits for applejack to look for it: it may have been started there before the journal was put back",
-        AlarmPage.JournalPutBack)]
-    [InlineData("waits for applejack to look for it: it may run there already", AlarmPage.VmWaits)]
-    public void A_vm_that_runs_nowhere_says_why(string reason, AlarmPage page) =>
+        AlarmKind.JournalPutBack)]
+    [InlineData("waits for applejack to look for it: it may run there already", AlarmKind.VmWaits)]
+    public void A_vm_that_runs_nowhere_says_why(string reason, AlarmKind page) =>
         Says(TheSite().And(new VmReleased(Mail, E(1), false), new VmWaiting(Mail, reason)).As(W), page, $"mail {reason}");
 
     [Fact]
     public void What_the_hypervisor_has_said_makes_no_other_page()
     {
         var sick = TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: read-only file system" });
-        Says(sick, AlarmPage.Degraded, "rainbowdash is not well: /proc: read-only file system: it takes no VM");
-        Says(sick.And(Asks(B, A)), AlarmPage.Degraded, "rainbowdash is challenged and not well: it does not refute");
+        Says(sick, AlarmKind.Degraded, "rainbowdash is not well: /proc: read-only file system: it takes no VM");
+        Says(sick.And(Asks(B, A)), AlarmKind.Degraded, "rainbowdash is challenged and not well: it does not refute");
     }
 
     [Fact]
     public void A_witness_without_its_agent_still_votes() =>
-        Says(TheSite().Sees(W, Verdict.AgentSilent, 60), AlarmPage.AgentSilent, "the agent of witness is silent, its etcd member answers");
+        Says(TheSite().Sees(W, Verdict.AgentSilent, 60), AlarmKind.AgentSilent, "the agent of witness is silent, its etcd member answers");
 
     [Fact]
     public void A_member_of_another_kind_than_configured_does_not_join() =>
         Says(
             TheSite().Sees(v => v with { IsHost = false }),
-            AlarmPage.NoConfiguration,
+            AlarmKind.NoConfiguration,
             "its own file says member.role = witness: it does not join");
 
-    private static void Says(Case c, AlarmPage page, string because) =>
-        Assert.Contains(c.Decides().Findings.Refusals, r => r.Page == page && r.Because.Contains(because, StringComparison.Ordinal));
+    private static void Says(Case c, AlarmKind page, string because) =>
+        Assert.Contains(c.Decides().Findings.Refusals, r => r.Kind == page && r.Because.Contains(because, StringComparison.Ordinal));
 }

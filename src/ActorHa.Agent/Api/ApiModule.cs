@@ -1,0 +1,55 @@
+using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.History;
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Notifications;
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Watching;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>The API on this member's Unix socket.</summary>
+public sealed class ApiModule : IAsyncDisposable
+{
+    private readonly AgentContext _agent;
+    private readonly ApiServer _server;
+
+    /// <summary>Registers the routes. Nothing listens before <see cref="StartAsync"/>.</summary>
+    public ApiModule(
+        AgentContext agent, HeartbeatModule heartbeats, MonitorModule monitors, HistoryModule history, ClusterModule cluster,
+        NotificationModule notifications)
+    {
+        _agent = agent;
+        var (who, model) = (agent.Who, agent.ReadModel);
+        var page = new StatusPage(who, model, () => heartbeats.Thread.Counters, _ => agent.Alarms.For(AlarmTargets.Status), history.Status)
+        {
+            WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
+            Stores = () => agent.Parts.Figures.Members,
+            IsPaused = monitors.PeerAlarms.IsPaused,
+        };
+        _server = new ApiServer(agent.Settings.ApiSocket, who.Cluster, page, model, agent.Commands, agent.Logs, history.Queries)
+        {
+            Give = cluster.Forwarder.GiveAsync,
+        };
+        _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
+        _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
+    }
+
+    /// <summary>Listens. If the socket cannot be created because its disk is full or read-only, the agent runs without an API.</summary>
+    public async Task StartAsync()
+    {
+        try
+        {
+            await _server.StartAsync();
+        }
+        catch (Exception e) when (WriteErrors.IsSaidBy(e))
+        {
+            AgentLog.Unheard(_agent.Logs.CreateLogger("agent"), _agent.Settings.ApiSocket, e.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+}

@@ -1,0 +1,93 @@
+using System.Text.Json;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Api;
+
+/// <summary>Turns the body of an API request into a command, for this member's socket and for commands that others forward.</summary>
+public sealed class CommandParser
+{
+    /// <summary>Every field is required: one that is left out would be recorded in the journal as empty.</summary>
+    internal static readonly JsonSerializerOptions Strict = new(ApiContract.Json)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    /// <summary>The same limit as <c>actorha maintenance on --for</c> has.</summary>
+    private const long Century = 36_525L * 24 * 3600;
+
+    private readonly Dictionary<string, (Type Body, Func<object, Command> Convert)> _routes = [];
+
+    /// <summary>Creates the parser for a member of this cluster.</summary>
+    public CommandParser(string cluster)
+    {
+        Add<ApplyConfigCommand>(ApiContract.ConfigApply, c => ConfigCommand(cluster, c));
+        Add<VmCommand>(ApiContract.Vm, c => c.Action switch
+        {
+            VmAction.Start => new WantVm(new(c.Vm), true, c.Operator),
+            VmAction.Stop => new WantVm(new(c.Vm), false, c.Operator),
+            _ => new MoveVm(new(c.Vm), c.Target is { } t ? new MemberName(t) : null, c.Operator),
+        });
+        Add<MaintenanceCommand>(ApiContract.Maintenance, c => new SetMaintenance(c.On, LengthOf(c), c.Operator));
+        Add<PowerCommand>(ApiContract.Power, c => new PowerHost(new(c.Host), c.Action == PowerAction.On, c.Force, c.Operator));
+        Add<FenceConfirmCommand>(ApiContract.FenceConfirm, c => new ConfirmFence(new(c.Host), c.TypedName, c.Operator));
+        Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator));
+        Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
+        Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator));
+        Add<JournalAcceptCommand>(ApiContract.JournalAccept, c => new AcceptJournal(c.TypedName, c.Operator));
+    }
+
+    /// <summary>The paths that take a command, each with the type of its body.</summary>
+    public IEnumerable<(string Path, Type Body)> Routes => _routes.Select(route => (route.Key, route.Value.Body));
+
+    /// <summary>Parses a command that another member has forwarded.</summary>
+    /// <exception cref="FormatException">It is not valid; the message says why.</exception>
+    public Command Parse(string path, string json)
+    {
+        try
+        {
+            if (!_routes.TryGetValue(path, out var route)) throw new BadCommandException($"there is no {path}");
+            return Convert(path, JsonSerializer.Deserialize(json, route.Body, Strict) ?? throw new BadCommandException("an empty request"));
+        }
+        catch (Exception e) when (e is JsonException or BadCommandException)
+        {
+            throw new FormatException(e.Message, e);
+        }
+    }
+
+    /// <summary>Converts the deserialized body of a request to one of <see cref="Routes"/>.</summary>
+    internal Command Convert(string path, object body) =>
+        _routes[path].Convert(body) is var command && !string.IsNullOrWhiteSpace(command.Operator)
+            ? command
+            : throw new BadCommandException("operator: found nothing, expected who orders it");
+
+    private void Add<TBody>(string path, Func<TBody, Command> convert) => _routes[path] = (typeof(TBody), body => convert((TBody)body));
+
+    private static TimeSpan? LengthOf(MaintenanceCommand c) => c.ForSeconds switch
+    {
+        null => null,
+        >= 1 and <= Century => TimeSpan.FromSeconds(c.ForSeconds.Value),
+        _ => throw new BadCommandException($"forSeconds: found {c.ForSeconds}, expected 1 to {Century}"),
+    };
+
+    private static ApplyConfig ConfigCommand(string cluster, ApplyConfigCommand c)
+    {
+        var read = ClusterConfigReader.Parse(c.Text);
+        // Once a name is in force, no other can replace it.
+        if (read.Config?.Name is { } name && name != cluster)
+            throw new BadCommandException($"cluster.name: found {name}, expected {cluster}, the cluster of this member (member.cluster)");
+        // The configuration in force may have such faults; a new one may not.
+        if (read.Config is not { } config || read.Doubts.Faults.Count > 0)
+            throw new BadCommandException(string.Join("\n", read.Errors.Concat(read.Doubts.Faults)));
+        var hash = JournalCodec.Hash(System.Text.Encoding.UTF8.GetBytes(read.Text));
+        return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator)
+        {
+            NewKeys = read.NewKeys,
+            AllowOldDisks = [.. (c.AllowOldDisks ?? []).Select(vm => new VmName(vm ?? ""))],
+        };
+    }
+}
+
+internal sealed class BadCommandException(string message) : Exception(message);

@@ -1,0 +1,37 @@
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Os;
+using ActorHa.Core;
+using ActorHa.Core.Wire;
+
+namespace ActorHa.Agent.Heartbeats;
+
+/// <summary>Sends and receives heartbeats. If its thread ends, the agent exits.</summary>
+public sealed class HeartbeatModule : IDisposable
+{
+    private readonly HeartbeatPeer[] _peers;
+
+    /// <summary>Registers the module. Nothing is sent before <see cref="Start"/>.</summary>
+    public HeartbeatModule(AgentContext agent)
+    {
+        var (who, own) = (agent.Who, agent.Settings.Heartbeat);
+        var options = new HeartbeatOptions(who.Name, who.Boot, who.Run, who.Cluster, own.Key.Reveal().ToArray(), own.Listen, new Timers().Beat);
+        _peers = [.. agent.Settings.Peers.Select(peer => new HeartbeatPeer(peer.Key, peer.Value.Heartbeat))];
+        Router = new HeartbeatRouter(who.Name, WireIds.Of(who.Boot), MonotonicClock.System, agent.ReadModel);
+        Thread = new HeartbeatThread(options, Router, Router, agent.Logs.CreateLogger("heartbeat"), MonotonicClock.System);
+        agent.OnTurn += Router.Turned;
+        agent.Alarms.Add(() => HeartbeatAlarms.OfKeys(who.Name, Thread.OtherKeys), AlarmTargets.People | AlarmTargets.Log);
+        agent.Alarms.Add(() => HeartbeatAlarms.OfLate(Thread.Counters));
+    }
+
+    /// <summary>Passes received heartbeats to the watchers, and knows when the decision loop last ran.</summary>
+    public HeartbeatRouter Router { get; }
+
+    /// <summary>The thread that owns the socket.</summary>
+    public HeartbeatThread Thread { get; }
+
+    /// <summary>Opens the socket and starts the thread.</summary>
+    public void Start() => Thread.Start(_peers);
+
+    /// <inheritdoc/>
+    public void Dispose() => Thread.Dispose();
+}

@@ -1,0 +1,28 @@
+using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Modules;
+using ActorHa.Core;
+using ActorHa.Hooks;
+
+namespace ActorHa.Agent.Hooks;
+
+/// <summary>Keeps the files that the hypervisors' hooks read, and attaches installed hooks to new VMs.</summary>
+public static class HookModule
+{
+    /// <summary>Registers the module. A witness has no hooks.</summary>
+    public static void Register(AgentContext agent, ClusterModule cluster)
+    {
+        if (!agent.Who.IsHost) return;
+        var hooks = AllHooks.Of(Host.This);
+        var permits = Path.Combine(agent.Settings.Qemu.RuntimeDir, StartPermits.Folder);
+        var folders = new HookFolders(ManagedList.FolderIn(agent.Settings.StateDir), permits);
+        var list = new ManagedListWriter(agent.Who.Name, agent.ReadModel, folders, hooks);
+        var installer = new HookInstaller(folders.List, hooks, Hosts, cluster.Members.GatherAsync, agent.Logs.CreateLogger("hooks"));
+        agent.OnTurn += _ => list.Turned();
+        agent.Jobs.Add("list of managed VMs", list.RunAsync);
+        agent.Jobs.Add("hook installer", installer.RunAsync);
+        agent.Alarms.Add(() => list.Alarms);
+        cluster.LocalStatus.Hooks = list.Say;
+
+        IEnumerable<MemberName> Hosts() => list.IsFresh && agent.ReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];
+    }
+}

@@ -1,0 +1,52 @@
+using ActorHa.Agent.Actors;
+using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using Microsoft.Extensions.Logging;
+
+namespace ActorHa.Agent.Modules;
+
+/// <summary>
+/// What all modules of one agent share. A module's constructor registers its background jobs, alarms and cluster services here, and takes
+/// the other modules that it needs as parameters. So modules cannot form a cycle.
+/// </summary>
+public sealed class AgentContext(MemberSettings settings, MemberIdentity who, AgentParts parts, ILoggerFactory logs)
+{
+    /// <summary>This member's own file.</summary>
+    public MemberSettings Settings => settings;
+
+    /// <summary>Who this agent is.</summary>
+    public MemberIdentity Who => who;
+
+    /// <summary>The drivers.</summary>
+    public AgentParts Parts => parts;
+
+    /// <summary>Creates loggers.</summary>
+    public ILoggerFactory Logs => logs;
+
+    /// <summary>The actors that decide, watch and fence. If one of them fails, the agent exits.</summary>
+    public LocalActorSystem Actors { get; } = new(logs.CreateLogger("actors"), TimeProvider.System);
+
+    /// <summary>The newest state that the decision loop has published.</summary>
+    public ClusterReadModel ReadModel { get; } = new();
+
+    /// <summary>Passes commands and messages to the decision loop.</summary>
+    public CommandGateway Commands { get; } = new();
+
+    /// <summary>Background work that is restarted when it fails.</summary>
+    public JobSupervisor Jobs { get; } = new(who.Name, TimeProvider.System, logs.CreateLogger("agent")) { Decorate = parts.DecorateJob };
+
+    /// <summary>The sources of alarms.</summary>
+    public AlarmRegistry Alarms { get; } = new();
+
+    /// <summary>What runs in the management cluster.</summary>
+    public List<IClusterService> ClusterServices { get; } = [];
+
+    /// <summary>Called by the decision loop after each of its turns. A handler must not block.</summary>
+    public Action<Instant> OnTurn { get; set; } = _ => { };
+
+    /// <summary>Called by the decision loop when it has read new journal entries. A handler must not block.</summary>
+    public Action<JournalHead> OnNewHead { get; set; } = _ => { };
+}

@@ -1,0 +1,65 @@
+using ActorHa.Agent.Api;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Vms;
+using ActorHa.Agent.Watching;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using Akka.Actor;
+
+namespace ActorHa.Agent.Quorum;
+
+/// <summary>The decision loop, and the actors that watch peers, fence hosts and supervise VMs for it.</summary>
+public sealed class DecisionModule : IDisposable
+{
+    private readonly WorkerActors _workers;
+
+    /// <summary>Starts the decision loop. Modules that handle its turns must have been registered before.</summary>
+    public DecisionModule(AgentContext agent, HeartbeatModule heartbeats, FencingModule fencing, VmModule vms, MonitorModule monitors)
+    {
+        var (parts, actors) = (agent.Parts, agent.Actors.Actors);
+        _workers = new WorkerActors(
+            agent.Who, actors, fencing.Plugs, parts.Hypervisor, parts.Probe, heartbeats.Router, heartbeats.Thread, MonotonicClock.System,
+            fencing.Traps, agent.Logs)
+        {
+            Guests = vms.Guests,
+        };
+        var seen = new SeenHead(agent.Settings.StateDir);
+        var engine = new DecisionEngine(FirstView(agent.Who), seen.Read());
+        agent.OnNewHead += head => _ = seen.Keep(head);
+        agent.Alarms.AddFirst(() => agent.ReadModel.Now is { } now ? RefusalAlarms.Of(now, agent.ReadModel) : []);
+        agent.Alarms.Add(() => agent.Actors.Alarms.Concat(seen.Alarms));
+        agent.Jobs.Add("journal watch", stop => parts.Journal.WatchAsync(() => agent.Commands.Tell(new JournalWoken()), stop));
+
+        var quorumParts = new QuorumParts(
+            parts.Journal, _workers, agent.Commands, agent.ReadModel, agent.OnNewHead, agent.OnTurn, () => DateTimeOffset.UtcNow)
+        {
+            Notes = monitors.PeerAlarms,
+            NearlyFull = () => StoreAlarms.WhyNearlyFull(parts.Figures.Members),
+        };
+        var log = agent.Logs.CreateLogger("quorum");
+        var quorum = actors.ActorOf(Props.Create(() => new QuorumActor(engine, quorumParts, log)), "quorum");
+        agent.Commands.Quorum = quorum;
+        _workers.Begin(quorum, agent.Settings.Peers.Keys, parts.MakeWatchdog);
+    }
+
+    /// <summary>Ends the watchdog's thread. Call it after the actors have ended.</summary>
+    public void Dispose() => _workers.Dispose();
+
+    private static View FirstView(MemberIdentity who) => new()
+    {
+        Self = who.Name,
+        Run = who.Run,
+        Version = who.Version,
+        IsHost = who.IsHost,
+        Boot = who.Boot,
+        Macs = who.Macs,
+        CanSleep = who.CanSleep,
+        DisksOf = VmDisks.Of,
+        Started = MonotonicClock.System.Now,
+        Now = MonotonicClock.System.Now,
+    };
+}

@@ -1,0 +1,24 @@
+using ActorHa.Agent.Modules;
+
+namespace ActorHa.Agent.Vms;
+
+/// <summary>Monitors this host's guests, and what the VMs that it might have to start need.</summary>
+public sealed class VmModule
+{
+    /// <summary>Registers the module. On a witness it has no jobs.</summary>
+    public VmModule(AgentContext agent)
+    {
+        var self = agent.Who.Name;
+        Guests = new GuestStateMonitor(self);
+        agent.Alarms.Add(() => Guests.Alarms, AlarmTargets.People | AlarmTargets.Peers);
+        if (agent.Parts.Hypervisor is not { } hypervisor) return;
+        var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
+        var failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System);
+        agent.Jobs.Add("VM prerequisites", prerequisites.RunAsync);
+        agent.Jobs.Add("failover check", failover.RunAsync);
+        agent.Alarms.Add(() => failover.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
+    }
+
+    /// <summary>Knows which guests are paused or hung.</summary>
+    public GuestStateMonitor Guests { get; }
+}

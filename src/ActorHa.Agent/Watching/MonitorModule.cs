@@ -1,0 +1,64 @@
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Vms;
+using ActorHa.Configuration;
+using ActorHa.Core;
+
+namespace ActorHa.Agent.Watching;
+
+/// <summary>Monitors etcd, disks and certificates, exchanges alarms with the other members, and logs them.</summary>
+public sealed class MonitorModule
+{
+    private const AlarmTargets Logged = AlarmTargets.People | AlarmTargets.Log;
+
+    /// <summary>Registers the module.</summary>
+    public MonitorModule(AgentContext agent, VmModule vms)
+    {
+        var (self, settings, time) = (agent.Who.Name, agent.Settings, TimeProvider.System);
+        AddEtcd(agent);
+
+        var disks = new DiskMonitor(self, NeededFolders(settings));
+        agent.Jobs.Add("disk monitor", disks.RunAsync);
+        agent.Alarms.Add(() => disks.Alarms, Logged | AlarmTargets.Peers);
+
+        Certificates = new CertificateMonitor(self, settings.Etcd.Tls, () => agent.Parts.Figures.Certificates, time);
+        agent.Jobs.Add("certificate monitor", Certificates.RunAsync);
+        agent.Alarms.Add(() => Certificates.All, Logged);
+        agent.Alarms.Add(() => Certificates.Own, AlarmTargets.Peers);
+
+        PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time) { PausedHere = () => vms.Guests.Paused };
+        agent.Alarms.Add(() => PeerAlarms.Alarms, Logged);
+
+        agent.Alarms.Add(() => agent.Jobs.Alarms, AlarmTargets.People | AlarmTargets.Peers);
+        agent.Jobs.Add("alarm log", new AlarmLogger(() => agent.Alarms.For(AlarmTargets.Log), agent.Logs.CreateLogger("agent")).RunAsync);
+    }
+
+    /// <summary>Knows when certificates expire.</summary>
+    public CertificateMonitor Certificates { get; }
+
+    /// <summary>What members tell each other with their quorum probes.</summary>
+    public PeerAlarmExchange PeerAlarms { get; }
+
+    private static void AddEtcd(AgentContext agent)
+    {
+        var (self, metrics) = (agent.Who.Name, agent.Parts.Figures);
+        MemberName[] others = [.. agent.Settings.Peers.Where(peer => peer.Value.Etcd is not null).Select(peer => peer.Key)];
+        var health = new EtcdHealthMonitor(agent.Parts.Probe, [self, .. others], TimeProvider.System);
+        foreach (var (name, job) in agent.Parts.StoreJobs) agent.Jobs.Add(name, job);
+        agent.Jobs.Add("etcd health", health.RunAsync);
+        agent.Alarms.Add(() => agent.ReadModel.Now is { } now ? health.Alarms(now.View) : []);
+        agent.Alarms.Add(() => StoreAlarms.Of(metrics.Members), Logged);
+        agent.Alarms.Add(() => StoreAlarms.Behind(self, others.Length, metrics.LargeLost) is { } alarm ? [alarm] : [], Logged);
+    }
+
+    private static List<NeededFolder> NeededFolders(MemberSettings settings)
+    {
+        List<NeededFolder> all =
+        [
+            new(settings.Etcd.DataDir, "etcd's data", IsOwn: false),
+            new(settings.StateDir, "the agent's state", IsOwn: true),
+            new(Path.GetDirectoryName(settings.ApiSocket) ?? "/", "the agent's socket", IsOwn: true),
+        ];
+        if (settings.Role == MemberRole.Host) all.Add(new(settings.Qemu.RuntimeDir, "sockets of running VMs", IsOwn: true));
+        return all;
+    }
+}
