@@ -57,7 +57,7 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
             ("both VMs that fit are started", recovery.AllStarted), ("guest alive: its first word on the serial line", recovery.GuestAlive),
         })
             await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  {ms,7:0}  {name}"));
-        await output.WriteLineAsync("  (the guests run without hardware virtualisation: their boot is most of the last line)");
+        await output.WriteLineAsync("  (the last line includes the guest's boot, without hardware virtualisation)");
         Title("The decisions and their reasons");
         foreach (var e in await site.HistoryAsync("rainbowdash", after))
         {
