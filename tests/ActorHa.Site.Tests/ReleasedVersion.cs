@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>The agent of 0.1.0, built from the repository's history: once, its commit never changes.</summary>
-internal static class FirstVersion
+/// <summary>The agent of a released version, built once from the repository's history.</summary>
+internal static class ReleasedVersion
 {
-    private const string Commit = "ec627ae";
+    private static readonly Dictionary<string, string> Commits = new() { ["0.1.0"] = "ec627ae", ["0.2.0"] = "6682365" };
 
     private const string Build = """
         set -e
@@ -24,12 +24,13 @@ internal static class FirstVersion
     public static string? Missing => Needs.Missing("git tar") ?? Why.Value;
 
     /// <summary>Directory of its programs; builds them where they are not there yet.</summary>
-    public static string Programs()
+    public static string Programs(string version)
     {
-        var programs = Path.GetFullPath(Path.Combine(Needs.Artifacts!, "..", Commit));
+        var commit = Commits[version];
+        var programs = Path.GetFullPath(Path.Combine(Needs.Artifacts!, "..", commit));
         if (File.Exists(Path.Combine(programs, "actorha-agent.dll"))) return programs;
-        return Run("bash", "-c", Build, "build", Repository!, Commit, programs) is { } why
-            ? throw new InvalidOperationException($"{Commit} does not build: {why}")
+        return Run("bash", "-c", Build, "build", Repository!, commit, programs) is { } why
+            ? throw new InvalidOperationException($"{commit} does not build: {why}")
             : programs;
     }
 
@@ -43,11 +44,10 @@ internal static class FirstVersion
         }
     }
 
-    private static string? Look()
-    {
-        string[] question = ["-c", "safe.directory=*", "-C", Repository ?? "/", "cat-file", "-e", $"{Commit}^{{commit}}"];
-        return Run("git", question) is null ? null : $"needs the repository's history, with commit {Commit}";
-    }
+    private static string? Look() => Commits.Values
+        .Where(commit => Run("git", "-c", "safe.directory=*", "-C", Repository ?? "/", "cat-file", "-e", $"{commit}^{{commit}}") is not null)
+        .Select(commit => $"needs the repository's history, with commit {commit}")
+        .FirstOrDefault();
 
     /// <summary>What a program says to its failure; null when it did not fail.</summary>
     private static string? Run(string program, params string[] words)
