@@ -29,7 +29,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (place is null || text is null) return new HookState(Driver, false, false, vms, "no hook");
         if (HookFile.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
         var (come, left) = Changed(HookScript.ListOf(text)!, place);
-        var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not name it yet";
+        var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not use it yet";
         return new HookState(Driver, true, come.Count == 0, vms, detail) { IsToFinish = come.Count + left.Count > 0 };
     }
 
@@ -39,19 +39,20 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (Place() is not { } place) return new HookReport([], [NoPlace()]);
         var file = FileOn(place);
         if (WholeFile.Read(file) is { } there && !HookScript.IsOurs(there))
-            return new HookReport([], [$"{file} is another program: give it another name"]);
+            return new HookReport([], [$"{file} is not ActorHa's hook: rename it"]);
         var folder = Path.GetDirectoryName(file)!;
         Directory.CreateDirectory(folder);
         WholeFile.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), WholeFile.Program, folder);
         if (without.Count > 0 && !place.IsShared)
         {
             var others = string.Join(", ", without);
-            return new HookReport([$"{file} is there", $"VMs are made to ask it when {others} has it, too: actorha hook on, there"], []);
+            return new HookReport([$"{file} is installed",
+                $"VMs will use it once it is also installed on {others}: run actorha hook on there"], []);
         }
 
         // The list may be older than the cluster's configuration. Only the agent knows, so only it takes the hook from a VM.
         var rest = Finish(settings.List, mayGiveBack: false);
-        return rest with { Done = [$"{file} is there", .. rest.Done] };
+        return rest with { Done = [$"{file} is installed", .. rest.Done] };
     }
 
     /// <inheritdoc/>
@@ -66,14 +67,14 @@ public sealed class ProxmoxHook(Host host) : IHook
         var (come, left) = Changed(list, place);
         foreach (var vm in come)
         {
-            if (MakeAsk(vm, place) is { } why) trouble.Add($"VM {vm} does not ask yet: {why}");
-            else done.Add($"VM {vm} asks {FileOn(place)}");
+            if (MakeAsk(vm, place) is { } why) trouble.Add($"VM {vm} does not use the hook yet: {why}");
+            else done.Add($"VM {vm} now calls {FileOn(place)}");
         }
 
         foreach (var vm in mayGiveBack ? left : [])
         {
-            if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} has left, and names our hookscript still: {why}");
-            else done.Add($"VM {vm} has left: it has the hookscript that it had");
+            if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} is no longer managed but still uses ActorHa's hookscript: {why}");
+            else done.Add($"VM {vm} is no longer managed: its original hookscript setting is restored");
         }
 
         return new HookReport(done, trouble);
@@ -92,14 +93,14 @@ public sealed class ProxmoxHook(Host host) : IHook
             foreach (var vm in VmsHere().Where(vm => ScriptOf(vm) == VolumeOn(place)))
             {
                 if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} still names {VolumeOn(place)}, which lets it start: {why}");
-                else done.Add($"VM {vm} has the hookscript that it had");
+                else done.Add($"VM {vm} has its original hookscript setting again");
             }
 
             // Proxmox VE starts no VM whose script is missing, and a rollback or a restore brings the name back.
-            done.Add($"{file} lets every start pass; it stays, because snapshots, backups and other hosts' VMs may name it");
+            done.Add($"{file} now allows every start; it is kept because snapshots, backups and other hosts' VMs may refer to it");
         }
 
-        return new HookReport(done.Count + trouble.Count > 0 ? done : ["Proxmox VE has no hook of ours"], trouble);
+        return new HookReport(done.Count + trouble.Count > 0 ? done : ["Proxmox VE has no ActorHa hook"], trouble);
     }
 
     /// <summary>Names our script in a VM's configuration; null, or why not.</summary>
@@ -108,7 +109,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         var before = ScriptOf(vm);
         if (before is not null && !IsOurs(before))
         {
-            if (PathOf(before) is not { } path) return $"its hookscript {before} lies on no storage that is known";
+            if (PathOf(before) is not { } path) return $"its hookscript {before} is on an unknown storage";
             if (Keep(vm, $"{before}\n{path}\n") is { } why) return why;
         }
         else if (before is null && Keep(vm, null) is { } why)
@@ -146,7 +147,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         });
         try
         {
-            return work.Wait(Patience) ? null : $"{_cluster} has stood still for {Patience.TotalSeconds:0} s";
+            return work.Wait(Patience) ? null : $"{_cluster} has not responded for {Patience.TotalSeconds:0} s";
         }
         catch (AggregateException e)
         {
@@ -167,7 +168,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         var local = Storages().FirstOrDefault(s => s.Id == "local");
         var contents = string.Join(',', [.. local?.Contents ?? ["iso", "vztmpl", "backup"], "snippets"]);
-        return $"no storage that every host has takes scripts: pvesm set local --content {contents}";
+        return $"no storage on all hosts allows snippets: run pvesm set local --content {contents}";
     }
 
     private string FileOn(ProxmoxStorage place) => host.At(Path.Combine(place.FolderOf("snippets"), Name));
@@ -200,11 +201,6 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
     private string? ScriptOf(string vm) => ScriptIn(Path.Combine(_configurations, $"{vm}.conf"));
 
-    /// <summary>What follows the first title in brackets is pending, or a snapshot's.</summary>
-    private static string? ScriptIn(string configuration)
-    {
-        const string key = "hookscript:";
-        return WholeFile.Read(configuration)?.Split('\n').TakeWhile(l => !l.StartsWith('['))
-            .FirstOrDefault(l => l.StartsWith(key, StringComparison.Ordinal))?[key.Length..].Trim();
-    }
+    private static string? ScriptIn(string configuration) => ProxmoxVmLine.Read(WholeFile.Read(configuration) ?? "")
+        .FirstOrDefault(line => line is { Section: ProxmoxVmSection.Current, Key: "hookscript" })?.Value;
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
@@ -17,29 +18,16 @@ internal sealed partial class ProxmoxConfig
     public ProxmoxConfig(SourceFile file, ImportReport report)
     {
         this.file = file;
-        var number = 0;
-        foreach (var raw in file.Text.Split('\n'))
+        foreach (var line in ProxmoxVmLine.Read(file.Text).TakeWhile(l => l.Section != ProxmoxVmSection.Other))
         {
-            number++;
-            var line = raw.Trim();
-            if (line.Length == 0 || line[0] == '#') continue;
-            if (Section().Match(line) is { Success: true } section)
-            {
-                if (Pending is not null || section.Groups[1].Value != "PENDING") break;
-                Pending = At(number);
-                continue;
-            }
-            if (Pending is not null)
-            {
-                if (Setting().Match(line) is { Success: true } change) changes[change.Groups[1].Value] = (change.Groups[2].Value, number);
-                continue;
-            }
-            if (Setting().Match(line) is { Success: true } setting) settings[setting.Groups[1].Value] = (setting.Groups[2].Value, number);
+            var isPending = line.Section == ProxmoxVmSection.Pending;
+            if (isPending) Pending ??= At(line.Number);
+            if (line.Key is { } key && SettingKey().IsMatch(key)) (isPending ? changes : settings)[key] = (line.Value, line.Number);
             // Proxmox VE skips such a line, too, and starts the virtual machine. What it says may be a password.
-            else report.LeftOut(At(number), "a line that is no setting");
+            else if (!isPending) report.LeftOut(At(line.Number), "a line that is not a setting");
         }
         if (settings.Count == 0)
-            throw Refusal.Of(file.Start, "no settings", "the configuration of a virtual machine: lines as \"memory: 4096\"");
+            throw Refusal.Of(file.Start, "no settings", "the configuration of a virtual machine: lines such as \"memory: 4096\"");
     }
 
     /// <summary>Where changes stand that wait for the next start; null = there are none.</summary>
@@ -84,9 +72,6 @@ internal sealed partial class ProxmoxConfig
 
     private Origin At(int line) => new(file.Name, line, 1);
 
-    [GeneratedRegex(@"^\[([^\]]*)\]$")]
-    private static partial Regex Section();
-
-    [GeneratedRegex(@"^([a-z][a-z0-9_-]*)\s*:\s*(.*)$")]
-    private static partial Regex Setting();
+    [GeneratedRegex("^[a-z][a-z0-9_-]*$")]
+    private static partial Regex SettingKey();
 }

@@ -21,7 +21,6 @@ internal sealed record VmSetting(string Key, ProxmoxValue Value, bool IsPending)
 /// </summary>
 internal sealed class VmFile
 {
-    private const string Pending = "[PENDING]";
     private const long DefaultMemoryMb = 512;
     private readonly Dictionary<string, string> _now = [];
     private readonly Dictionary<string, string> _next = [];
@@ -32,18 +31,11 @@ internal sealed class VmFile
     internal VmFile(MemberName node, string text)
     {
         Node = node;
-        var section = _now;
-        foreach (var line in text.Split('\n', StringSplitOptions.TrimEntries))
+        foreach (var line in ProxmoxVmLine.Read(text).Where(l => l.Section != ProxmoxVmSection.Other))
         {
-            if (line.StartsWith('['))
-            {
-                HasPending |= line.Equals(Pending, StringComparison.OrdinalIgnoreCase);
-                section = line.Equals(Pending, StringComparison.OrdinalIgnoreCase) ? _next : [];
-            }
-            else if (!line.StartsWith('#') && line.Split(':', 2, StringSplitOptions.TrimEntries) is [var key, var value])
-            {
-                section[key] = value;
-            }
+            var isPending = line.Section == ProxmoxVmSection.Pending;
+            HasPending |= isPending;
+            if (line.Key is { } key) (isPending ? _next : _now)[key] = line.Value;
         }
     }
 

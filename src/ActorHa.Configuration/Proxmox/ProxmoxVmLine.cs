@@ -1,0 +1,40 @@
+namespace ActorHa.Configuration.Proxmox;
+
+/// <summary>The section of a VM's configuration file that a line is in.</summary>
+public enum ProxmoxVmSection
+{
+    /// <summary>Before the first header: the settings that apply now.</summary>
+    Current,
+
+    /// <summary>Changes that take effect at the next start.</summary>
+    Pending,
+
+    /// <summary>A snapshot, or a section that Proxmox VE keeps for itself.</summary>
+    Other,
+}
+
+/// <summary>One line of a Proxmox VE VM's configuration file, such as <c>101.conf</c>.</summary>
+/// <param name="Section">The section that it is in, or that it begins.</param>
+/// <param name="Number">Its line number, from 1.</param>
+/// <param name="Key">The text before the first colon; null for a header and for a line without a colon.</param>
+/// <param name="Value">The text after that colon.</param>
+public sealed record ProxmoxVmLine(ProxmoxVmSection Section, int Number, string? Key, string Value)
+{
+    /// <summary>All lines except empty ones and comments. Any text is accepted: Proxmox VE also skips what it cannot parse.</summary>
+    public static IEnumerable<ProxmoxVmLine> Read(string text)
+    {
+        var section = ProxmoxVmSection.Current;
+        var number = 0;
+        foreach (var line in text.Split('\n', StringSplitOptions.TrimEntries))
+        {
+            number++;
+            if (line.Length == 0 || line[0] == '#') continue;
+            var isHeader = line[0] == '[';
+            if (isHeader)
+                section = line.Equals("[PENDING]", StringComparison.OrdinalIgnoreCase) ? ProxmoxVmSection.Pending : ProxmoxVmSection.Other;
+            yield return !isHeader && line.Split(':', 2, StringSplitOptions.TrimEntries) is [var key, var value]
+                ? new(section, number, key, value)
+                : new(section, number, null, "");
+        }
+    }
+}
