@@ -34,7 +34,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
     /// <exception cref="BadRequestException">The agent does not understand.</exception>
     public Task<CommandResult> PostAsync<T>(string path, T command, CancellationToken cancel)
     {
-        const string doubt = "; the command may have been taken all the same: see actorha history";
+        const string doubt = "; the command may still have been accepted: see actorha history";
         return AskAsync<CommandResult>("POST", path, JsonSerializer.SerializeToUtf8Bytes(command, Short), doubt, cancel);
     }
 
@@ -58,7 +58,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
         }
         catch (IOException e)
         {
-            throw new NoAnswerException($"the agent broke off: {e.Message}{doubt}", e);
+            throw new NoAnswerException($"the connection to the agent was lost: {e.Message}{doubt}", e);
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
@@ -101,12 +101,13 @@ public sealed class AgentClient(string socket, TimeSpan patience)
 
     private string WhyNotConnected(Exception e)
     {
-        if (e is not SocketException { SocketErrorCode: var code }) return $"{socket} is no path of a socket";
+        if (e is not SocketException { SocketErrorCode: var code }) return $"{socket} is not a valid socket path";
         if (code == SocketError.AccessDenied) return $"no permission for {socket}: only root may operate the cluster (sudo actorha …)";
-        if (!Path.Exists(socket)) return $"there is no socket {socket}: does the agent run here? (--socket or ACTORHA_SOCKET name another)";
+        if (!Path.Exists(socket))
+            return $"there is no socket {socket}: is the agent running? (use --socket or ACTORHA_SOCKET for another path)";
         if (code != SocketError.ConnectionRefused) return $"{socket}: {e.Message}";
         return new FileInfo(socket).Length > 0
             ? $"{socket} is a file, and not the agent's socket"
-            : $"nobody listens at {socket}: the agent does not run";
+            : $"nothing is listening on {socket}: the agent is not running";
     }
 }

@@ -61,7 +61,7 @@ internal static class AgentExchange
         var end = answer.Span.IndexOf(HeadEnd);
         var lines = Encoding.Latin1.GetString(answer.Span[..Math.Max(0, end)]).Split("\r\n");
         if (lines[0].Split(' ') is not ["HTTP/1.1", var code, ..] || !int.TryParse(code, CultureInfo.InvariantCulture, out var status))
-            throw new IOException(answer.Length == 0 ? "no answer" : "its answer is no HTTP");
+            throw new IOException(answer.Length == 0 ? "no answer" : "its answer is not HTTP");
         var body = answer[(end + HeadEnd.Length)..];
         if (Header(lines, "Transfer-Encoding") == "chunked") return (status, Joined(body));
         var whole = Header(lines, "Content-Length") is not { } length || length == body.Length.ToString(CultureInfo.InvariantCulture);
@@ -89,5 +89,5 @@ internal static class AgentExchange
         }
     }
 
-    private static IOException Broken() => new("its answer ends in the middle");
+    private static IOException Broken() => new("its answer is truncated");
 }

@@ -10,7 +10,7 @@ namespace ActorHa.Cli;
 public sealed class CommandLine
 {
     private const int BrokenPipe = 32; // EPIPE
-    private const string MayBeTaken = "a command may have been taken all the same";
+    private const string MayBeTaken = "a command may still have been accepted";
 
     /// <summary>
     /// An interrupted command has said by then what it has to; what cannot be interrupted (a pipe that says nothing) is left.
@@ -19,7 +19,7 @@ public sealed class CommandLine
 
     private readonly Terminal terminal;
     private readonly RootCommand root = new($"""
-        Looks at and operates an ActorHa cluster through the agent on this machine.
+        Inspect and operate an ActorHa high-availability cluster through the agent on this machine.
 
         {ExitCodes.Help}
         """);
@@ -29,7 +29,7 @@ public sealed class CommandLine
 
     private readonly Option<string> timeout = new("--timeout")
     {
-        Description = "How long the agent may take for one answer",
+        Description = "Timeout for each request to the agent",
         HelpName = "DURATION",
         Recursive = true,
         DefaultValueFactory = _ => "10s",
@@ -71,7 +71,7 @@ public sealed class CommandLine
             var meant = Misspelt.Explain(parsed, root);
             foreach (var why in meant is null ? parsed.Errors.Select(e => e.Message) : [meant])
                 await terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}");
-            await terminal.Error.WriteLineAsync("actorha: --help shows what is understood");
+            await terminal.Error.WriteLineAsync("actorha: run with --help for usage");
             return ExitCodes.Bad;
         }
         var how = new InvocationConfiguration
@@ -93,9 +93,9 @@ public sealed class CommandLine
 
     private Command Status()
     {
-        var json = new Option<bool>("--json") { Description = "The agent's answer as it is" };
-        var watch = new Option<bool>("--watch") { Description = "Again every 2 s, until interrupted" };
-        var command = new Command("status", "Members, virtual machines, alarms. Exit code 4 when not quorate, not configured or not protected") { json, watch };
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var watch = new Option<bool>("--watch") { Description = "Refresh every 2 s until interrupted" };
+        var command = new Command("status", "Show members, VMs and alarms; for exit code 4 see actorha --help") { json, watch };
         Act(command, (call, parsed) => StatusCommand.RunAsync(call, parsed.GetValue(json), parsed.GetValue(watch)));
         return command;
     }
@@ -104,20 +104,20 @@ public sealed class CommandLine
     {
         var name = new Argument<string?>("NAME")
         {
-            Description = "As status shows it; without it, what to look at first",
+            Description = "Alarm name; omit it for the troubleshooting guide",
             Arity = ArgumentArity.ZeroOrOne,
             HelpName = "NAME",
         };
         name.CompletionSources.Add(_ => AlarmPages.Names.Select(n => new CompletionItem(n)));
-        var command = new Command("alarm", "What an alarm means, and the way out; needs no agent") { name };
+        var command = new Command("alarm", "Show an alarm's runbook (needs no agent)") { name };
         Act(command, (call, parsed) => Task.FromResult(AlarmCommand.Run(call, parsed.GetValue(name))));
         return command;
     }
 
     private Command Protection()
     {
-        var json = new Option<bool>("--json") { Description = "For programs" };
-        var command = new Command("protection", "Whether each host could be fenced now, and how that is known. Exit code 4 when one could not") { json };
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var command = new Command("protection", "Show whether each host can be fenced now; exits with code 4 if one cannot") { json };
         Act(command, (call, parsed) => ProtectionCommand.RunAsync(call, parsed.GetValue(json)));
         return command;
     }
@@ -126,7 +126,7 @@ public sealed class CommandLine
     {
         var limit = new Option<string>("--limit")
         {
-            Description = "How many entries, the newest ones; all: every one",
+            Description = "Number of newest entries to show, or all",
             HelpName = "N",
             DefaultValueFactory = _ => "20",
         };
@@ -135,19 +135,19 @@ public sealed class CommandLine
             if (r.Tokens is not [{ Value: not "all" and var text }]) return;
             if (Limit(text) is null) r.AddError($"--limit: found {text}, expected 1 to 1000, or all");
         });
-        var vm = new Option<string?>("--vm") { Description = "Only what happened to this virtual machine", HelpName = "VM" };
-        var host = new Option<string?>("--host") { Description = "Only what happened to this member, or on it", HelpName = "HOST" };
+        var vm = new Option<string?>("--vm") { Description = "Only entries about this VM", HelpName = "VM" };
+        var host = new Option<string?>("--host") { Description = "Only entries about this member or its VMs", HelpName = "HOST" };
         var kind = new Option<string?>("--kind")
         {
-            Description = "Only facts with this in their names: fence, failed, config",
+            Description = "Only events whose name contains this word: fence, failed, config",
             HelpName = "WORD",
         };
-        var since = Moment("--since", "From then on: 2026-01-31, \"2026-01-31 14:00\", yesterday, 2h", Moments.Since);
-        var until = Moment("--until", "Until then; a day counts to its end", Moments.Until);
-        var follow = new Option<bool>("--follow") { Description = "Then wait for new ones, until interrupted" };
-        var evidence = new Option<bool>("--evidence") { Description = "Also on what grounds, and what became a fact" };
-        var json = new Option<bool>("--json") { Description = "One entry per line" };
-        var command = new Command("history", "What was decided, when, by whom and why; ever since the cluster began")
+        var since = Moment("--since", "Start time: 2026-01-31, \"2026-01-31 14:00\", yesterday, 2h", Moments.Since);
+        var until = Moment("--until", "End time; a date includes that whole day", Moments.Until);
+        var follow = new Option<bool>("--follow") { Description = "Keep printing new entries until interrupted" };
+        var evidence = new Option<bool>("--evidence") { Description = "Also show the evidence and the recorded events" };
+        var json = new Option<bool>("--json") { Description = "Print JSON, one entry per line" };
+        var command = new Command("history", "Show what the cluster decided, when and why")
         {
             vm, host, kind, since, until, limit, follow, evidence, json,
         };
@@ -183,35 +183,44 @@ public sealed class CommandLine
     private Command Config()
     {
         var yes = Yes("Apply without asking");
-        static Argument<string> File() => FileWords.One("HOCON with the cluster's part; - is standard input");
+        static Argument<string> File() => FileWords.One("HOCON file with the cluster section, or - for standard input");
         var check = File();
         var diff = File();
         var apply = File();
-        var old = new Option<string[]>("--allow-old-disks") { Description = "Give it the file's disks even if it has newer ones", HelpName = "VM" };
-        var checkCommand = new Command("check", "Checks a file; needs no agent") { check };
-        var diffCommand = new Command("diff", "What a file would change") { diff };
-        var applyCommand = new Command("apply", "Checks a file, prints the difference, asks, puts it in force") { apply, yes, old };
-        var showCommand = new Command("show", "The configuration in force");
+        var old = new Option<string[]>("--allow-old-disks")
+        {
+            Description = "Use the file's disks for this VM even if it has newer ones",
+            HelpName = "VM",
+        };
+        var checkCommand = new Command("check", "Check a file for errors (needs no agent)") { check };
+        var diffCommand = new Command("diff", "Show what a file would change") { diff };
+        var applyCommand = new Command("apply", "Check a file, show the changes and apply them after confirmation") { apply, yes, old };
+        var showCommand = new Command("show", "Print the current configuration");
         Act(checkCommand, (call, parsed) => Task.FromResult(ConfigCommands.Check(call, FileWords.PathOf(parsed.GetRequiredValue(check)))));
         Act(diffCommand, (call, parsed) => ConfigCommands.DiffAsync(call, FileWords.PathOf(parsed.GetRequiredValue(diff))));
         Act(applyCommand, (call, parsed) =>
-            ConfigCommands.ApplyAsync(call, FileWords.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes), parsed.GetValue(old) ?? []));
+            ConfigCommands.ApplyAsync(call, FileWords.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes),
+                parsed.GetValue(old) ?? []));
         Act(showCommand, (call, _) => ConfigCommands.ShowAsync(call));
-        return new("config", "The one configuration of the cluster") { checkCommand, diffCommand, applyCommand, showCommand };
+        return new("config", "Manage the cluster configuration") { checkCommand, diffCommand, applyCommand, showCommand };
     }
 
     private Command Vm()
     {
-        var group = new Command("vm", "Starts, stops and moves virtual machines");
+        var group = new Command("vm", "Start, stop and move VMs");
         foreach (var (word, action, description) in new[]
         {
-            ("start", VmAction.Start, "It is wanted: started where it fits"),
-            ("stop", VmAction.Stop, "It is stopped and stays so"),
-            ("move", VmAction.Move, "To another host"),
+            ("start", VmAction.Start, "Start a VM on a host with enough free memory"),
+            ("stop", VmAction.Stop, "Stop a VM and keep it stopped"),
+            ("move", VmAction.Move, "Move a VM to another host (stop, then start)"),
         })
         {
-            var vm = new Argument<string>("VM") { Description = "Its name" };
-            var host = new Argument<string?>("HOST") { Description = "Where to; without it, where it fits best", Arity = ArgumentArity.ZeroOrOne };
+            var vm = new Argument<string>("VM") { Description = "VM name" };
+            var host = new Argument<string?>("HOST")
+            {
+                Description = "Target host; chosen automatically if omitted",
+                Arity = ArgumentArity.ZeroOrOne,
+            };
             var command = new Command(word, description) { vm };
             if (action == VmAction.Move) command.Arguments.Add(host);
             Act(command, (call, parsed) => call.SendAsync(ApiContract.Vm,
@@ -223,26 +232,27 @@ public sealed class CommandLine
 
     private Command Maintenance()
     {
-        var length = new Option<string?>("--for") { Description = "It ends by itself after this: 30m, 2h", HelpName = "DURATION" };
+        var length =
+            new Option<string?>("--for") { Description = "End maintenance automatically after this time: 30m, 2h", HelpName = "DURATION" };
         CheckDuration(length, TimeSpan.FromSeconds(1)); // it is sent in whole seconds
-        var on = new Command("on", "Hands off: nothing is started, stopped or fenced") { length };
-        var off = new Command("off", "Hands on again");
+        var on = new Command("on", "Begin maintenance: nothing is started, stopped or fenced") { length };
+        var off = new Command("off", "End maintenance");
         Act(on, (call, parsed) => call.SendAsync(ApiContract.Maintenance,
             new MaintenanceCommand(true, parsed.GetValue(length) is { } text && Units.TryDuration(text, out var d) ? (long)d.TotalSeconds : null, terminal.Operator)));
         Act(off, (call, _) => call.SendAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, terminal.Operator)));
-        return new("maintenance", "Keeps the cluster's hands off while people work") { on, off };
+        return new("maintenance", "Suspend automatic actions in the whole cluster") { on, off };
     }
 
     private Command Standby()
     {
-        var group = new Command("standby", "Empties a host for planned work");
+        var group = new Command("standby", "Empty a host for planned work");
         foreach (var (word, on, description) in new[]
         {
-            ("on", true, "Its virtual machines move away one by one; it takes one only where no other host can"),
-            ("off", false, "It takes virtual machines again; none comes back by itself"),
+            ("on", true, "Move its VMs away one by one; it then gets a VM only if no other host can run it"),
+            ("off", false, "Let it run VMs again; they do not move back automatically"),
         })
         {
-            var host = new Argument<string>("HOST") { Description = "Its name" };
+            var host = new Argument<string>("HOST") { Description = "Host name" };
             var command = new Command(word, description) { host };
             Act(command, (call, parsed) => call.SendAsync(ApiContract.Standby, new StandbyCommand(parsed.GetRequiredValue(host), on, terminal.Operator)));
             group.Subcommands.Add(command);
@@ -252,22 +262,23 @@ public sealed class CommandLine
 
     private Command Power()
     {
-        var group = new Command("power", "Switches a host by its fence device");
+        var group = new Command("power", "Power a host on or off through its fence device");
         foreach (var (word, action, description) in new[]
         {
-            ("off", PowerAction.Off, "Forced off, without asking the host"),
+            ("off", PowerAction.Off, "Force the power off, without a shutdown"),
             ("on", PowerAction.On, "On"),
         })
         {
-            var host = new Argument<string>("HOST") { Description = "Its name" };
-            var yes = Yes("Switch without asking");
-            var force = new Option<bool>("--force") { Description = "Also when it owns virtual machines; what they have not written is lost" };
+            var host = new Argument<string>("HOST") { Description = "Host name" };
+            var yes = Yes("Do not ask for confirmation");
+            var force = new Option<bool>("--force") { Description = "Even if the host has VMs; their unwritten data is lost" };
             var command = new Command(word, description) { host, yes };
             if (action == PowerAction.Off) command.Options.Add(force);
             Act(command, async (call, parsed) =>
             {
                 var name = parsed.GetRequiredValue(host);
-                if (!parsed.GetValue(yes) && !terminal.Confirm(action == PowerAction.Off ? $"Cut the power of {name}, with all that runs there?" : $"Switch {name} on?")) return ExitCodes.Bad;
+                var question = action == PowerAction.Off ? $"Cut the power of {name}, and everything running on it?" : $"Switch {name} on?";
+                if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
                 return await call.SendAsync(ApiContract.Power, new PowerCommand(name, action, terminal.Operator, action == PowerAction.Off && parsed.GetValue(force)));
             });
             group.Subcommands.Add(command);
@@ -277,58 +288,59 @@ public sealed class CommandLine
 
     private Command Host()
     {
-        var host = new Argument<string>("HOST") { Description = "Its name" };
-        var release = new Command("release", "Forgets its fences: a host in quarantine is admitted again") { host };
+        var host = new Argument<string>("HOST") { Description = "Host name" };
+        var release = new Command("release", "Reset a host's fence count and end its quarantine") { host };
         Act(release, (call, parsed) => call.SendAsync(ApiContract.HostRelease, new HostReleaseCommand(parsed.GetRequiredValue(host), terminal.Operator)));
-        return new("host", "Hosts as a whole") { release };
+        return new("host", "Manage hosts") { release };
     }
 
     private Command Fence()
     {
-        var host = new Argument<string>("HOST") { Description = "Its name" };
-        var confirm = new Command("confirm", "States that the power of a host is physically removed; its virtual machines then start elsewhere") { host };
+        var host = new Argument<string>("HOST") { Description = "Host name" };
+        var confirm =
+            new Command("confirm", "Confirm that a host is physically disconnected from power, so that its VMs fail over") { host };
         Act(confirm, (call, parsed) => FenceConfirmCommands.RunAsync(call, parsed.GetRequiredValue(host)));
-        var drilled = new Argument<string>("HOST") { Description = "Its name; it must own no virtual machines" };
-        var yes = Yes("Drill without asking");
-        var drill = new Command("drill", "Switches a host without virtual machines off and on again, proves and measures it") { drilled, yes };
+        var drilled = new Argument<string>("HOST") { Description = "Host name; it must have no VMs" };
+        var yes = Yes("Do not ask for confirmation");
+        var drill = new Command("drill", "Test fencing: power an empty host off and on again, and time each step") { drilled, yes };
         Act(drill, async (call, parsed) =>
         {
             var name = parsed.GetRequiredValue(drilled);
             if (!parsed.GetValue(yes) && !terminal.Confirm($"Cut the power of {name} and switch it on again?")) return ExitCodes.Bad;
             return await FenceDrillCommands.RunAsync(call, name);
         });
-        return new("fence", "Shows that fencing works, or stands in for it") { confirm, drill };
+        return new("fence", "Test fencing, or confirm a power-off manually") { confirm, drill };
     }
 
     private Command Notify()
     {
-        var test = new Command("test", "Sends a notice by each way of cluster.notify, from this member, and says who took it");
+        var test = new Command("test", "Send a test notification from this member to every channel in cluster.notify");
         Act(test, (call, _) => call.SendAsync(ApiContract.NotifyTest, new NotifyTestCommand(terminal.Operator)));
-        return new("notify", "Tells people of alarms and recoveries") { test };
+        return new("notify", "Manage notifications of alarms and failovers") { test };
     }
 
     private Command Import()
     {
-        var group = new Command("import", "Configurations of other programs as one of ActorHa's; needs no agent");
+        var group = new Command("import", "Generate a configuration from an existing setup (needs no agent)");
         var file = FileWords.One("A cluster.conf");
-        const string cman = "Hosts, fencing and virtual machines of cman and rgmanager (Red Hat Cluster, Proxmox VE 2 and 3)";
+        const string cman = "Import hosts, fencing and VMs from cman and rgmanager (Red Hat Cluster, Proxmox VE 2 and 3)";
         Source("cluster-conf", cman, file, false,
             (call, parsed, wish) => ImportCommands.ClusterConf(call, FileWords.PathOf(parsed.GetRequiredValue(file)), wish));
-        var domains = FileWords.Several("Domains as virsh dumpxml --inactive writes them (- out of a pipe), or /etc/libvirt/qemu");
-        Source("libvirt", "Virtual machines of libvirt", domains, true,
+        var domains = FileWords.Several("Output of virsh dumpxml --inactive (- for standard input), or /etc/libvirt/qemu");
+        Source("libvirt", "Import libvirt domains", domains, true,
             (call, parsed, wish) => ImportCommands.Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileWords.PathOf)], wish));
-        var configs = FileWords.Several("/etc/pve or a copy, or files as 101.conf, storage.cfg, corosync.conf");
-        Source("proxmox", "Virtual machines of Proxmox VE", configs, true,
+        var configs = FileWords.Several("/etc/pve or a copy, or files such as 101.conf, storage.cfg, corosync.conf");
+        Source("proxmox", "Import Proxmox VE VMs", configs, true,
             (call, parsed, wish) => ImportCommands.Proxmox(call, parsed.GetRequiredValue(configs), wish));
         return group;
 
         void Source(string name, string description, Argument sources, bool hasVms, Func<Call, ParseResult, ImportWish, int> import)
         {
-            var output = FileWords.Option("--output", "FILE", "A new file for the configuration, in place of standard output");
+            var output = FileWords.Option("--output", "FILE", "Write to this new file instead of standard output");
             var secrets = FileWords.Option(
-                "--secrets", "DIR", "Folder for passwords, each in a file of its own; without it they are left out");
-            var clusterConf = FileWords.Option("--cluster-conf", "FILE", "A cluster.conf that knows the hosts");
-            var vmsOnly = new Option<bool>("--vms-only") { Description = "Only the virtual machines, for a cluster that there is" };
+                "--secrets", "DIR", "Directory for password files; without it, passwords are left out");
+            var clusterConf = FileWords.Option("--cluster-conf", "FILE", "Read the hosts from this cluster.conf");
+            var vmsOnly = new Option<bool>("--vms-only") { Description = "Import only the VMs, for an existing cluster" };
             var command = new Command(name, description) { output, secrets };
             command.Arguments.Add(sources);
             if (hasVms)
@@ -347,9 +359,9 @@ public sealed class CommandLine
 
     private Command Journal()
     {
-        var accept = new Command("accept", "States that the journal was put back to an older state, and that what it lacks is lost for good");
+        var accept = new Command("accept", "Accept a journal restored from a backup; newer entries are lost permanently");
         Act(accept, (call, _) => JournalAcceptCommands.RunAsync(call));
-        return new("journal", "The journal itself") { accept };
+        return new("journal", "Manage the journal") { accept };
     }
 
     private static Option<bool> Yes(string description) => new("--yes") { Description = description };

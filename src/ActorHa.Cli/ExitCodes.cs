@@ -3,7 +3,7 @@ namespace ActorHa.Cli;
 /// <summary>What the exit code says, for scripts. Also in --help and in docs/operate.md.</summary>
 public static class ExitCodes
 {
-    /// <summary>Done, or well.</summary>
+    /// <summary>Success, or healthy.</summary>
     public const int Ok = 0;
 
     /// <summary>The cluster refused, the drill failed, or a hook could not be set; the reason was printed.</summary>
@@ -15,18 +15,24 @@ public static class ExitCodes
     /// <summary>The agent does not answer. A command may or may not have been taken.</summary>
     public const int NoAnswer = 3;
 
-    /// <summary>status, protection and hook status: something needs a person; what, the commands' own pages say.</summary>
+    /// <summary>status, protection and hook status: something needs attention; <see cref="Help"/> lists the causes.</summary>
     public const int NotWell = 4;
 
-    /// <summary>For --help.</summary>
+    /// <summary>For --help. A test keeps the causes of code 4 equal to those in docs/operate.md.</summary>
     public const string Help = """
         Exit codes:
-          0  done, or well
-          1  refused by the cluster, a drill failed, or a hook could not be set; the reason is printed
+          0  success, or healthy
+          1  refused by the cluster, a drill failed, or a hook could not be installed
           2  bad usage, a bad file, or not confirmed by the operator
-          3  the agent does not answer, or the output cannot be written; a command may have been taken all the same
-          4  status: not quorate, not configured, a host not protected or not admitted, a wanted VM down, maintenance,
-             or no tolerance left;
-             protection: a host is not protected; hook status: a hypervisor does not ask
+          3  no answer from the agent, or the output cannot be written; a command may still have been accepted
+          4  needs attention:
+             status: this member is not quorate, or no configuration is applied
+             status: maintenance is on
+             status: a host is not alive, not admitted or not protected
+             status: a VM that should be running is lost, waiting or failed
+             status: one of these alarms is active: degraded, etcd-silent, failover-would-fail, guest-stands-still,
+               large-packets, local-disk, no-host-left, no-tolerance, read-only, vm-disks, vm-search
+             protection: a host is not protected
+             hook status: a hypervisor's hook is not active
         """;
 }

@@ -46,7 +46,7 @@ internal static class Misspelt
         var options = command.Options.Concat(root.Options).Select(o => o.Name).ToList();
         return NearestName.Of(word, options) is { } near
             ? $"{path} has no {word}: did you mean {near}?"
-            : $"{path} has no {word}: it knows {OneOf(options, " and ")}";
+            : $"{path} has no {word}: its options are {OneOf(options, " and ")}";
     }
 
     /// <summary>Commands of that name, or nearly so, wherever they stand: <c>stop</c> is <c>vm stop</c>.</summary>

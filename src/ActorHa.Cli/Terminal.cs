@@ -112,7 +112,7 @@ public sealed record Terminal
     {
         if (!InputIsTerminal)
         {
-            Error.WriteLine("actorha: nobody is there to say yes; --yes says it beforehand");
+            Error.WriteLine("actorha: there is no terminal to ask for confirmation; use --yes");
             return false;
         }
         Out.Write($"{question} [y/N] ");

@@ -9,7 +9,7 @@ namespace ActorHa.Configuration;
 internal static class AkkaKeys
 {
     private const string Address = "member.heartbeat.listen is the address, over TCP";
-    private const string Certificates = "the members speak by the certificates of member.etcd";
+    private const string Certificates = "members use the certificates in member.etcd";
     private const string Decided = "ActorHa decides that";
 
     private static readonly (string Key, string Why)[] Ours =
@@ -20,15 +20,15 @@ internal static class AkkaKeys
         ("actor.serialization-identifiers", Decided),
         ("actor.serialization-settings", Decided),
         ("cluster.app-version", Decided),
-        ("cluster.auto-down-unreachable-after", "a member is downed by proof, not by silence"),
-        ("cluster.downing-provider-class", "a member is downed by proof, not by silence"),
+        ("cluster.auto-down-unreachable-after", "a member is downed on proof of its failure, never after a timeout"),
+        ("cluster.downing-provider-class", "a member is downed on proof of its failure, never after a timeout"),
         ("cluster.min-nr-of-members", Decided),
         ("cluster.role", Decided),
         ("cluster.roles", Decided),
         ("cluster.run-coordinated-shutdown-when-down", Decided),
         ("cluster.seed-nodes", "the members of member.peers find each other"),
         ("cluster.shutdown-after-unsuccessful-join-seed-nodes", Decided),
-        ("cluster.split-brain-resolver", "a member is downed by proof, not by silence"),
+        ("cluster.split-brain-resolver", "a member is downed on proof of its failure, never after a timeout"),
         ("coordinated-shutdown", Decided),
         ("extensions", Decided),
         ("loggers", "member.log is the log"),
@@ -53,7 +53,7 @@ internal static class AkkaKeys
         if (!block.Present) return "";
         foreach (var (key, why) in Ours)
             if (Find(document.Root, ["akka", .. key.Split('.')]) is { } at)
-                block.Refuse(key, at.KeyOrigin, $"{key.Split('.')[^1]}, which is not yours to set", "other keys of Akka", why);
+                block.Refuse(key, at.KeyOrigin, $"{key.Split('.')[^1]}, which ActorHa sets itself", "other keys of Akka", why);
         return HoconPrinter.Print(document.Root, "akka");
     }
 

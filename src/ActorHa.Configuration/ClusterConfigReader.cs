@@ -64,7 +64,7 @@ public static class ClusterConfigReader
                 null,
                 [
                     .. document.Errors,
-                    new(own.KeyOrigin, "member", "a member's own file", "a file with the cluster's part", "its agent reads this one"),
+                    new(own.KeyOrigin, "member", "a member's settings file", "a file with a cluster section", "this file is for the agent"),
                 ],
                 "");
         var reader = new Reader(document, Reference.Root);
@@ -101,7 +101,7 @@ public static class ClusterConfigReader
         if (policies is { FreezeAtMost: not null, Shutdown: ShutdownPolicy.Release })
             doubts.Warn(choices.OriginOf("freeze-at-most"), choices.PathOf("freeze-at-most"),
                 "a limit, and shutdown = release", "shutdown = freeze",
-                "VMs that start elsewhere at once wait for nobody");
+                "with release, VMs move at once and never wait");
         var devices = DeviceReader.Read(cluster, doubts);
         var hosts = ReadHosts(cluster, devices, timers);
         var witnesses = ReadWitnesses(cluster, hosts);
@@ -118,13 +118,15 @@ public static class ClusterConfigReader
         }
         var notify = NotifyReader.Read(cluster, devices);
         if (policies.RequireTwoProofs && hosts.FirstOrDefault(h => h.Value.Watchdog is null || h.Value.Fencing.IsEmpty) is { Value: { } poor } one)
-            choices.Violate("require-two-proofs", $"yes, and {one.Key} has no {(poor.Watchdog is null ? "watchdog" : "fence device")}", "a fencing level and a watchdog for each host", "VMs of a host with one proof would wait for a person");
+            choices.Violate("require-two-proofs", $"yes, and {one.Key} has no {(poor.Watchdog is null ? "watchdog" : "fence device")}",
+                "a fencing level and a watchdog for each host", "VMs of a host with one proof would wait for a manual confirmation");
         // What could not be read may hold them.
         if (reader.Broken) return new(name, hosts, witnesses, vms, devices, timers, policies) { Notify = notify };
         if (hosts.Count < 2)
             cluster.Violate("hosts", hosts.Count == 1 ? "1 host" : "no host", "at least 2 hosts", "the virtual machines of a lost host need another one");
         else if (hosts.Count == 2 && witnesses.Count == 0 && !cluster.IsBad("witnesses"))
-            cluster.Violate("witnesses", "2 hosts and no witness", "a witness", "when one of two is lost, the other alone is no majority and may decide nothing");
+            cluster.Violate("witnesses", "2 hosts and no witness", "a witness",
+                "if one of two hosts fails, the other has no quorum and cannot fail over");
         return new(name, hosts, witnesses, vms, devices, timers, policies) { Notify = notify };
     }
 
@@ -158,7 +160,9 @@ public static class ClusterConfigReader
         foreach (var item in cluster.Texts("witnesses"))
         {
             if (!Names.IsName(item.Text)) cluster.Refuse("witnesses", item.Origin, item.Describe(), Names.Form);
-            else if (hosts.ContainsKey(new(item.Text))) cluster.Refuse("witnesses", item.Origin, $"{item.Text}, which is a host", "a member that is no host", "a host has its voice already");
+            else if (hosts.ContainsKey(new(item.Text)))
+                cluster.Refuse("witnesses", item.Origin, $"{item.Text}, which is a host", "a member that is not a host",
+                    "a host already has a vote");
             else if (!witnesses.Add(new(item.Text))) cluster.Refuse("witnesses", item.Origin, $"{item.Text} twice", "each witness once");
         }
         return witnesses.ToImmutable();

@@ -90,7 +90,7 @@ public static class ConfigDiff
     private static List<(string, string)> Show(VmConfig v) =>
     [
         ("priority", Number(v.Priority)),
-        ("memory", v.MemoryIsTold ? "as its hypervisor says" : Units.PrintMebibytes(v.MemoryMb)),
+        ("memory", v.MemoryIsTold ? "from its hypervisor" : Units.PrintMebibytes(v.MemoryMb)),
         ("failover", YesNo(v.Failover)), ("preemptible", YesNo(v.Preemptible)),
         ("hosts", v.Hosts.IsEmpty ? "all" : string.Join(", ", v.Hosts)), ("max-restarts", Number(v.MaxRestarts)),
         ("steady-after", Units.Print(v.SteadyAfter)), ("stop-grace", Units.Print(v.StopGrace)),

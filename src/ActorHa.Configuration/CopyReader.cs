@@ -10,9 +10,9 @@ internal static class CopyReader
     /// <summary>Name of the secret with the password of the PostgreSQL user.</summary>
     private const string Password = "postgresql-password";
 
-    private const string Why = "files of settings are copied, mailed and versioned";
+    private const string Why = "configuration files get copied, mailed and committed";
 
-    private const string Form = "settings as \"Host=db.example.org; Database=actorha; Username=actorha\"";
+    private const string Form = "a connection string such as \"Host=db.example.org; Database=actorha; Username=actorha\"";
 
     /// <summary>Reads it.</summary>
     public static CopySettings Read(Section section, ImmutableSortedDictionary<string, Secret> secrets)

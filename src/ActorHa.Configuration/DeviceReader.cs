@@ -51,12 +51,15 @@ internal static class DeviceReader
             section.Refuse(key, section.KeyOriginOf(key), $"\"{key}\"", "user, auth and level: the driver speaks SNMP version 3 only", "answers by v1 and v2c are not signed and prove nothing");
         }
         // An address, not a name: name servers fail when hosts do.
-        yield return ("address", section.Parsed("address", "an IP address without leading zeros (a name needs a name server, which may be lost with a host)", t => IsAddress(t) ? t : null) ?? "");
+        yield return ("address",
+            section.Parsed("address", "an IP address without leading zeros (a name needs DNS, which may fail together with a host)",
+                t => IsAddress(t) ? t : null) ?? "");
         yield return ("port", section.Integer("port", 1, 65535).ToString(CultureInfo.InvariantCulture));
         yield return ("user", section.Parsed("user", "a user name of at most 32 characters", t => t.Length is > 0 and <= 32 ? t : null) ?? "");
         yield return ("auth", Word(section, "auth", "MD5", "SHA", "SHA-224", "SHA-256", "SHA-384", "SHA-512"));
         // Messages without authentication prove nothing: noAuthNoPriv is not offered.
-        var level = section.Parsed("level", "authNoPriv or authPriv (what is not signed proves nothing)", t => t is "authNoPriv" or "authPriv" ? t : null) ?? "";
+        var level = section.Parsed("level", "authNoPriv or authPriv (unsigned answers cannot be trusted)",
+            t => t is "authNoPriv" or "authPriv" ? t : null) ?? "";
         yield return ("level", level);
         var privacy = Word(section, "privacy", "AES", "DES");
         if (level == "authPriv") yield return ("privacy", privacy);
@@ -70,7 +73,7 @@ internal static class DeviceReader
         if (address.Split("]:") is not [_, var written]) return;
         if (written == port) return;
         doubts.Warn(section.OriginOf("address"), section.PathOf("address"), address, $"the address alone, and port = {written}",
-            $"the chassis is asked at port {port}");
+            $"the chassis is contacted on port {port}");
     }
 
     internal static void RefusePassword(Section section, string key)

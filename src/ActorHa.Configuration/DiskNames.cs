@@ -9,7 +9,7 @@ namespace ActorHa.Configuration;
 public static partial class DiskNames
 {
     /// <summary>Names that mean the same disk everywhere, for messages.</summary>
-    public const string Lasting = "a name that lasts, as /dev/disk/by-id/… or /dev/mapper/…";
+    public const string Lasting = "a persistent name such as /dev/disk/by-id/… or /dev/mapper/…";
 
     /// <summary>Whether the kernel gives this name anew with each start.</summary>
     public static bool IsNumberedByKernel(string path) => Numbered().IsMatch(path);

@@ -15,7 +15,7 @@ internal static class DomainNames
         if (LibvirtDomain.Read(text.Text, out _) is not { Uuid: null, Name: { } name }) return;
         if (name == vm || name == "{vm}") return;
         doubts.Warn(text.Origin, section.PathOf("definition"), $"<name>{name}</name>", $"<name>{vm}</name>",
-            $"what runs as {name} is not taken over, but started a second time: "
-                + "shut it down before, or give its <uuid>, which \"virsh dumpxml\" prints");
+            $"what runs as {name} is not adopted, but started a second time: "
+                + "shut it down first, or give its <uuid>, which \"virsh dumpxml\" prints");
     }
 }

@@ -51,7 +51,7 @@ internal static partial class FenceAgentReader
         var value = options.Parsed(key, "a text of one line", t => t.Length > 0 && !t.Any(char.IsControl) ? t : null);
         if (!OptionName().IsMatch(key)) options.Refuse(key, options.KeyOriginOf(key), $"\"{key}\"", "an option's name: letters, 0-9, _ and -");
         else if (ReservedOptions.WhyNot(key) is { } why)
-            options.Refuse(key, options.KeyOriginOf(key), "an option that the driver keeps to itself", "none here", why);
+            options.Refuse(key, options.KeyOriginOf(key), "an option that is reserved for the driver", "none here", why);
         else return value;
         return null;
     }
@@ -63,7 +63,9 @@ internal static partial class FenceAgentReader
         {
             if (!OptionName().IsMatch(item.Text)) section.Refuse("secrets", item.Origin, item.Describe(), "the name of an option of the agent");
             else if (secrets.Contains(item.Text)) section.Refuse("secrets", item.Origin, $"{item.Text} twice", "each secret once");
-            else if (options.Sets(item.Text)) section.Refuse("secrets", item.Origin, $"{item.Text}, which stands under options", "a secret that stands in no configuration");
+            else if (options.Sets(item.Text))
+                section.Refuse("secrets", item.Origin, $"{item.Text}, which is also set under options",
+                    "a secret that is not set in the configuration");
             else secrets.Add(item.Text);
         }
         return secrets;

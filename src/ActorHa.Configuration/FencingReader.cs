@@ -44,12 +44,15 @@ internal static class FencingReader
             if (config.Driver == "modular-server" && plug.Plug is not ("1" or "2" or "3" or "4" or "5" or "6"))
                 section.Refuse("plug", plug.Plug, "a slot of the chassis, 1 to 6");
             else if (!here.Add((config, plug.Plug)))
-                section.Refuse("plug", $"plug {plug.Plug} of {plug.Device}, which this level holds already", "each plug once", "the other power supply would be left on, and the host be called off");
+                section.Refuse("plug", $"plug {plug.Plug} of {plug.Device}, which this level holds already", "each plug once",
+                    "the other power supply would be left on, while the host is reported as off");
             else if (owners.TryGetValue((config, plug.Plug), out var owner) && owner != name)
                 section.Refuse("plug", $"plug {plug.Plug} of {plug.Device}, which is {owner}'s", "a plug of its own", "switching off one host would switch off the other");
             // A level is proven only when each of its plugs is: one whose off is no proof makes the whole of it none.
             else if (FenceAgentReader.WhyNoProof(config) is { } why)
-                section.Refuse("device", $"{plug.Device}, whose off proves nothing: {why}", "a device whose off is proof, or trust-off = yes there", "a fencing level without proof would leave the virtual machines waiting for a person");
+                section.Refuse("device", $"{plug.Device}, whose report of power off is not trusted: {why}",
+                    "a trusted device, or trust-off = yes on this one",
+                    "a fencing level without proof would leave the VMs waiting for a manual confirmation");
             owners.TryAdd((config, plug.Plug), name);
             return plug;
         }

@@ -24,9 +24,9 @@ internal static class Figures
             .ToList();
         if (large.Count != 1) return;
         var (key, found) = vm.Hosts.Length == 1
-            ? ("hosts", $"{large[0]} alone")
+            ? ("hosts", $"only {large[0]}")
             : ("memory", $"{Units.PrintMebibytes(vm.MemoryMb)}, which only {large[0]} has");
         doubts.Warn(section.OriginOf(key), section.PathOf(key), found, "a second host, or failover = no",
-            $"when {large[0]} is lost nobody can take it over");
+            $"if {large[0]} fails, no other host can run it");
     }
 }

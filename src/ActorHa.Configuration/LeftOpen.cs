@@ -32,9 +32,10 @@ internal static partial class LeftOpen
 
     private static void Look(HoconScalar text, string key, Doubts doubts)
     {
-        if (Mark().Match(text.Text) is { Success: true } mark) doubts.Fault(text.Origin, key, mark.Value, "what it stands for");
+        if (Mark().Match(text.Text) is { Success: true } mark)
+            doubts.Fault(text.Origin, key, mark.Value, "a real value in place of the placeholder");
         if (text is { Quoted: false, Text: Section.Required })
-            doubts.Fault(text.Origin, key, Section.Required, "a value of your own", "so the reference marks what each file must say");
+            doubts.Fault(text.Origin, key, Section.Required, "a value of your own", "reference.conf uses this word to mark required keys");
     }
 
     /// <summary>The mark itself, or a word that begins with it and stands for one thing in several places.</summary>

@@ -38,7 +38,7 @@ public sealed class LibvirtDomain
         }
         catch (XmlException e)
         {
-            why = $"a text that is no XML: {e.Message}";
+            why = $"text that is not XML: {e.Message}";
         }
 
         return null;
@@ -82,7 +82,7 @@ public sealed class LibvirtDomain
             if (PlaceOf(disk.Element("source")) is { } place) yield return new(place, "disk", MayShare(disk));
         foreach (var variables in _domain.Elements("os").Elements("nvram"))
             if ((PlaceOf(variables.Element("source")) ?? QemuDisks.PathOf(variables.Value.Trim())) is { Length: > 0 } place)
-                yield return new(place, "store of UEFI variables");
+                yield return new(place, "UEFI variable store");
     }
 
     private static bool MayShare(XElement disk)

@@ -33,7 +33,7 @@ internal static class MemberAddresses
                 $"{key}.peers.{name}.etcd",
                 $"{peer.Etcd.Host}, which is {other}",
                 $"an address of {name}",
-                $"its answer would be taken for a sign of life of {name}, and nothing recovered when that is lost");
+                $"its answer would be taken for a sign of life of {name}, which would block its failover");
         }
     }
 

@@ -96,7 +96,8 @@ public static class MemberSettingsReader
     {
         var path = paths.PathOf(member, "api-socket") ?? "";
         var bytes = System.Text.Encoding.UTF8.GetByteCount(path);
-        if (bytes > MostSocketPath) member.Refuse("api-socket", $"a path of {bytes} bytes", $"at most {MostSocketPath}", "the kernel has no room for more");
+        if (bytes > MostSocketPath)
+            member.Refuse("api-socket", $"a path of {bytes} bytes", $"at most {MostSocketPath}", "that is the kernel's limit");
         return path;
     }
 
@@ -113,7 +114,8 @@ public static class MemberSettingsReader
             peers.Add(new(name), new(EndPoint(section, "heartbeat"), ReadPeerEtcd(section)));
         }
         foreach (var twins in peers.Where(p => p.Value.Heartbeat.Port != 0).GroupBy(p => p.Value.Heartbeat).Where(g => g.Count() > 1))
-            member.Violate("peers", $"{twins.Key} for {string.Join(" and ", twins.Select(t => t.Key))}", "an address for each", "beats of one would be taken for the other's");
+            member.Violate("peers", $"{twins.Key} for {string.Join(" and ", twins.Select(t => t.Key))}", "an address for each",
+                "their heartbeats could not be told apart");
         return peers.ToImmutable();
     }
 
@@ -130,7 +132,8 @@ public static class MemberSettingsReader
         if (set.Length is > 0 and < 3)
             section.Violate(set[0], string.Join(", ", set), "all of " + string.Join(", ", keys) + ", or none", "mutual TLS needs all three");
         if (set.Length == 0 && endpoint.Scheme == Uri.UriSchemeHttps)
-            section.Violate("endpoint", "https without certificates", string.Join(", ", keys), "the journal's members know each other by certificates");
+            section.Violate("endpoint", "https without certificates", string.Join(", ", keys),
+                "etcd members authenticate each other with certificates");
         if (set.Length == 3 && endpoint.Scheme == Uri.UriSchemeHttp && !section.IsBad("endpoint"))
             section.Violate("endpoint", "http with certificates", "https", "certificates that are not used protect nothing");
         if (set.Length < 3) return new(endpoint, null) { DataDir = data };
@@ -148,17 +151,17 @@ public static class MemberSettingsReader
 
     /// <summary>On this host alone: ActorHa looks for the processes of its VMs here.</summary>
     private static string ReadLibvirt(Section section) =>
-        section.Parsed("uri", "this host's libvirt, as \"qemu:///system\"", AsOwnLibvirt) ?? "";
+        section.Parsed("uri", "this host's libvirt, such as \"qemu:///system\"", AsOwnLibvirt) ?? "";
 
     private static string? AsOwnLibvirt(string text) => text.StartsWith("qemu:///", StringComparison.Ordinal) ? text : null;
 
     private static IPEndPoint EndPoint(Section section, string key) =>
-        section.Parsed(key, "an address with its port, as \"192.0.2.1:7411\" or \"[2001:db8::1]:7411\"", t =>
+        section.Parsed(key, "an address with its port, such as \"192.0.2.1:7411\" or \"[2001:db8::1]:7411\"", t =>
             IPEndPoint.TryParse(t, out var end) && end.Port > 0 && end.ToString() == t ? end : null) ?? new IPEndPoint(IPAddress.None, 0);
 
     // With its port: forgotten, it would be 80 or 443, and the member seem to be without its etcd.
     private static Uri HttpAddress(Section section, string key, string orElse = "") =>
-        section.Parsed(key, $"an address with its port, as \"http://192.0.2.1:2379\"{orElse}", t =>
+        section.Parsed(key, $"an address with its port, such as \"http://192.0.2.1:2379\"{orElse}", t =>
             Uri.TryCreate(t, UriKind.Absolute, out var uri) && (uri.Scheme == Uri.UriSchemeHttp || uri.Scheme == Uri.UriSchemeHttps)
             && uri.PathAndQuery == "/" && uri.UserInfo.Length == 0
             && t.TrimEnd('/').EndsWith($":{uri.Port}", StringComparison.Ordinal) ? uri : null) ?? new Uri("http://invalid.");

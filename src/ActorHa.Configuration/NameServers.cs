@@ -11,7 +11,7 @@ namespace ActorHa.Configuration;
 internal static class NameServers
 {
     private const string Expected = "an IP address, or a name in /etc/hosts";
-    private const string Why = "a name server may be lost with a host, and what brings it back is then not found";
+    private const string Why = "DNS may fail together with a host, and the fence device could then not be reached";
 
     /// <summary>Options by which fence agents are told where their device is.</summary>
     private static readonly string[] Addresses = ["ip", "ipaddr", "address", "hostname"];

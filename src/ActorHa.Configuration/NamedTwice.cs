@@ -21,9 +21,9 @@ internal static class NamedTwice
                 key,
                 $"the name twice, lines {first.Line} and {second.Line}",
                 "a name for each",
-                "both blocks would be one");
+                "the two blocks would be merged");
         foreach (var (key, first, second, _) in document.Twice.Where(t => !t.Merged && !things.Exists(o => IsWithin(t.Key, o.Key))))
-            doubts.Warn(second, key, $"the key twice, lines {first.Line} and {second.Line}", "it once", "the later one counts alone");
+            doubts.Warn(second, key, $"the key twice, lines {first.Line} and {second.Line}", "it once", "only the later one is used");
     }
 
     private static string Outer(string key) => key.LastIndexOf('.') is var dot and > 0 ? key[..dot] : "";

@@ -47,7 +47,7 @@ internal static class NotifyReader
     private static IEnumerable<(string, string)> Mail(Section section)
     {
         RefusePasswords(section);
-        yield return ("server", One(section, "server", "a mail server with its port, as mail.example.org:587", IsServer));
+        yield return ("server", One(section, "server", "a mail server with its port, such as mail.example.org:587", IsServer));
         yield return ("security", One(section, "security", "starttls or tls or none", t => t is "starttls" or "tls" or "none"));
         yield return ("from", One(section, "from", "a mail address", IsAddress));
         if (section.OptionalText("user") is { } user) yield return ("user", user);
@@ -57,7 +57,7 @@ internal static class NotifyReader
     private static IEnumerable<(string, string)> Webhook(Section section)
     {
         RefusePasswords(section);
-        var form = "an address, as https://chat.example.org/hooks/ops, without a name and password in it";
+        var form = "a URL such as https://chat.example.org/hooks/ops, without a user name or password";
         yield return ("url", One(section, "url", form, IsUrl));
     }
 
@@ -66,7 +66,7 @@ internal static class NotifyReader
         var words = Items(section, "command", "a program and its arguments", t => t.Length > 0).ToList();
         // Looked for on PATH it would be another one on another member.
         if (words is [(_, var program), ..] && !program.StartsWith('/'))
-            section.Refuse("command", program, "the whole path of a program, as /usr/local/bin/page");
+            section.Refuse("command", program, "the absolute path of a program, such as /usr/local/bin/page");
         return words;
     }
 

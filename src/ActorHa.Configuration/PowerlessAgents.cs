@@ -8,7 +8,7 @@ namespace ActorHa.Configuration;
 /// </summary>
 public static class PowerlessAgents
 {
-    private const string Storage = "it cuts the host from its storage; the host runs on";
+    private const string Storage = "it only cuts off storage access; the host keeps running";
     private const string NoStatus = "it cannot read the power, so it can prove nothing";
 
     private static readonly ImmutableSortedDictionary<string, string> Reasons = new Dictionary<string, string>
@@ -18,13 +18,13 @@ public static class PowerlessAgents
         ["fence_brocade"] = Storage,
         ["fence_sanbox2"] = Storage,
         ["fence_cisco_mds"] = Storage,
-        ["fence_ifmib"] = "it cuts a network port; the host runs on",
-        ["fence_aws_vpc_net"] = "it cuts the instance from its network; it runs on",
-        ["fence_sbd"] = "it asks the host to end itself, and cannot see whether it did",
+        ["fence_ifmib"] = "it only disables a network port; the host keeps running",
+        ["fence_aws_vpc_net"] = "it cuts the instance from its network; the instance keeps running",
+        ["fence_sbd"] = "it asks the host to reset itself, and cannot see whether it did",
         ["fence_watchdog"] = "it is the host's own watchdog, which is a level of its own here",
-        ["fence_kdump"] = "it hears that a crashed kernel writes its dump; the host keeps its power",
-        ["fence_ack_manual"] = "it is a person's word, for which there is `actorha fence confirm HOST`",
-        ["fence_crosslink"] = "its off is a ping without answer",
+        ["fence_kdump"] = "it only detects that a crashed kernel is writing its dump; the host keeps its power",
+        ["fence_ack_manual"] = "it is a manual confirmation; use `actorha fence confirm HOST`",
+        ["fence_crosslink"] = "it reports off when a ping is not answered",
         ["fence_heuristics_ping"] = "it asks whether others answer a ping, and cuts nothing",
         ["fence_compute"] = "it is about a service of OpenStack, not about power",
         ["fence_evacuate"] = "it is about a service of OpenStack, not about power",

@@ -13,11 +13,12 @@ internal static partial class ProgramArguments
         foreach (var argument in QemuWords.ArgumentsOf(section))
         {
             if (before.Length == 0 && IsProgram(argument.Text))
-                doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Text, "the program's arguments alone",
+                doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Text, "only the program's arguments",
                     "the driver names the program, and QEMU would take this for a disk");
             // The command line of a guest's kernel may look like options.
             else if (before != "-append" && OptionWithValue().IsMatch(argument.Text))
-                doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Describe(), "the option and its value as a text each",
+                doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Describe(),
+                    "the option and its value as separate strings",
                     "QEMU knows no option of that name, and does not start");
             before = argument.Text;
         }

@@ -7,10 +7,10 @@ public static class SavedPassword
     public static string? Oddity(string? password)
     {
         if (string.IsNullOrEmpty(password)) return null;
-        if (password.Contains('\0')) return "it has zero bytes, as UTF-16 without a mark has";
+        if (password.Contains('\0')) return "it has zero bytes, like UTF-16 without a byte order mark";
         if (password.Contains('\uFFFD')) return "it is not saved as UTF-8";
         if (password.Contains('\n')) return "it has more than one line";
-        if (char.IsWhiteSpace(password[^1])) return "it ends with a blank";
-        return char.IsWhiteSpace(password[0]) ? "it begins with a blank" : null;
+        if (char.IsWhiteSpace(password[^1])) return "it ends with a space";
+        return char.IsWhiteSpace(password[0]) ? "it begins with a space" : null;
     }
 }

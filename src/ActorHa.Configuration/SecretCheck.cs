@@ -32,8 +32,8 @@ public static class SecretCheck
             if ((secrets as HoconObject)?.Fields.GetValueOrDefault($"{name}-file") is not { } named) continue;
             if (SavedPassword.Oddity(secret.RevealText()) is not { } oddity) continue;
             yield return new(
-                named.Value.Origin, $"member.secrets.{name}-file", $"a password that may not be meant so: {oddity}",
-                "the password alone, in UTF-8", "it is used as it stands");
+                named.Value.Origin, $"member.secrets.{name}-file", $"a password that looks wrong: {oddity}",
+                "only the password, in UTF-8", "it is used exactly as written");
         }
     }
 
@@ -57,7 +57,7 @@ public static class SecretCheck
                 if (settings.Secrets.ContainsKey(secret) || file.Unset.Contains($"{key}.secrets.{secret}")) continue;
                 yield return new(
                     at, $"{key}.secrets", $"no {secret}-file", $"{secret}-file = \"{DeviceSecrets.FileOf(secret)}\"",
-                    $"without it {settings.Name} cannot fence by {device}");
+                    $"without it {settings.Name} cannot fence through {device}");
             }
         }
     }

@@ -86,7 +86,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
     {
         if (section.Value(key) is HoconScalar { FromVariable: not null, Text.Length: > 0 } scalar) return new(scalar.Text);
         section.Refuse(key, section.Value(key) is HoconScalar { FromVariable: null } ? "a password written out" : "no text",
-            $"${{?VARIABLE}} or the key {key}-file", "files of settings are copied, mailed and versioned");
+            $"${{?VARIABLE}} or the key {key}-file", "configuration files get copied, mailed and committed");
         return null;
     }
 }

@@ -18,12 +18,12 @@ internal static class SharedDisks
             var key = section.PathOf("definition");
             if (!mayShare && DiskNames.IsNumberedByKernel(name))
                 doubts.Warn(origin, key, name, DiskNames.Lasting,
-                    "the kernel numbers disks anew with each boot: on the next host it may be another one, and is written to");
+                    "kernel disk names can change at every boot: on another host the VM may write to the wrong disk");
             if (!owners.TryGetValue(name, out var owner) || owner == vm) continue;
             var found = $"{name}, which is {owner}'s {what}";
             if (mayShare)
                 doubts.Warn(origin, key, found, $"a {what} of its own, or one that {owner} shares or only reads as well",
-                    $"{owner} writes to it as if it were alone; on one host QEMU does not start the second");
+                    $"{owner} expects exclusive write access; on one host QEMU does not start the second");
             else doubts.Fault(origin, key, found, $"a {what} of its own");
         }
     }

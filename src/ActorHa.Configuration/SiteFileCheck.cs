@@ -19,7 +19,8 @@ public static class SiteFileCheck
     {
         if (document.Errors.Count > 0) return []; // what is missing may stand in a line that could not be read
         if (!document.Root.Fields.TryGetValue("members", out var members)) return [];
-        if (members.Value is not HoconObject parts) return [new(members.Value.Origin, "members", members.Value.Describe(), "an object with each member's own part")];
+        if (members.Value is not HoconObject parts)
+            return [new(members.Value.Origin, "members", members.Value.Describe(), "an object with each member's settings")];
         var errors = new List<HoconError>();
         var well = new List<(HoconField Part, MemberSettings Settings)>();
         foreach (var (name, part) in parts.Fields)
@@ -103,10 +104,12 @@ public static class SiteFileCheck
         var all = config.Hosts.Keys.Concat(config.Witnesses).ToHashSet();
         if (!all.Contains(settings.Name)) yield return new(at, $"members.{name}", "neither a host nor a witness of the cluster", $"one of {string.Join(", ", all.Order())}");
         else if (settings.Role == MemberRole.Witness != config.Witnesses.Contains(settings.Name))
-            yield return new(at, $"members.{name}.role", settings.Role == MemberRole.Witness ? "witness" : "host", settings.Role == MemberRole.Witness ? "host" : "witness", "so the cluster's part names it");
+            yield return new(at, $"members.{name}.role", settings.Role == MemberRole.Witness ? "witness" : "host",
+                settings.Role == MemberRole.Witness ? "host" : "witness", "that is its role in the cluster section");
         all.Remove(settings.Name);
         if (!all.SetEquals(settings.Peers.Keys))
-            yield return new(at, $"members.{name}.peers", settings.Peers.IsEmpty ? "none" : string.Join(", ", settings.Peers.Keys), string.Join(", ", all.Order()), "who is not named is never heard");
+            yield return new(at, $"members.{name}.peers", settings.Peers.IsEmpty ? "none" : string.Join(", ", settings.Peers.Keys),
+                string.Join(", ", all.Order()), "heartbeats of members that are not listed are ignored");
     }
 
     private static string Within(string name, string key) => key.StartsWith("member", StringComparison.Ordinal) ? $"members.{name}{key["member".Length..]}" : key;

@@ -38,8 +38,10 @@ public static class VmDisks
     {
         if (LibvirtDomain.Read(xml, out _) is not { } domain) return [];
         var address = VmThing.Address("").What;
-        var passed = domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");
-        return domain.Things().Where(thing => !thing.MayShare && thing.What != address).Select(thing => thing.Name).Concat(OfArguments(passed));
+        var passed =
+            domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");
+        return domain.Things().Where(thing => !thing.MayShare && thing.What != address)
+            .Select(thing => thing.Name).Concat(OfArguments(passed));
     }
 
     private static IEnumerable<string> Arguments(string definition)

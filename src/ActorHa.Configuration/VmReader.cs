@@ -55,7 +55,7 @@ internal static class VmReader
     private static string Meant(string name, IEnumerable<HoconScalar> beside, IEnumerable<MemberName> hosts)
     {
         var known = hosts.Select(h => h.Value).ToList();
-        if (known.Count == 0) return "a name out of cluster.hosts";
+        if (known.Count == 0) return "a name from cluster.hosts";
         return NearestName.Of(name, known.Except(beside.Select(b => b.Text))) is { } near
             ? $"\"{near}\""
             : $"one of {string.Join(", ", known)}";
@@ -106,16 +106,17 @@ internal static class VmReader
     {
         var arguments = section.Texts("definition");
         if (arguments.IsEmpty && !section.IsBad("definition"))
-            section.Refuse("definition", "an empty list", "the arguments of the program, one text each");
+            section.Refuse("definition", "an empty list", "the arguments of the program, one string each");
         foreach (var own in arguments.Where(a => QemuArguments.AreTheDriversOwn(a.Text)))
-            section.Refuse("definition", own.Origin, own.Describe(), "no -name, -pidfile or -daemonize: the driver says them itself");
+            section.Refuse("definition", own.Origin, own.Describe(), "no -name, -pidfile or -daemonize: the driver sets them itself");
         return JsonSerializer.Serialize(arguments.Select(a => a.Text), Readable);
     }
 
     private static void CheckHome(Section section, VmConfig vm)
     {
         if (!vm.Failover && vm.Hosts.IsEmpty && !section.IsBad("hosts") && !section.IsBad("failover"))
-            section.Violate("failover", "failover = no and no hosts", "at least one host in hosts", "it waits for its home, the first of hosts");
+            section.Violate("failover", "failover = no and no hosts", "at least one host in hosts",
+                "without failover it runs only on the first entry of hosts");
     }
 
     private static void CheckRoom(Section section, VmConfig vm, ImmutableSortedDictionary<MemberName, HostConfig> hosts)

@@ -27,17 +27,20 @@ internal static partial class WatchdogReader
         if (section.IsBad("timeout")) return config;
         var found = $"timeout = {Units.Print(timeout)}";
         if (timeout.Ticks % TimeSpan.TicksPerSecond != 0)
-            section.Violate("timeout", found, "whole seconds", "the kernel counts a watchdog's time-out in seconds");
+            section.Violate("timeout", found, "whole seconds", "the kernel counts a watchdog's timeout in seconds");
         if (timeout <= WatchdogTiming.AgentRestart)
-            section.Violate("timeout", found, $"more than {Units.Print(WatchdogTiming.AgentRestart)}", "a restarted agent must feed again before the watchdog resets its host");
+            section.Violate("timeout", found, $"more than {Units.Print(WatchdogTiming.AgentRestart)}",
+                "a restarted agent must resume feeding before the watchdog resets its host");
         if (timers.QuorumTimeout + timeout <= WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)
             section.Violate("timeout", $"{found}, quorum-timeout = {Units.Print(timers.QuorumTimeout)}",
-                $"quorum-timeout + timeout > {Units.Print(WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)}", "an agent whose mind is stuck ends itself and must be back before the watchdog resets its host");
+                $"quorum-timeout + timeout > {Units.Print(WatchdogTiming.StuckMind + WatchdogTiming.AgentRestart)}",
+                "an agent whose decision loop stalls exits, and must have restarted before the watchdog resets its host");
         var wait = WatchdogTiming.Wait(timers.QuorumTimeout, timeout);
         if (!section.IsBad("takeover-within") && wait > takeover)
             section.Violate(section.Sets("takeover-within") ? "takeover-within" : "timeout",
                 $"takeover-within = {Units.Print(takeover)}, {found}, quorum-timeout = {Units.Print(timers.QuorumTimeout)}",
-                $"takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = {Math.Ceiling(wait.TotalSeconds):0}s", "nobody may take this host's VMs over before its watchdog must have reset it");
+                $"takeover-within >= (quorum-timeout + 3 × timeout) + 1 % = {Math.Ceiling(wait.TotalSeconds):0}s",
+                "this host's VMs may fail over only after its watchdog is certain to have reset it");
         return config;
     }
 

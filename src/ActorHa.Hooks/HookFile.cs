@@ -9,8 +9,8 @@ internal static class HookFile
     /// <summary>Null when nothing is.</summary>
     internal static string? WhyNot(string file, string text, string? list)
     {
-        if (HookScript.ListOf(text) is not { } read) return "its hook lets every start pass";
-        if (!HookScript.IsNew(text)) return "its hook is of another version";
+        if (HookScript.ListOf(text) is not { } read) return "its hook is disabled and allows every start";
+        if (!HookScript.IsNew(text)) return "its hook is from another version";
         if (list is not null && list != read) return $"its hook reads {read}, and the list is {list}";
         return IsProgram(file) ? null : $"{file} cannot be executed";
     }

@@ -27,12 +27,12 @@ public sealed record Host(string Root, Func<string, IReadOnlyList<string>, strin
             if (!process.WaitForExit(Patience))
             {
                 process.Kill(entireProcessTree: true);
-                return $"{program} did not end within {Patience.TotalSeconds:0} s";
+                return $"{program} did not exit within {Patience.TotalSeconds:0} s";
             }
 
             if (process.ExitCode == 0) return null;
             var words = said.Wait(TimeSpan.FromSeconds(1)) ? string.Join(' ', said.Result).Trim() : "";
-            return words.Length > 0 ? words : $"{program} ended with {process.ExitCode}";
+            return words.Length > 0 ? words : $"{program} exited with code {process.ExitCode}";
         }
         catch (Win32Exception e)
         {

@@ -23,7 +23,7 @@ public sealed class LibvirtHook(Host host) : IHook
         var text = WholeFile.Read(_file);
         var vms = ManagedList.Count(list ?? HookScript.ListOf(text), Driver);
         if (text is null) return new HookState(Driver, false, false, vms, "no hook");
-        if (!HookScript.IsOurs(text)) return new HookState(Driver, false, false, vms, $"{_file} is another program");
+        if (!HookScript.IsOurs(text)) return new HookState(Driver, false, false, vms, $"{_file} is not ActorHa's hook");
         var why = HookFile.WhyNot(_file, text, list);
         return new HookState(Driver, true, why is null, vms, why ?? "");
     }
@@ -32,10 +32,10 @@ public sealed class LibvirtHook(Host host) : IHook
     public HookReport On(HookSettings settings, IReadOnlyList<string> without)
     {
         if (WholeFile.Read(_file) is { } there && !HookScript.IsOurs(there))
-            return new HookReport([], [$"{_file} is another program: give it another name"]);
+            return new HookReport([], [$"{_file} is not ActorHa's hook: rename it"]);
         Directory.CreateDirectory(_folder);
         WholeFile.Write(_file, HookScript.Text(settings, host.Root), WholeFile.Program, _hooks);
-        return new HookReport([$"libvirt asks {_file}"], [.. Reload()]);
+        return new HookReport([$"libvirt now calls {_file}"], [.. Reload()]);
     }
 
     /// <inheritdoc/>
@@ -44,10 +44,10 @@ public sealed class LibvirtHook(Host host) : IHook
     /// <inheritdoc/>
     public HookReport Off()
     {
-        if (WholeFile.Read(_file) is not { } text || !HookScript.IsOurs(text)) return new HookReport(["libvirt has no hook of ours"], []);
+        if (WholeFile.Read(_file) is not { } text || !HookScript.IsOurs(text)) return new HookReport(["libvirt has no ActorHa hook"], []);
         File.Delete(_file);
         if (!Directory.EnumerateFileSystemEntries(_folder).Any()) Directory.Delete(_folder);
-        return new HookReport([$"{_file} is gone: libvirt starts VMs without asking"], []);
+        return new HookReport([$"{_file} was removed: libvirt starts VMs without checking with ActorHa"], []);
     }
 
     /// <summary>A daemon that found no hook at all when it started looks again only when it is told to.</summary>
@@ -59,7 +59,7 @@ public sealed class LibvirtHook(Host host) : IHook
             // One that does not run looks when it starts; its number may be another's by now.
             if (pid is null || WholeFile.Read(host.At($"/proc/{pid}/comm"))?.Trim() != daemon) continue;
             if (host.Run("kill", ["-HUP", pid]) is { } why)
-                yield return $"{daemon} may not know of it yet: systemctl reload {daemon} ({why})";
+                yield return $"{daemon} may not have loaded it yet: run systemctl reload {daemon} ({why})";
         }
     }
 }

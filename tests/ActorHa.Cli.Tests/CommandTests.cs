@@ -92,7 +92,7 @@ public sealed class CommandTests
     public async Task What_is_misspelt_gets_the_nearest_command(string line, string meant)
     {
         var (code, text, error) = await new Run().Of(line.Split(' '));
-        Assert.Equal((ExitCodes.Bad, "", $"actorha: {meant}\nactorha: --help shows what is understood\n"), (code, text, error));
+        Assert.Equal((ExitCodes.Bad, "", $"actorha: {meant}\nactorha: run with --help for usage\n"), (code, text, error));
     }
 
     /// <summary>A script whose variable is empty: nothing of it is taken for a name.</summary>
@@ -103,7 +103,7 @@ public sealed class CommandTests
     public async Task An_empty_path_is_named(string why, params string[] words)
     {
         var (code, text, error) = await new Run().Of(words);
-        Assert.Equal((ExitCodes.Bad, "", $"actorha: {why}\nactorha: --help shows what is understood\n"), (code, text, error));
+        Assert.Equal((ExitCodes.Bad, "", $"actorha: {why}\nactorha: run with --help for usage\n"), (code, text, error));
     }
 
     [Theory]
@@ -200,7 +200,7 @@ public sealed class CommandTests
     {
         var missing = Path.Combine(Path.GetTempPath(), "actorha-none.sock");
         var (code, _, error) = await new Run { Variables = new() { ["ACTORHA_SOCKET"] = missing } }.Of(["status"]);
-        Assert.Equal((ExitCodes.NoAnswer, $"actorha: there is no socket {missing}: does the agent run here? (--socket or ACTORHA_SOCKET name another)\n"), (code, error));
+        Assert.Equal((ExitCodes.NoAnswer, $"actorha: there is no socket {missing}: is the agent running? (use --socket or ACTORHA_SOCKET for another path)\n"), (code, error));
         var tooLong = await new Run().Of(["status", "--socket", "/" + new string('x', 300)]);
         Assert.Equal(ExitCodes.NoAnswer, tooLong.Code);
     }
@@ -212,7 +212,7 @@ public sealed class CommandTests
         using (var left = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)) left.Bind(new UnixDomainSocketEndPoint(path));
         if (!Path.Exists(path)) await File.WriteAllTextAsync(path, ""); // the framework removes a bound socket's file
         var (code, _, error) = await new Run().Of(["status", "--socket", path]);
-        Assert.Equal((ExitCodes.NoAnswer, $"actorha: nobody listens at {path}: the agent does not run\n"), (code, error));
+        Assert.Equal((ExitCodes.NoAnswer, $"actorha: nothing is listening on {path}: the agent is not running\n"), (code, error));
         Directory.Delete(Path.GetDirectoryName(path)!, true);
     }
 
@@ -221,7 +221,7 @@ public sealed class CommandTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /vm"] = (Func<HttpContext, Task>)(context => Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default));
-        Assert.Equal((ExitCodes.NoAnswer, "", "actorha: the agent did not answer within 0.5 s; the command may have been taken all the same: see actorha history\n"),
+        Assert.Equal((ExitCodes.NoAnswer, "", "actorha: the agent did not answer within 0.5 s; the command may still have been accepted: see actorha history\n"),
             await Run.Plain(agent, "vm", "start", "mail", "--timeout", "500ms"));
     }
 

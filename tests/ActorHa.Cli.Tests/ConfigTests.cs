@@ -23,7 +23,7 @@ public sealed class ConfigTests : IDisposable
     {
         var example = Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf");
         var (code, text, error) = await new Run().Of(["config", "check", example]);
-        Assert.Equal((ExitCodes.Ok, $"{example}: well: ppnrw, 2 hosts, 1 witness, 6 virtual machines\n", ""), (code, text, error));
+        Assert.Equal((ExitCodes.Ok, $"{example}: OK: ppnrw, 2 hosts, 1 witness, 6 virtual machines\n", ""), (code, text, error));
     }
 
     [Fact]
@@ -46,10 +46,10 @@ public sealed class ConfigTests : IDisposable
 
     [Theory]
     [InlineData("listen = \"192.168.41.13:7411\"", "lisen = \"192.168.41.13:7411\"", "members.witness.heartbeat.lisen: found an unknown key, expected \"listen\"")]
-    [InlineData("witness { heartbeat = \"192.168.41.13:7411\"", "witnes { heartbeat = \"192.168.41.13:7411\"", "members.applejack.peers: found rainbowdash, witnes, expected rainbowdash, witness (who is not named is never heard)")]
+    [InlineData("witness { heartbeat = \"192.168.41.13:7411\"", "witnes { heartbeat = \"192.168.41.13:7411\"", "members.applejack.peers: found rainbowdash, witnes, expected rainbowdash, witness (heartbeats of members that are not listed are ignored)")]
     [InlineData("cluster = ppnrw", "cluster = other", "members.applejack.cluster: found other, expected ppnrw (the name of the cluster in this file)")]
     [InlineData("listen = \"192.168.41.13:7411\"", "listen = \"192.168.41.13:7412\"", "members.applejack.peers.witness.heartbeat: found 192.168.41.13:7411, expected 192.168.41.13:7412 (where witness listens)")]
-    [InlineData("role = witness", "", "members.witness.role: found host, expected witness (so the cluster's part names it)")]
+    [InlineData("role = witness", "", "members.witness.role: found host, expected witness (that is its role in the cluster section)")]
     public async Task The_members_parts_of_a_site_are_checked_too(string right, string wrong, string error)
     {
         var example = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf"));
@@ -61,7 +61,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     private const string NoPassword =
-        "found no pdu-password-file, expected pdu-password-file = \"/etc/actorha/pdu.password\" (without it applejack cannot fence by pdu)";
+        "found no pdu-password-file, expected pdu-password-file = \"/etc/actorha/pdu.password\" (without it applejack cannot fence through pdu)";
 
     /// <summary>A site whose rainbowdash has a device that no member has a password for.</summary>
     private static async Task<string> SiteWithoutPasswordAsync()
@@ -77,7 +77,7 @@ public sealed class ConfigTests : IDisposable
         await File.WriteAllTextAsync(file, await SiteWithoutPasswordAsync() + "member = ${members.applejack}\n");
         var (code, text, errors) = await new Run().Of(["config", "check", file]);
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains(": well: ", text, StringComparison.Ordinal);
+        Assert.Contains(": OK: ", text, StringComparison.Ordinal);
         Assert.Contains($" member.secrets: {NoPassword}\n", errors, StringComparison.Ordinal);
         // The witness fences, too; rainbowdash never itself.
         Assert.Contains("members.witness.secrets: found no pdu-password-file", errors, StringComparison.Ordinal);
@@ -202,7 +202,7 @@ public sealed class ConfigTests : IDisposable
         Assert.DoesNotContain("stopped", (await Run.Plain(agent, "config", "diff", file)).Out, StringComparison.Ordinal);
         agent.Answers.Remove("GET /status", out _);
         var unsure = await Run.Plain(agent, "config", "diff", file);
-        Assert.Contains("monitor will be stopped, if it runs", unsure.Out, StringComparison.Ordinal);
+        Assert.Contains("monitor will be stopped, if it is running", unsure.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -214,7 +214,7 @@ public sealed class ConfigTests : IDisposable
         const string changed = """
             difference from configuration 7:
               vms.mail.definition: -m 96 → 64
-            mail runs on applejack: the new definition counts from its next start
+            mail runs on applejack: the new definition takes effect at its next start
 
             """;
         Assert.Equal((ExitCodes.Ok, changed.ReplaceLineEndings("\n"), ""), await Run.Plain(agent, "config", "diff", file));
@@ -237,7 +237,7 @@ public sealed class ConfigTests : IDisposable
 
         const string twice = "cluster { vms {\n mail { memory = 96M, definition = [ x ] }\n mail { memory = 96M, definition = [ y ] } } }";
         await File.WriteAllTextAsync(file, Site + twice);
-        const string fault = "cluster.vms.mail: found the name twice, lines 7 and 8, expected a name for each (both blocks would be one)";
+        const string fault = "cluster.vms.mail: found the name twice, lines 7 and 8, expected a name for each (the two blocks would be merged)";
         foreach (var word in new[] { "check", "apply" })
         {
             var (code, text, error) = await Run.Plain(agent, "config", word, file);
@@ -255,7 +255,7 @@ public sealed class ConfigTests : IDisposable
         Assert.Equal(ExitCodes.Bad, code);
         Assert.Contains($"warning: {file}:1:1: member.cluster: found nothing, expected a name", error, StringComparison.Ordinal);
         Assert.EndsWith(
-            $"{file}:1:1: member: found a member's own file, expected a file with the cluster's part (its agent reads this one)\n"
+            $"{file}:1:1: member: found a member's settings file, expected a file with a cluster section (this file is for the agent)\n"
             + $"actorha: 1 error in {file}\n", error, StringComparison.Ordinal);
     }
 
@@ -275,7 +275,7 @@ public sealed class ConfigTests : IDisposable
         await File.WriteAllTextAsync(file, $"include \"{example}\"\n{own}\n");
         var (code, text, error) = await new Run().Of(["config", "check", file]);
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains(": well: ", text, StringComparison.Ordinal);
+        Assert.Contains(": OK: ", text, StringComparison.Ordinal);
         if (warning is null) Assert.Equal("", error);
         else Assert.Contains(warning, error, StringComparison.Ordinal);
     }
@@ -317,7 +317,7 @@ public sealed class ConfigTests : IDisposable
         await File.WriteAllTextAsync(file, Site);
         var (code, text, _) = await Run.Plain(agent, "config", "diff", file);
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.StartsWith("no configuration was applied yet; this one brings:\n  name: (empty) → ppnrw\n  hosts.applejack: added\n", text, StringComparison.Ordinal);
+        Assert.StartsWith("no configuration was applied yet; this file adds:\n  name: (empty) → ppnrw\n  hosts.applejack: added\n", text, StringComparison.Ordinal);
         Assert.Equal((ExitCodes.Ok, "# no configuration was applied yet\n", ""), await Run.Plain(agent, "config", "show"));
     }
 

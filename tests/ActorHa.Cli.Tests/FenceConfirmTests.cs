@@ -20,12 +20,12 @@ public sealed class FenceConfirmTests
         Assert.Equal("""
             Fence request e4 against applejack, open for 10m
               because              applejack is silent and its power is unknown
-              the device reads     unknown: no answer for 40 s
+              device reports       unknown: no answer for 40 s
               last sign of life    10m ago
               known                the witness does not hear it either
               starts elsewhere     lists, mail
 
-            If the host lives after all, these virtual machines run twice and destroy their disks.
+            If the host is still running, these VMs will run twice and corrupt their disks.
 
             If the power of applejack is physically removed, type its name: accepted (#12): confirmed by twilight
 
@@ -36,7 +36,7 @@ public sealed class FenceConfirmTests
     [InlineData(true, "rainbowdash\n", "actorha: that is not its name, nothing was confirmed\n")]
     [InlineData(true, "yes\n", "actorha: that is not its name, nothing was confirmed\n")]
     [InlineData(true, "", "actorha: that is not its name, nothing was confirmed\n")]
-    [InlineData(false, "applejack\n", "actorha: only a person at a terminal can confirm this\n")]
+    [InlineData(false, "applejack\n", "actorha: this must be confirmed at a terminal\n")]
     public async Task Anything_else_confirms_nothing(bool person, string typed, string message)
     {
         await using var agent = await FakeAgent.StartAsync();

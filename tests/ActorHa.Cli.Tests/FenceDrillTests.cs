@@ -64,7 +64,7 @@ public sealed class FenceDrillTests
         agent.Answers["POST /fence/drill"] = new CommandResult(false, "rainbowdash owns mail");
         Assert.Equal((ExitCodes.Refused, "", "refused: rainbowdash owns mail\n"), await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes"));
         var (code, _, error) = await Run.Plain(agent, "fence", "drill", "rainbowdash");
-        Assert.Equal((ExitCodes.Bad, "actorha: nobody is there to say yes; --yes says it beforehand\n"), (code, error));
+        Assert.Equal((ExitCodes.Bad, "actorha: there is no terminal to ask for confirmation; use --yes\n"), (code, error));
         Assert.Single(agent.Heard);
     }
 }

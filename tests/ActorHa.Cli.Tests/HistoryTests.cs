@@ -50,7 +50,7 @@ public sealed class HistoryTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = new HistoryDto([], 9, 9, Chosen: true);
         var (code, text, error) = await Run.Plain(agent, "history", "--vm", "mail", "--host", "a&b", "--kind", "fence", "--limit", "7");
-        Assert.Equal((ExitCodes.Ok, "", "actorha: nothing of that kind is known\n"), (code, text, error));
+        Assert.Equal((ExitCodes.Ok, "", "actorha: no matching entries\n"), (code, text, error));
         Assert.Equal("GET /history?limit=7&vm=mail&host=a%26b&kind=fence", agent.Heard.Single().Request);
     }
 
@@ -71,7 +71,7 @@ public sealed class HistoryTests
             ["GET /history?behind=0&limit=1000", "GET /history?behind=10&limit=1000", "GET /history?behind=20&limit=1000"],
             agent.Heard.Select(h => h.Request));
         Assert.Equal(["#1", "#2", "#3"], text.Split('\n').Where(l => l.StartsWith('#')).Select(l => l[..2]));
-        Assert.Contains("(lost: an older journal was put back)", text, StringComparison.Ordinal);
+        Assert.Contains("(lost: the journal was restored from a backup)", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class HistoryTests
         agent.Answers["GET /history"] = Samples.History;
         var (code, text, error) = await Run.Plain(agent, "history", "--vm", "mail");
         Assert.Equal((ExitCodes.NoAnswer, ""), (code, text));
-        Assert.Contains("older version", error, StringComparison.Ordinal);
+        Assert.Contains("older than this program", error, StringComparison.Ordinal);
     }
 
     [Fact]

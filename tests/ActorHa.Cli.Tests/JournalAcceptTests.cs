@@ -16,7 +16,7 @@ public sealed class JournalAcceptTests
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Equal("{\"typedName\":\"ppnrw\",\"operator\":\"twilight\"}", agent.Heard.Last().Body);
         Assert.StartsWith("The journal of ppnrw, as witness reads it, ends at 1:18.\n", text, StringComparison.Ordinal);
-        Assert.EndsWith("If the newer entries of the cluster ppnrw are lost for good, type its name: accepted (#19): accepted by twilight\n", text, StringComparison.Ordinal);
+        Assert.EndsWith("If the newer entries of the cluster ppnrw are permanently lost, type its name: accepted (#19): accepted by twilight\n", text, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -22,13 +22,13 @@ public sealed class ProtectionTests
         Assert.Equal("""
             applejack: protected
               because       its own MAC is in slot 1
-              checked       12s ago, last found well 12s ago, the device answers in 3 ms
+              checked       12s ago, last passed 12s ago, the device answers in 3 ms
               switched off  2d ago, proven
               drill         good, 2025-12-31 12:00Z
             rainbowdash: NOT PROTECTED
               because       ims does not answer
-              checked       4s ago, last found well 10m ago
-              switched off  never by this cluster, as far as is known here: only a drill shows that its device may switch
+              checked       4s ago, last passed 10m ago
+              switched off  never, as far as this member knows: run a drill to test the fence device
               drill         none yet: actorha fence drill rainbowdash
 
             """.ReplaceLineEndings("\n"), text);

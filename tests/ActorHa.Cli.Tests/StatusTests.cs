@@ -17,12 +17,12 @@ public sealed class StatusTests
             ppnrw, seen by applejack (host): configuration 7, journal 1:4711
             quorate: a write was accepted 0.4 s ago
 
-            MEMBER       ROLE     VERDICT  BEAT    BOOT  OPEN  MEMORY   FENCING
-            applejack    host     alive    itself  i3    yes   14G/22G  ready, 12s
-            rainbowdash  host     alive    80ms    i2    yes   13G/22G  ready, 47s
-            witness      witness  alive    64ms    i1    -     -        -
+            MEMBER       ROLE     STATE  HEARD   BOOT  ADMISSION  MEMORY   FENCING
+            applejack    host     alive  itself  i3    yes        14G/22G  ready, 12s
+            rainbowdash  host     alive  80ms    i2    yes        13G/22G  ready, 47s
+            witness      witness  alive  64ms    i1    -          -        -
 
-            VM     STATE    HOST         FOR    MEMORY  PRIO  WHY
+            VM     STATE    HOST         FOR    MEMORY  PRIO  REASON
             blogs  active   rainbowdash  9d     12G     200   no failover; started on its
                                                               home
             mail   active   applejack    3h05m  8G      900   started on its preferred host
@@ -37,7 +37,7 @@ public sealed class StatusTests
         agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0] with { Standby = "twilight" }, .. Samples.Well.Members.Skip(1)] };
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.Ok, code);
-        Assert.Contains("applejack    host     alive    itself  i3    standby  14G/22G  ready, 12s", text, StringComparison.Ordinal);
+        Assert.Contains("applejack    host     alive  itself  i3    standby    14G/22G  ready, 12s", text, StringComparison.Ordinal);
         Assert.Contains("applejack is in standby, set by twilight: still there: mail\n", text, StringComparison.Ordinal);
 
         agent.Answers["GET /status"] = (StatusDto)agent.Answers["GET /status"] with { Vms = [Samples.Well.Vms[0], Samples.Well.Vms[2]] };
@@ -58,23 +58,23 @@ public sealed class StatusTests
             NOT PROTECTED: applejack: ims does not answer
             ALARM fence-device-silent for 3m: ims does not answer: [timeout] after 2 s
 
-            MEMBER       ROLE     VERDICT  BEAT    BOOT  OPEN    MEMORY   FENCING
-            applejack    host     silent   2s      i3    closed  14G/22G  NOT READY
-            rainbowdash  host     alive    itself  i2    joined  13G/22G  ready, 47s
-            witness      witness  unknown  never   -     -       -        -
+            MEMBER       ROLE     STATE    HEARD   BOOT  ADMISSION  MEMORY   FENCING
+            applejack    host     silent   2s      i3    closed     14G/22G  NOT READY
+            rainbowdash  host     alive    itself  i2    joined     13G/22G  ready, 47s
+            witness      witness  unknown  never   -     -          -        -
             applejack: being switched off by rainbowdash (fence request e8, open for 4s)
-            applejack was fenced 1 time lately
+            applejack was fenced 1 time recently
 
-            VM     STATE     HOST         FOR  MEMORY  PRIO  WHY
+            VM     STATE     HOST         FOR  MEMORY  PRIO  REASON
             lists  waiting   -            -    4G      800   does not fit: needs 4G, and
                                                              rainbowdash, the only host that
                                                              is open, has 1G left of 22G
             mail   starting  rainbowdash  2s   8G      900   applejack is proven off
 
-            NOT DONE, AND WHY
+            BLOCKED ACTIONS
             lists: waits: needs 4G, rainbowdash has 1G left
 
-            actorha alarm fence-device-silent: what it means, and the way out
+            actorha alarm fence-device-silent: shows the cause and how to fix it
             """, text);
     }
 

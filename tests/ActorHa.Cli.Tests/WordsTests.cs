@@ -28,12 +28,13 @@ public sealed class WordsTests
         var (code, text, _) = await Run.Plain(agent, "status");
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("""
-            MEMBER       AGENT  RUNS   HEARS            ETCD SYNCS    CERT  SEES RUNNING
-            applejack    0.2.0  3h05m  all              1.2ms         400d  mail, lists
-            rainbowdash  0.1.0  -      -                -             -     no word: version
-                                                                            0.1.0 has no
-                                                                            word for others
-            witness      0.2.0  1m     not rainbowdash  140ms, leads  3d    -
+            MEMBER       AGENT  UPTIME  HEARS            ETCD SYNCS     CERT  RUNNING VMS
+            applejack    0.2.0  3h05m   all              1.2ms          400d  mail, lists
+            rainbowdash  0.1.0  -       -                -              -     no response:
+                                                                              version 0.1.0
+                                                                              has no word
+                                                                              for others
+            witness      0.2.0  1m      not rainbowdash  140ms, leader  3d    -
             """.ReplaceLineEndings("\n"), string.Join('\n', text.Split('\n').Select(l => l.TrimEnd())), StringComparison.Ordinal);
         Assert.Contains("ALARM not-in-site: rainbowdash lives", text, StringComparison.Ordinal);
     }
@@ -62,7 +63,7 @@ public sealed class WordsTests
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("  applejack     found it ready 12s ago: blade 2 reads on\n", text, StringComparison.Ordinal);
         Assert.Contains("  witness       FOUND IT NOT READY 4s ago: ims does not answer\n", text, StringComparison.Ordinal);
-        Assert.EndsWith("no word of rainbowdash: version 0.1.0 has no word for others\n", text, StringComparison.Ordinal);
+        Assert.EndsWith("no response from rainbowdash: version 0.1.0 has no word for others\n", text, StringComparison.Ordinal);
         var json = JsonDocument.Parse((await Run.Plain(agent, "protection", "--json")).Out).RootElement;
         Assert.Equal(["applejack", "rainbowdash"], json.EnumerateObject().Select(p => p.Name));
         Assert.False(json.GetProperty("rainbowdash").GetProperty("checks").GetProperty("witness").GetProperty("ready").GetBoolean());

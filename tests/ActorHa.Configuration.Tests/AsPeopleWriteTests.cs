@@ -62,15 +62,15 @@ public sealed class AsPeopleWriteTests
     }
 
     [Theory]
-    [InlineData("SNMPpass \n", "utf-8", "it ends with a blank")]
-    [InlineData("SNMPpass\u00A0", "utf-8", "it ends with a blank")]
-    [InlineData("\tSNMPpass", "utf-8", "it begins with a blank")]
+    [InlineData("SNMPpass \n", "utf-8", "it ends with a space")]
+    [InlineData("SNMPpass\u00A0", "utf-8", "it ends with a space")]
+    [InlineData("\tSNMPpass", "utf-8", "it begins with a space")]
     [InlineData("# the chassis\nSNMPpass\n", "utf-8", "it has more than one line")]
     [InlineData("SNMPpaß\n", "latin1", "it is not saved as UTF-8")]
-    [InlineData("SNMPpass\r\n", "utf-16", "it has zero bytes, as UTF-16 without a mark has")]
+    [InlineData("SNMPpass\r\n", "utf-16", "it has zero bytes, like UTF-16 without a byte order mark")]
     public void What_is_odd_about_a_password_is_named_and_the_password_is_not(string text, string encoding, string oddity) => Assert.Equal(
-        $"m.conf:7:33: member.secrets.ims-password-file: found a password that may not be meant so: {oddity}, "
-        + "expected the password alone, in UTF-8 (it is used as it stands)",
+        $"m.conf:7:33: member.secrets.ims-password-file: found a password that looks wrong: {oddity}, "
+        + "expected only the password, in UTF-8 (it is used exactly as written)",
         $"{Assert.Single(SecretCheck.Oddities(Own, "", new Saved(text, encoding)))}");
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class DoubtsTests
     {
         var read = Read("vms {\n mail { memory = 1G, definition = [ x ] }\n mail { memory = 1G, definition = [ y ] }\n} }");
         Assert.Equal(
-            "c.conf:4:2: cluster.vms.mail: found the name twice, lines 3 and 4, expected a name for each (both blocks would be one)",
+            "c.conf:4:2: cluster.vms.mail: found the name twice, lines 3 and 4, expected a name for each (the two blocks would be merged)",
             Assert.Single(read.Faults).ToString());
         Assert.Empty(read.Warnings);
     }
@@ -36,7 +36,7 @@ public sealed class DoubtsTests
     [Theory]
     [InlineData(
         "memory = 1G\n memory = 2G, definition = [ x ]",
-        "cluster.vms.mail.memory: found the key twice, lines 2 and 3, expected it once (the later one counts alone)")]
+        "cluster.vms.mail.memory: found the key twice, lines 2 and 3, expected it once (only the later one is used)")]
     [InlineData("memory = 1G, definition = [ \"-m\", \"2G\" ]", "found -m 2G, memory = 1G, expected memory that holds the whole guest")]
     [InlineData(
         "memory = 3G, definition = [ x ]",
@@ -44,8 +44,8 @@ public sealed class DoubtsTests
     [InlineData(
         "memory = 1G, hosts = [ b ], definition = [ x ]",
         "cluster.vms.mail.hosts: found b alone, expected a second host, or failover = no")]
-    [InlineData("memory = 1G, definition = [ \"-m 512\" ]", "found \"-m 512\", expected the option and its value as a text each")]
-    [InlineData("memory = 1G, definition = [ /usr/bin/kvm, \"-m\", \"512\" ]", "found /usr/bin/kvm, expected the program's arguments alone")]
+    [InlineData("memory = 1G, definition = [ \"-m 512\" ]", "found \"-m 512\", expected the option and its value as separate strings")]
+    [InlineData("memory = 1G, definition = [ /usr/bin/kvm, \"-m\", \"512\" ]", "found /usr/bin/kvm, expected only the program's arguments")]
     [InlineData("memory = 1G, definition = [ \"-append\", \"-v quiet\", \"-hda\", \"/srv/my disk\" ]", null)]
     [InlineData("memory = 1G, definition = [ \"-vnc\", \":1\" ]", "found -vnc :1, which lists has too")]
     [InlineData("memory = 1G, definition = [ \"-nic\", \"user,hostfwd=tcp::2222-:22\" ]", "found hostfwd=tcp::2222, which lists has too")]
@@ -91,7 +91,7 @@ public sealed class DoubtsTests
     public void A_port_behind_the_address_of_a_chassis_is_not_dropped_without_a_word(string address, bool warns)
     {
         var read = Read($"devices {{ ims {{ driver = modular-server, user = u, address = \"{address}\" }} }} }}");
-        Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is asked at port 161", StringComparison.Ordinal)));
+        Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is contacted on port 161", StringComparison.Ordinal)));
     }
 
     [Theory]

@@ -47,30 +47,30 @@ public sealed class MemberSettingsReaderTests
     [InlineData("member.name = Apple", "m.conf:9:15: member.name: found Apple, expected a name of a-z, 0-9 and -, at most 32, not beginning with -")]
     [InlineData(
         "member.libvirt.uri = \"qemu+ssh://rainbowdash/system\"",
-        "m.conf:9:22: member.libvirt.uri: found \"qemu+ssh://rainbowdash/system\", expected this host's libvirt, as \"qemu:///system\"")]
+        "m.conf:9:22: member.libvirt.uri: found \"qemu+ssh://rainbowdash/system\", expected this host's libvirt, such as \"qemu:///system\"")]
     [InlineData("member.role = boss", "m.conf:9:15: member.role: found boss, expected host or witness")]
-    [InlineData("member.heartbeat.listen = \"192.168.41.11\"", "m.conf:9:27: member.heartbeat.listen: found \"192.168.41.11\", expected an address with its port, as \"192.0.2.1:7411\" or \"[2001:db8::1]:7411\"")]
-    [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\" }", "m.conf:9:1: member.peers.luna.etcd: found nothing, expected an address with its port, as \"http://192.0.2.1:2379\", or none where the peer has no etcd member")]
-    [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\", etcd = no }", "m.conf:9:62: member.peers.luna.etcd: found no, expected an address with its port, as \"http://192.0.2.1:2379\", or none where the peer has no etcd member")]
+    [InlineData("member.heartbeat.listen = \"192.168.41.11\"", "m.conf:9:27: member.heartbeat.listen: found \"192.168.41.11\", expected an address with its port, such as \"192.0.2.1:7411\" or \"[2001:db8::1]:7411\"")]
+    [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\" }", "m.conf:9:1: member.peers.luna.etcd: found nothing, expected an address with its port, such as \"http://192.0.2.1:2379\", or none where the peer has no etcd member")]
+    [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\", etcd = no }", "m.conf:9:62: member.peers.luna.etcd: found no, expected an address with its port, such as \"http://192.0.2.1:2379\", or none where the peer has no etcd member")]
     [InlineData("member.peers.applejack { heartbeat = \"192.168.41.14:7411\", etcd = none }", "m.conf:9:1: member.peers: found applejack, which is this member itself, expected the other members only")]
-    [InlineData("member.peers.luna { heartbeat = \"192.168.41.13:7411\", etcd = none }", "m.conf:5:9: member.peers: found 192.168.41.13:7411 for luna and witness, expected an address for each (beats of one would be taken for the other's)")]
+    [InlineData("member.peers.luna { heartbeat = \"192.168.41.13:7411\", etcd = none }", "m.conf:5:9: member.peers: found 192.168.41.13:7411 for luna and witness, expected an address for each (their heartbeats could not be told apart)")]
     [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\", etcd = \"http://192.168.41.13:2379\" }", "m.conf:5:9: member.peers: found etcd http://192.168.41.13:2379 for luna and witness, expected an address for each (the answer of one would be taken for a sign of life of the other)")]
     [InlineData("member.peers.witness.etcd = \"http://192.168.41.11:2379\"", "m.conf:5:9: member.peers: found etcd http://192.168.41.11:2379 for witness and this member, expected an address for each (the answer of one would be taken for a sign of life of the other)")]
-    [InlineData("member.etcd.endpoint = \"https://192.168.41.11:2379\"", "m.conf:9:24: member.etcd.endpoint: found https without certificates, expected ca-file, certificate-file, key-file (the journal's members know each other by certificates)")]
+    [InlineData("member.etcd.endpoint = \"https://192.168.41.11:2379\"", "m.conf:9:24: member.etcd.endpoint: found https without certificates, expected ca-file, certificate-file, key-file (etcd members authenticate each other with certificates)")]
     [InlineData("member.etcd.ca-file = \"ca.pem\"", "m.conf:9:23: member.etcd.ca-file: found ca-file, expected all of ca-file, certificate-file, key-file, or none (mutual TLS needs all three)")]
-    [InlineData("member.etcd.endpoint = \"http://192.168.41.11\"", "m.conf:9:24: member.etcd.endpoint: found \"http://192.168.41.11\", expected an address with its port, as \"http://192.0.2.1:2379\"")]
-    [InlineData("member.etcd.endpoint = \"tcp://x\"", "m.conf:9:24: member.etcd.endpoint: found \"tcp://x\", expected an address with its port, as \"http://192.0.2.1:2379\"")]
-    [InlineData("member.secrets.ims-password = secret1", "m.conf:9:31: member.secrets.ims-password: found a password written out, expected ${?VARIABLE} or the key ims-password-file (files of settings are copied, mailed and versioned)")]
+    [InlineData("member.etcd.endpoint = \"http://192.168.41.11\"", "m.conf:9:24: member.etcd.endpoint: found \"http://192.168.41.11\", expected an address with its port, such as \"http://192.0.2.1:2379\"")]
+    [InlineData("member.etcd.endpoint = \"tcp://x\"", "m.conf:9:24: member.etcd.endpoint: found \"tcp://x\", expected an address with its port, such as \"http://192.0.2.1:2379\"")]
+    [InlineData("member.secrets.ims-password = secret1", "m.conf:9:31: member.secrets.ims-password: found a password written out, expected ${?VARIABLE} or the key ims-password-file (configuration files get copied, mailed and committed)")]
     [InlineData("member.secrets.pdu-password-file = \"none\"", "m.conf:9:36: member.secrets.pdu-password-file: found no file /etc/actorha/none, expected a file that only its owner can read")]
     [InlineData("member.secrets.token = \"x\"", "m.conf:9:1: member.secrets.token: found an unknown key, expected one of ims-password-file")]
     [InlineData(
         "member.copy.postgresql = \"Host=db; Password=secret1\"",
         "m.conf:9:26: member.copy.postgresql: found password in it, "
-        + "expected the key postgresql-password-file in member.secrets (files of settings are copied, mailed and versioned)")]
+        + "expected the key postgresql-password-file in member.secrets (configuration files get copied, mailed and committed)")]
     [InlineData(
         "member.copy.postgresql = \"db\"",
         "m.conf:9:26: member.copy.postgresql: found \"db\", "
-        + "expected settings as \"Host=db.example.org; Database=actorha; Username=actorha\"")]
+        + "expected a connection string such as \"Host=db.example.org; Database=actorha; Username=actorha\"")]
     [InlineData("member.log.level = loud", "m.conf:9:20: member.log.level: found loud, expected error or warning or info or debug")]
     [InlineData("member.sate-dir = \"/x\"", "m.conf:9:1: member.sate-dir: found an unknown key, expected \"state-dir\"")]
     public void What_is_wrong_is_said_with_its_place(string line, string error) => Assert.Equal([error], MemberErrors(Member + line));
@@ -171,12 +171,12 @@ public sealed class MemberSettingsReaderTests
     [Theory]
     [InlineData(
         "akka.remote.dot-netty.tcp.port = 1",
-        "m.conf:9:1: akka.remote.dot-netty.tcp.port: found port, which is not yours to set, "
+        "m.conf:9:1: akka.remote.dot-netty.tcp.port: found port, which ActorHa sets itself, "
         + "expected other keys of Akka (member.heartbeat.listen is the address, over TCP)")]
     [InlineData(
         "akka { cluster { split-brain-resolver { active-strategy = keep-majority } } }",
-        "m.conf:9:18: akka.cluster.split-brain-resolver: found split-brain-resolver, which is not yours to set, "
-        + "expected other keys of Akka (a member is downed by proof, not by silence)")]
+        "m.conf:9:18: akka.cluster.split-brain-resolver: found split-brain-resolver, which ActorHa sets itself, "
+        + "expected other keys of Akka (a member is downed on proof of its failure, never after a timeout)")]
     [InlineData("akka = off", "m.conf:9:8: akka: found off, expected an object { }")]
     public void What_follows_from_the_members_own_settings_is_not_tuned(string line, string error) =>
         Assert.Equal([error], MemberErrors(Member + line));

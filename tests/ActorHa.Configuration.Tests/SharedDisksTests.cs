@@ -63,7 +63,7 @@ public sealed class SharedDisksTests
                 """);
             Assert.NotNull(read.Config);
             Assert.Empty(read.Doubts.Faults);
-            var warning = $"cluster.vms.mail.definition: found {disk}, expected a name that lasts, as /dev/disk/by-id/";
+            var warning = $"cluster.vms.mail.definition: found {disk}, expected a persistent name such as /dev/disk/by-id/";
             Assert.Equal(warns, read.Doubts.Warnings.Any(w => w.ToString().Contains(warning, StringComparison.Ordinal)));
         }
     }

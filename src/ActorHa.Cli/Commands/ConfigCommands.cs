@@ -24,7 +24,8 @@ internal static class ConfigCommands
         HoconError[] errors = [.. read.Errors, .. faults, .. ofMembers];
         if (errors.Length > 0 || read.Config is not { } config) return Refuse(call, file, errors);
         call.Terminal.Out.WriteLine(
-            $"{file}: well: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, {Count(config.Witnesses.Count, "witness", "es")}, {Count(config.Vms.Count, "virtual machine", "s")}");
+            $"{file}: OK: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, {Count(config.Witnesses.Count, "witness", "es")}, "
+                + $"{Count(config.Vms.Count, "virtual machine", "s")}");
         return ExitCodes.Ok;
     }
 
@@ -46,7 +47,7 @@ internal static class ConfigCommands
         if (!document.Root.Fields.ContainsKey("members")) Warn(call, SiteFileCheck.DoubtsOfOwn(document, folder));
         Warn(call, wrong);
         if (wrong.Count > 0)
-            call.Terminal.Error.WriteLine("actorha: with this member's own part its agent does not start, or is not heard");
+            call.Terminal.Error.WriteLine("actorha: with these member settings the agent will not start, or its peers will not hear it");
     }
 
     /// <summary>The file, where it says who this member is; else this machine's own, where it is a member.</summary>
@@ -88,7 +89,9 @@ internal static class ConfigCommands
     private static int Print(Call call, Difference difference)
     {
         if (difference.Lines.Count == 0) call.Terminal.Out.WriteLine($"no difference from configuration {difference.Number}");
-        else call.Terminal.Out.WriteLine(difference.Number == 0 ? "no configuration was applied yet; this one brings:" : $"difference from configuration {difference.Number}:");
+        else call.Terminal.Out.WriteLine(difference.Number == 0
+            ? "no configuration was applied yet; this file adds:"
+            : $"difference from configuration {difference.Number}:");
         foreach (var line in difference.Lines) call.Terminal.Out.WriteLine($"  {Terminal.Plain(line)}");
         foreach (var line in difference.Running.Lines) call.Terminal.Out.WriteLine(Terminal.Plain(line));
         return difference.Lines.Count;
@@ -109,11 +112,13 @@ internal static class ConfigCommands
         // Written by a version that knew other keys: comparing with half of it would hide changes.
         if (inForce.Errors.Any(e => e.Found == "an unknown key"))
         {
-            await call.Terminal.Error.WriteLineAsync("actorha: the configuration in force cannot be read by this version; use the version of the agent");
+            await call.Terminal.Error.WriteLineAsync(
+                "actorha: this version cannot read the current configuration; use the same version as the agent");
             return null;
         }
         // Taken when less was refused: whoever replaces it is to be let through.
-        await call.Terminal.Error.WriteLineAsync("actorha: the configuration in force would be refused today; all of the new one is shown");
+        await call.Terminal.Error.WriteLineAsync(
+            "actorha: the current configuration is not valid in this version; showing the whole new one");
         return new(current.Number, ConfigDiff.Between(ClusterConfig.None, wanted), read.Text, new([], []));
     }
 

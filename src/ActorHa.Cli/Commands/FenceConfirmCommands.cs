@@ -28,13 +28,13 @@ internal static class FenceConfirmCommands
         {
             $"Fence request{(known.Request is { } number ? $" e{number}" : "")} against {known.Host}{(known.Since is { } since ? $", open for {Ages.Of(now - since)}" : "")}",
             $"  because              {known.Because}",
-            $"  the device reads     {known.PowerReads}",
+            $"  device reports       {known.PowerReads}",
             $"  last sign of life    {(known.LastSignOfLifeMs is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "none known")}",
         };
         lines.AddRange(known.Evidence.Select(e => $"  known                {e}"));
-        lines.Add($"  starts elsewhere     {(known.Vms.Count > 0 ? string.Join(", ", known.Vms) : "nothing")}");
+        lines.Add($"  will fail over       {(known.Vms.Count > 0 ? string.Join(", ", known.Vms) : "nothing")}");
         lines.Add("");
-        lines.Add("If the host lives after all, these virtual machines run twice and destroy their disks.");
+        lines.Add("If the host is still running, these VMs will run twice and corrupt their disks.");
         foreach (var line in lines) await terminal.Out.WriteLineAsync(Terminal.Plain(line));
     }
 }

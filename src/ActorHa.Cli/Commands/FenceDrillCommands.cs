@@ -36,7 +36,8 @@ internal static class FenceDrillCommands
                     return result.Grade == "failed" ? ExitCodes.Refused : ExitCodes.Ok;
             }
         }
-        await call.Terminal.Error.WriteLineAsync($"actorha: no result of the drill after {Patience.TotalMinutes:0} min; actorha history tells how it ended");
+        await call.Terminal.Error.WriteLineAsync(
+            $"actorha: no result of the drill after {Patience.TotalMinutes:0} min; see actorha history");
         return ExitCodes.NoAnswer;
     }
 

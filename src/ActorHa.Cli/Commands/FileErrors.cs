@@ -23,7 +23,7 @@ internal static partial class FileErrors
     private static HoconError First(IEnumerable<HoconError> same)
     {
         var first = same.First();
-        return same.All(e => e.Origin == first.Origin) ? first : first with { Why = "it stands in more places: fill in all of them" };
+        return same.All(e => e.Origin == first.Origin) ? first : first with { Why = "it appears in several places: fill in all of them" };
     }
 
     private static string CauseOf(HoconError error) =>

@@ -20,7 +20,7 @@ internal static class HistoryCommand
             page = await AskAsync(call, wish, Most, HistoryWish.PlaceBehind(page));
         }
         if (page.Missing is { } missing) await call.Terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(missing)}");
-        if (wish.Chooses && !any) await call.Terminal.Error.WriteLineAsync("actorha: nothing of that kind is known");
+        if (wish.Chooses && !any) await call.Terminal.Error.WriteLineAsync("actorha: no matching entries");
         if (wish is { Chooses: true, Limit: { } limit } && page.More)
             await call.Terminal.Error.WriteLineAsync($"actorha: these are the newest {limit}, there are more (--limit all)");
         if (follow) await FollowAsync(call, wish, page, evidence, json);
@@ -60,7 +60,7 @@ internal static class HistoryCommand
     {
         var page = await call.Agent.GetAsync<HistoryDto>(wish.Question(limit, place), call.Cancel);
         return wish.Chooses && !page.Chosen
-            ? throw new NoAnswerException("the agent is of an older version than this program, and cannot choose entries: restart it")
+            ? throw new NoAnswerException("the running agent is older than this program and cannot filter entries: restart it")
             : page;
     }
 
@@ -74,7 +74,7 @@ internal static class HistoryCommand
                 continue;
             }
             var at = $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
-            var lost = entry.Lost ? "  (lost: an older journal was put back)" : "";
+            var lost = entry.Lost ? "  (lost: the journal was restored from a backup)" : "";
             terminal.Out.WriteLine(Terminal.Plain($"#{entry.Index}  {at}  {entry.Who}  {entry.Command}{lost}"));
             terminal.Out.WriteLine(Terminal.Plain($"    {entry.Because}"));
             if (!evidence) continue;

@@ -12,14 +12,14 @@ internal static class HookCommands
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var (asking, silent) = (Driver(), Driver());
-        var json = new Option<bool>("--json") { Description = "For programs" };
-        var on = new Command("on", "This host's hypervisors ask before each start: nobody starts one past the cluster") { asking };
-        var off = new Command("off", "They ask no more; needs neither agent nor majority") { silent };
-        var status = new Command("status", "Which hosts' hypervisors ask. Exit code 4 when one does not") { json };
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var on = new Command("on", "Install the hooks on this host") { asking };
+        var off = new Command("off", "Disable the hooks on this host (needs no agent or quorum)") { silent };
+        var status = new Command("status", "Show the hooks of all hosts; exits with code 4 if one is not active") { json };
         act(on, (call, parsed) => OnAsync(call, parsed.GetValue(asking)));
         act(off, (call, parsed) => OffAsync(call, parsed.GetValue(silent)));
         act(status, (call, parsed) => HookStatusCommand.RunAsync(call, parsed.GetValue(json)));
-        return new("hook", "Keeps people and autostart from starting virtual machines past the cluster") { on, off, status };
+        return new("hook", "Prevent managed VMs from being started outside ActorHa") { on, off, status };
     }
 
     private static Option<string?> Driver()
@@ -37,7 +37,7 @@ internal static class HookCommands
         var words = site?.Members.ToDictionary(m => m.Name, m => m.Word?.Hooks) ?? [];
         if (words.GetValueOrDefault(status.Member) is not { } own)
         {
-            await call.Terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(status.Member)} keeps no list for hooks: it is no host");
+            await call.Terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(status.Member)} is not a host, so it has no hooks");
             return ExitCodes.Refused;
         }
 

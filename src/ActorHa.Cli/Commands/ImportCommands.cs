@@ -34,12 +34,12 @@ internal static class ImportCommands
     private static void ReadDomains(IReadOnlyList<string> paths, SourceReader reader, ImportReport report, LibvirtImport import)
     {
         var files = paths.SelectMany(LibvirtFolder.Definitions).Select(reader.Read).ToList();
-        if (files.Count == 0) throw Refusal.Of(paths[0], "a folder without definitions", "files as NAME.xml, as in /etc/libvirt/qemu");
+        if (files.Count == 0) throw Refusal.Of(paths[0], "a folder without definitions", "files named NAME.xml, as in /etc/libvirt/qemu");
         EachOf(files, import.Read);
         if (files.Find(f => !LibvirtFolder.Has(f)) is not { } dumped) return;
         report.Unsafe(
             dumped.Start,
-            "no dump says whose memory libvirt has saved, which would be lost: virsh list --all --with-managed-save");
+            "a dump does not show a saved memory state, which would be lost: check with virsh list --all --with-managed-save");
     }
 
     private static int Import(Call call, ImportWish wish, string source, Action<SourceReader, ImportReport, SecretFiles, Draft> read)
@@ -53,12 +53,12 @@ internal static class ImportCommands
             foreach (var host in draft.Hosts.Where(h => h.Address is null && !wish.VmsOnly))
                 report.LeftOut(
                     host.At,
-                    $"the address of {host.Name}: no source says it, and the members' part has {DraftPrinter.FillIn} there");
+                    $"the address of {host.Name}: not found in the input, so the members section has {DraftPrinter.FillIn} there");
             var printer = new DraftPrinter(source);
             var text = printer.Print(draft, wish.VmsOnly);
             // All is read before anything is written: a refused import leaves nothing behind.
             if (Path.Exists(wish.Output))
-                throw Refusal.Of(wish.Output, "a file that is there already", "a new one", "a person may have worked on it");
+                throw Refusal.Of(wish.Output, "an existing file", "a new one", "it may contain manual changes");
             secrets.Write();
             Write(call, wish.Output, text);
             foreach (var line in report.Lines()) error.WriteLine(line);

@@ -18,11 +18,12 @@ internal sealed record RunningVms(IReadOnlyList<VmName> Stopped, IReadOnlyList<s
         var changed = before.Vms.Keys.Where(IsChanged).ToList();
         if (missing.Count + changed.Count == 0) return None;
         if (await WhereAsync(call) is not { } where)
-            return new(missing, [.. missing.Select(vm => $"{vm} will be stopped, if it runs: the agent does not say")]);
+            return new(missing, [.. missing.Select(vm => $"{vm} will be stopped, if it is running (the agent did not report its state)")]);
         var stopped = missing.Where(where.ContainsKey).ToList();
         var stops = stopped.Select(vm => $"{vm} runs on {where[vm]} and will be stopped");
         var goOn = changed.Where(where.ContainsKey);
-        return new(stopped, [.. stops, .. goOn.Select(vm => $"{vm} runs on {where[vm]}: the new definition counts from its next start")]);
+        return new(stopped,
+            [.. stops, .. goOn.Select(vm => $"{vm} runs on {where[vm]}: the new definition takes effect at its next start")]);
     }
 
     /// <summary>Where each VM runs, or may run; null where nobody can say.</summary>

@@ -9,7 +9,7 @@ internal static class TypedName
         var terminal = call.Terminal;
         if (!terminal.InputIsTerminal)
         {
-            await terminal.Error.WriteLineAsync("actorha: only a person at a terminal can confirm this");
+            await terminal.Error.WriteLineAsync("actorha: this must be confirmed at a terminal");
             return null;
         }
         await terminal.Out.WriteAsync($"\n{question}, type its name: ");

@@ -15,10 +15,10 @@ internal sealed class ClusterConfFencing
     /// <summary>Agents that are gone today, and cut no power.</summary>
     private static readonly Dictionary<string, string> Powerless = new(StringComparer.Ordinal)
     {
-        ["fence_manual"] = "it is a person's word, for which there is actorha fence confirm HOST",
-        ["fence_gnbd"] = "it cuts the host from its storage; the host runs on",
-        ["fence_vixel"] = "it cuts the host from its storage; the host runs on",
-        ["fence_mcdata"] = "it cuts the host from its storage; the host runs on",
+        ["fence_manual"] = "it is a manual confirmation; use actorha fence confirm HOST",
+        ["fence_gnbd"] = "it only cuts off storage access; the host keeps running",
+        ["fence_vixel"] = "it only cuts off storage access; the host keeps running",
+        ["fence_mcdata"] = "it only cuts off storage access; the host keeps running",
     };
 
     private readonly SourceFile file;
@@ -37,7 +37,8 @@ internal sealed class ClusterConfFencing
         (this.file, this.report, this.draft) = (file, report, draft);
         drivers = new FenceDeviceImport(report, secrets);
         foreach (var device in cluster.One("fencedevices").All("fencedevice"))
-            if (device.Said("name") is not { } name) report.LeftOut(device.At(file), "a fence device without a name: no host can mean it");
+            if (device.Said("name") is not { } name)
+                report.LeftOut(device.At(file), "a fence device without a name: no host can refer to it");
             else if (!devices.TryAdd(name, device))
                 report.LeftOut(device.At(file), $"a second fence device {name}: the first one was used");
         shared = cluster.One("clusternodes").All("clusternode")
@@ -56,7 +57,7 @@ internal sealed class ClusterConfFencing
         }
         if (host.Fencing.Count == 0)
             report.Unsafe(node.At(file),
-                $"nothing that cuts the power of {host.Name} is known: its virtual machines would wait for a person when it is lost");
+                $"{host.Name} has no power fence device: if it fails, its VMs wait for a manual confirmation");
     }
 
     private PlugDraft? Plug(XElement device, HostDraft host)

@@ -12,17 +12,17 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
     /// <summary>What stands under <c>cluster</c> and has no like here, and why nobody misses it.</summary>
     private static readonly Dictionary<string, string> LeftOut = new(StringComparer.Ordinal)
     {
-        ["totem"] = "time-outs are ActorHa's own: cluster.timers",
-        ["quorumd"] = "the witness stands in for a quorum disk",
-        ["fence_daemon"] = "startup-grace in cluster.timers stands in for its delays",
-        ["fence_xvmd"] = "virtual machines are no hosts here",
-        ["dlm"] = "ActorHa needs no lock manager; what shares storage by one goes on needing it",
-        ["gfs_controld"] = "ActorHa needs no cluster file system; who uses one goes on needing it",
-        ["gfs2"] = "ActorHa needs no cluster file system; who uses one goes on needing it",
-        ["clvmd"] = "ActorHa needs no cluster LVM; who uses it goes on needing it",
+        ["totem"] = "ActorHa has its own timeouts in cluster.timers",
+        ["quorumd"] = "the witness replaces a quorum disk",
+        ["fence_daemon"] = "startup-grace in cluster.timers replaces its delays",
+        ["fence_xvmd"] = "ActorHa does not fence VMs as cluster nodes",
+        ["dlm"] = "ActorHa needs no lock manager; keep it if your storage uses it",
+        ["gfs_controld"] = "ActorHa needs no cluster file system; keep it if your storage uses it",
+        ["gfs2"] = "ActorHa needs no cluster file system; keep it if your storage uses it",
+        ["clvmd"] = "ActorHa needs no cluster LVM; keep it if your storage uses it",
         ["group"] = "it tunes a daemon that is not needed",
-        ["logging"] = "the agent writes to the journal of systemd",
-        ["cman"] = "heartbeats, keys and votes are each member's own part",
+        ["logging"] = "the agent logs to the systemd journal",
+        ["cman"] = "heartbeats, keys and votes are set in the member settings",
     };
 
     /// <summary>Reads one.</summary>
@@ -46,9 +46,9 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
         var said = cluster.Said("name") ?? cluster.Said("alias");
         if (said is null) return;
         draft.Name = new NewNames("cluster").For(said);
-        if (draft.Name != said) report.Changed(at, $"the cluster {said} is called {draft.Name}: a name here is a to z, 0 to 9 and -");
+        if (draft.Name != said) report.Changed(at, $"the cluster {said} is called {draft.Name}: names may contain only a-z, 0-9 and -");
         var version = cluster.Said("config_version") is { } number ? $", version {number}" : "";
-        var pending = file.Name.EndsWith(".new", StringComparison.Ordinal) ? "; a cluster.conf.new may never have been in force" : "";
+        var pending = file.Name.EndsWith(".new", StringComparison.Ordinal) ? "; a cluster.conf.new may never have been applied" : "";
         report.TakenOver(at, $"the cluster {draft.Name}{version}{pending}");
     }
 
@@ -68,9 +68,9 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
                 report.LeftOut(at, $"a second host {name}");
                 continue;
             }
-            if (host.Name != name) report.Changed(at, $"the host {name} is called {host.Name}: a name here is a to z, 0 to 9 and -");
+            if (host.Name != name) report.Changed(at, $"the host {name} is called {host.Name}: names may contain only a-z, 0-9 and -");
             if (node.Said("votes") is { } votes and not "1")
-                report.LeftOut(at, $"votes = {votes} of {host.Name}: each member has one voice");
+                report.LeftOut(at, $"votes = {votes} of {host.Name}: each member has one vote");
             host.Address = MemberDraft.AddressIn(name) ?? MemberDraft.AddressIn(node.One("altname").Said("name"));
             fencing.Read(node, host);
             var plugs = string.Join(", then ", host.Fencing.Select(l => string.Join(" with ", l.Select(Say))));
@@ -85,7 +85,8 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
         var name = element.Name.LocalName;
         if (name is "clusternodes" or "fencedevices" or "rm") return;
         if (name == "cman" && element.Said("two_node") == "1")
-            report.Changed(element.At(file), "two_node: there both halves of a split cluster went on; here a witness decides between them");
-        else report.LeftOut(element.At(file), $"<{name}>: {LeftOut.GetValueOrDefault(name, "nothing here has its meaning")}");
+            report.Changed(element.At(file),
+                "two_node: it let both halves of a split cluster continue; ActorHa uses a witness to break the tie");
+        else report.LeftOut(element.At(file), $"<{name}>: {LeftOut.GetValueOrDefault(name, "ActorHa has no equivalent")}");
     }
 }

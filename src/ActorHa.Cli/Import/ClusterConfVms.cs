@@ -13,7 +13,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
     {
         ["depend"] = "virtual machines do not wait for each other; give the one that goes first a higher priority",
         ["depend_mode"] = "virtual machines do not wait for each other",
-        ["status_program"] = "no program is asked whether a guest is well",
+        ["status_program"] = "ActorHa runs no guest health checks",
         ["migrate"] = "a move is a stop and a start",
     };
 
@@ -63,7 +63,9 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
         foreach (var (attribute, why) in NotHere)
             if (Of(attribute) is { } said) report.LeftOut(at, $"{attribute} = {said} of {draftVm.Name}: {why}");
         if (Of("autostart") is "0" or "no")
-            report.Changed(at, $"{draftVm.Name} was started by hand only; here each is started: actorha vm stop {draftVm.Name}");
+            report.Changed(at,
+                $"{draftVm.Name} was only started manually, but ActorHa starts every VM; to keep it off, "
+                + $"run actorha vm stop {draftVm.Name}");
         if (Of("exclusive") is "1" or "yes") report.LeftOut(at, $"exclusive of {draftVm.Name}: it may run beside others");
     }
 
@@ -88,7 +90,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
     {
         if (domain is null) return;
         if (domains.Find(domain) is { } placement) vm.Placement = placement;
-        else report.Changed(at, $"{vm.Name} names the failover domain {domain}, which is not there: it may run on each host");
+        else report.Changed(at, $"{vm.Name} names the failover domain {domain}, which does not exist: it may run on any host");
     }
 
     private void Restarts(VmDraft vm, Origin at, Func<string, string?> said)
@@ -103,7 +105,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
                 break;
             case "disable":
                 vm.MaxRestarts = 0;
-                report.Changed(at, $"{vm.Name} was to stay down once it had failed; here it is tried again, under an alarm");
+                report.Changed(at, $"{vm.Name} was set to stay down after a failure; ActorHa retries it and raises an alarm");
                 break;
         }
     }

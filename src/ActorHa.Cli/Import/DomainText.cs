@@ -47,17 +47,18 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
         if (screen.Attribute("passwd") is not { } password)
         {
             // virsh leaves a password out where it was not asked for it.
-            const string hidden = "virsh dumpxml tells a password with --security-info alone";
+            const string hidden = "virsh dumpxml shows passwords only with --security-info";
             if (kind is "vnc" or "spice" && ListensTo(screen) is { } address)
-                report.Unsafe(screen.At(file), $"{vm}: no password for its {kind} screen, open to {address} ({hidden})");
+                report.Unsafe(screen.At(file), $"{vm}: no password for its {kind} console, open to {address} ({hidden})");
             return;
         }
         if (password.Value.Length == 0) return;
         if (password.Value.All(c => c == '*'))
-            report.Changed(password.At(file), $"{vm}: the password of its {kind} screen was hidden before it came here: it stays closed");
+            report.Changed(password.At(file),
+                $"{vm}: the password of its {kind} console was already masked in the input: the console stays closed");
         else
             Take(password, $"{kind}-password", password.Value,
-                $"the screen stays closed; {kind}_password in each host's qemu.conf opens it, with passwd taken out of the definition");
+                $"the console stays closed; {kind}_password in each host's qemu.conf opens it, if you remove passwd from the definition");
         password.Value = "";
     }
 
@@ -74,8 +75,8 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
     /// <summary>Without it the guest or QEMU gets something else: a person decides what.</summary>
     private string Replace(XElement element, string value)
     {
-        Take(element, "argument", value, $"{DraftPrinter.FillIn} stands in its place, in the definition");
-        report.Unsafe(element.At(file), $"{vm}: it does not start as before while {DraftPrinter.FillIn} stands in its definition");
+        Take(element, "argument", value, $"{DraftPrinter.FillIn} replaces it in the definition");
+        report.Unsafe(element.At(file), $"{vm}: it will not start correctly until you replace {DraftPrinter.FillIn} in its definition");
         return DraftPrinter.FillIn;
     }
 

@@ -25,12 +25,12 @@ internal sealed class DomainTies
         foreach (var device in devices.All("hostdev")) HostDevice(device);
         foreach (var card in devices.All("interface")) Interface(card);
         foreach (var folder in devices.All("filesystem"))
-            Danger(folder, $"its folder {SourceOf(folder)} is the host's own: each host needs it, with the same files");
+            Danger(folder, $"its folder {SourceOf(folder)} is local to the host: each host needs it, with the same files");
         foreach (var tpm in devices.All("tpm")) Tpm(tpm);
         foreach (var port in devices.All("serial").Concat(devices.All("parallel")).Where(p => p.Said("type") == "dev"))
             Bind(port, $"the port {SourceOf(port)} is passed through to it");
         foreach (var screen in devices.All("graphics").Where(g => g.Said("port") is { } p and not "-1" && g.Said("autoport") != "yes"))
-            Need($"the port {screen.Said("port")} free for its screen");
+            Need($"the port {screen.Said("port")} free for its console");
         foreach (var screen in devices.All("graphics")) Listens(screen, screen.Said("listen"));
         foreach (var listen in devices.All("graphics").SelectMany(g => g.All("listen"))) Listens(listen, listen.Said("address"));
         foreach (var device in devices?.Elements() ?? []) Other(device);
@@ -75,15 +75,15 @@ internal sealed class DomainTies
             if (SourceOf(below) is { } image) Local(below, "disk", image);
         var mayWrite = disk.One("readonly") is null && drive is "disk" or "lun";
         if (mayWrite && disk.One("driver").Said("cache") is not ("none" or "directsync"))
-            Danger(disk, $"{name} is opened without cache='none': the next host may read what it remembers instead of the disk");
+            Danger(disk, $"{name} is opened without cache='none': after a failover the new host may read stale cached data");
     }
 
     private void Local(XElement disk, string drive, string name)
     {
         if (drive is "cdrom" or "floppy")
-            Danger(disk, $"its {drive} {name} must lie on each host, else it does not start there: take it out (virsh change-media)");
+            Danger(disk, $"its {drive} {name} must exist on each host, or the VM cannot start there: eject it (virsh change-media)");
         else if (name.StartsWith(OwnImages, StringComparison.Ordinal))
-            Danger(disk, $"{name} lies where libvirt keeps a host's own images: without shared storage there it cannot move");
+            Danger(disk, $"{name} is in libvirt's local image directory: the VM cannot move unless that is shared storage");
         else if (DiskNames.IsNumberedByKernel(name))
             Danger(disk, $"{name} may be another disk on the next host, and after a reboot: give it {DiskNames.Lasting}");
         else Need($"{name} on shared storage");
@@ -119,7 +119,7 @@ internal sealed class DomainTies
                 Need($"the network card {source.Said("dev")}");
                 break;
         }
-        if (card.One("mac") is null) Danger(card, "a network card without <mac> has another address with each start");
+        if (card.One("mac") is null) Danger(card, "a network card without <mac> gets a new address at every start");
     }
 
     /// <summary>Devices of any kind that bind an address or open something of the host's.</summary>
@@ -139,7 +139,7 @@ internal sealed class DomainTies
         if (address is null or "" or "localhost") return;
         if (IPAddress.TryParse(address, out var ip) && IsOnEveryHost(ip)) return;
         if (said.Add($"listens on {address}"))
-            Danger(element, $"it listens on {address}, an address that one host alone has: it does not start on another. Use 127.0.0.1");
+            Danger(element, $"it listens on {address}, which only one host has: it cannot start on another. Use 127.0.0.1");
     }
 
     private static bool IsOnEveryHost(IPAddress ip) => IPAddress.IsLoopback(ip) || ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any);
@@ -150,16 +150,18 @@ internal sealed class DomainTies
             Need($"the secret {secret} for its TPM (virsh secret-define)");
         if (tpm.One("backend").Said("type") == "passthrough") Bind(tpm, "the host's TPM is passed through to it");
         else
-            Danger(tpm, "the memory of its TPM lies on the host alone: elsewhere its guest may ask for a recovery key");
+            Danger(tpm, "its TPM state is stored only on this host: elsewhere the guest may ask for a recovery key");
     }
 
     private void Firmware(XElement? os)
     {
         var isUefi = os.Said("firmware") == "efi" || os.One("loader").Said("type") == "pflash";
         if (isUefi && os.One("nvram") is null && os.One("loader").Said("stateless") != "yes")
-            Danger(os!, "its UEFI settings lie on the host alone: another host has new ones. <nvram> puts them on shared storage");
+            Danger(os!,
+                "its UEFI settings are stored only on this host and are reset on another. Use <nvram> to put them on shared storage");
         if (os.One("nvram") is { } nvram)
-            Danger(nvram, $"its UEFI settings lie in {nvram.Text() ?? SourceOf(nvram)}: another host has new ones, unless that is shared");
+            Danger(nvram,
+                $"its UEFI settings are in {nvram.Text() ?? SourceOf(nvram)}: they are reset on another host unless that file is shared");
         foreach (var part in os.All("loader").Concat(os.All("kernel")).Concat(os.All("initrd")))
             if (part.Text() is { } path) Need(path);
     }

@@ -28,11 +28,11 @@ internal sealed class DraftPrinter(string source)
     public string Print(Draft draft, bool vmsOnly)
     {
         Note($"Imported from {source}.");
-        Note($"{FillIn} stands where no source says what must be said; actorha config check FILE names each of these places.");
+        Note($"{FillIn} marks required values that the input did not contain; actorha config check FILE lists them.");
         Open("cluster");
         if (!vmsOnly) PrintSite(draft);
         Open("vms");
-        if (draft.Vms.Exists(v => v.MemoryMb is not null)) Note("memory: the guest's own, with what its process needs beside it.");
+        if (draft.Vms.Exists(v => v.MemoryMb is not null)) Note("memory: guest memory plus the overhead of its QEMU process.");
         foreach (var vm in draft.Vms)
         {
             if (vm != draft.Vms[0]) text.Append('\n');
@@ -46,11 +46,11 @@ internal sealed class DraftPrinter(string source)
 
     private void PrintSite(Draft draft)
     {
-        if (draft.Name is null) Note("Of the cluster: a to z, 0 to 9 and -.");
+        if (draft.Name is null) Note("Cluster name: a-z, 0-9 and -.");
         Set("name", draft.Name);
         text.Append('\n');
         Open("devices");
-        if (draft.Devices.Count == 0) Note("What cuts the power of a host, and says whether it is off: docs/fencing.md.");
+        if (draft.Devices.Count == 0) Note("Devices that power a host off and report its power state: docs/fencing.md.");
         foreach (var device in draft.Devices) PrintDevice(device);
         Close();
         text.Append('\n');
@@ -58,7 +58,7 @@ internal sealed class DraftPrinter(string source)
         text.Append('\n');
         if (draft.Hosts.Count <= 2)
         {
-            Note("A small machine outside of the hosts: when one of two is lost, the other one alone decides nothing.");
+            Note("A small separate machine that provides quorum when one of two hosts fails.");
             Line($"witnesses = [ {draft.WitnessName} ]");
             text.Append('\n');
         }
@@ -67,7 +67,7 @@ internal sealed class DraftPrinter(string source)
     private void PrintHosts(IReadOnlyList<HostDraft> hosts)
     {
         Open("hosts");
-        Note("memory: what virtual machines may use together. Leave some 2G of the machine's own to the host.");
+        Note("memory: the total available to VMs. Reserve about 2G for the host itself.");
         foreach (var host in hosts) PrintHost(host.Name, host.Fencing);
         foreach (var missing in Missing(hosts)) PrintHost(missing, []);
         Close();
@@ -88,9 +88,9 @@ internal sealed class DraftPrinter(string source)
         ];
         if (draft.Hosts.Count <= 2) members.Add(new(draft.WitnessName, null, IsWitness: true));
         text.Append('\n');
-        Note("Each member's own part: its addresses, certificates and passwords (docs/install.md).");
+        Note("Settings of each member: addresses, certificates and passwords (docs/install.md).");
         if (members.Find(m => m.Address is null) is { } unknown)
-            Note($"One word stands for one address, in all places: sed -i s/{unknown.AddressToFillIn}/192.0.2.1/g FILE fills it in.");
+            Note($"Each address has one placeholder: sed -i s/{unknown.AddressToFillIn}/192.0.2.1/g FILE fills it in.");
         Open("members");
         foreach (var member in members)
         {
@@ -133,7 +133,7 @@ internal sealed class DraftPrinter(string source)
         Set("memory", null);
         if (fencing.Count == 0)
         {
-            Note("How it is switched off, as [ { device = NAME, plug = 1 } ].");
+            Note("How to power it off, for example [ { device = NAME, plug = 1 } ].");
             Set("fencing", null);
         }
         else Line($"fencing = [ {string.Join(", ", fencing.Select(Level))} ]");

@@ -25,7 +25,7 @@ internal sealed class FailoverDomains
             }
             report.TakenOver(at, $"the failover domain {name}: {Say(domains[name])}");
             if (!Is(domain, "nofailback"))
-                report.Changed(at, $"{name}: what has left its first host does not come back by itself; actorha vm move VM brings it back");
+                report.Changed(at, $"{name}: VMs do not fail back automatically; use actorha vm move VM");
         }
     }
 
@@ -37,7 +37,7 @@ internal sealed class FailoverDomains
         var members = new List<(string Host, int Priority)>();
         foreach (var node in domain.All("failoverdomainnode"))
             if (node.Said("name") is not { } name || draft.FindHost(name) is not { } host)
-                report.LeftOut(node.At(file), $"{node.Said("name") ?? "a host without a name"}, which is no host of this cluster");
+                report.LeftOut(node.At(file), $"{node.Said("name") ?? "a host without a name"}, which is not a host of this cluster");
             else if (members.TrueForAll(m => m.Host != host.Name))
                 members.Add((host.Name, Numbers.Whole(node.Said("priority")) ?? NoPriority));
         // The lowest number goes first. Without "ordered" the numbers mean nothing there, and the order is as good as any.
@@ -49,8 +49,8 @@ internal sealed class FailoverDomains
 
     private static string Say(Placement placement)
     {
-        if (placement.Hosts is not { Count: > 0 } hosts) return placement.Hosts is null ? "no host that is left" : "any host";
-        return placement.Failover ? string.Join(", then ", hosts) : $"{hosts[0]} alone";
+        if (placement.Hosts is not { Count: > 0 } hosts) return placement.Hosts is null ? "no remaining host" : "any host";
+        return placement.Failover ? string.Join(", then ", hosts) : $"only {hosts[0]}";
     }
 
     private static bool Is(XElement domain, string attribute) => domain.Said(attribute) is "1" or "yes" or "true" or "on";

@@ -50,15 +50,15 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         var address = told.GetValueOrDefault("ip");
         var isAddress = IPAddress.TryParse(address, out var ip) && ip.ToString() == address;
         if (!isAddress)
-            device.Notes.Add($"address: an IP address; {address ?? "nothing"} stood there, and a name server may be lost with a host.");
+            device.Notes.Add($"address: an IP address; the input had {address ?? "nothing"}, but DNS may fail together with a host.");
         device.Keys.Add(("address", isAddress ? address : null));
         if (told.TryGetValue("ipport", out var port) && port != "161") device.Keys.Add(("port", port));
         var signed = told.GetValueOrDefault("snmp_version", "3") == "3" && told.ContainsKey("username");
         if (!signed)
         {
             report.Unsafe(at,
-                $"{device.Name} was asked by SNMP version 1 or 2c, whose answers prove nothing: it needs a user of version 3");
-            device.Notes.Add("user: one of SNMP version 3 with the right to switch blades, made in the chassis.");
+                $"{device.Name} used SNMP version 1 or 2c, whose answers are not authenticated: it needs an SNMPv3 user");
+            device.Notes.Add("user: an SNMPv3 user of the chassis that may power blades on and off.");
         }
         device.Keys.Add(("user", signed ? told["username"] : null));
         // What is not said is as Net-SNMP has it, by which the agent asks.
@@ -66,7 +66,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         var level = told.GetValueOrDefault("snmp_sec_level") ?? (told.ContainsKey("snmp_priv_passwd") ? "authPriv" : "noAuthNoPriv");
         var isPrivate = level == "authPriv";
         if (level == "noAuthNoPriv")
-            report.Changed(at, $"{device.Name}: level authNoPriv in place of {level}; what is not signed proves nothing");
+            report.Changed(at, $"{device.Name}: level authNoPriv in place of {level}; unsigned answers cannot be trusted");
         device.Keys.Add(("level", isPrivate ? level : "authNoPriv"));
         if (isPrivate) device.Keys.Add(("privacy", told.GetValueOrDefault("snmp_priv_prot", "DES").ToUpperInvariant()));
         Keep(device, "password", signed ? told.GetValueOrDefault("password") : null, at);
@@ -83,10 +83,10 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         var left = new List<string>();
         foreach (var (option, value) in told.OrderBy(o => o.Key, StringComparer.Ordinal))
         {
-            if (option.EndsWith("_script", StringComparison.Ordinal)) left.Add($"{option} (a password stands in a file here)");
+            if (option.EndsWith("_script", StringComparison.Ordinal)) left.Add($"{option} (ActorHa reads passwords from files)");
             else if (ReservedOptions.WhyNot(option) is { } why) left.Add($"{option} ({why})");
-            else if (!OptionName().IsMatch(option)) left.Add($"{option} (no option has such a name)");
-            else if (value.Length == 0) left.Add($"{option} (it says nothing)");
+            else if (!OptionName().IsMatch(option)) left.Add($"{option} (not a valid option name)");
+            else if (value.Length == 0) left.Add($"{option} (it is empty)");
             else if (IsSecret(option)) Keep(device, option, value, at);
             else device.Options.Add((option, value));
         }
@@ -98,7 +98,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         else
         {
             report.Unsafe(at, $"{device.Name}: {agent} {judgement.Why}, so its \"off\" proves nothing, and config check refuses it");
-            device.Notes.Add($"{agent} {judgement.Why}. Take another device, or trust its word: trust-off = yes.");
+            device.Notes.Add($"{agent} {judgement.Why}. Use another device, or accept the risk with trust-off = yes.");
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
         var name = MemberSettings.SecretName(device.Name, option);
         device.Secrets?.Add(option);
         device.SecretNames.Add(name);
-        if (value is null) report.Changed(at, $"no password for {option} of {device.Name} stands here: each member needs {name}-file");
+        if (value is null) report.Changed(at, $"the input has no password for {option} of {device.Name}: each member needs {name}-file");
         else report.Changed(at, $"{option} of {device.Name} is a secret, {secrets.Keep(name, value)}; each member needs it as {name}-file");
     }
 

@@ -52,7 +52,7 @@ internal sealed class ImportReport
 
     private static string WordOf(Fate fate) => fate switch
     {
-        Fate.TakenOver => "taken over",
+        Fate.TakenOver => "imported",
         Fate.Changed => "changed",
         Fate.LeftOut => "left out",
         _ => "unsafe",

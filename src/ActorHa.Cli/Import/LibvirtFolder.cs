@@ -22,7 +22,7 @@ internal static class LibvirtFolder
         // A name with a slash in it leads elsewhere.
         if (FolderOf(file) is not { } folder || Path.GetFileName(name) != name) return;
         if (Path.Exists(Path.Combine(folder, "autostart", $"{name}.xml")))
-            report.Changed(at, $"{vm}: ActorHa starts it, not libvirt at boot: its autostart is switched off");
+            report.Changed(at, $"{vm}: ActorHa starts it, not libvirt at boot: its autostart will be disabled");
         if (Path.Exists(Path.Combine(folder, "..", "..", "..", "var", "lib", "libvirt", "qemu", "save", $"{name}.save")))
             report.Unsafe(at,
                 $"{vm}: its memory was saved on this host and would be lost: start it once more, or virsh managedsave-remove {name}");

@@ -16,7 +16,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
     public void Read(SourceFile file)
     {
         var elements = XmlSource.Elements(file);
-        if (elements.Count == 0) throw Refusal.Of(file.Start, "no XML", Expected);
+        if (elements.Count == 0) throw Refusal.Of(file.Start, "text that is not XML", Expected);
         foreach (var element in elements)
         {
             if (element.Name.LocalName != "domain") throw XmlSource.Unexpected(file, element, Expected);
@@ -39,7 +39,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
             if (met[name].Uuid == uuid) report.LeftOut(at, $"{name}: this domain was read before, from {met[name].At}");
             else
                 report.Unsafe(at,
-                    $"{name}: left out, and another domain than that of {met[name].At}. A name means one on all hosts: "
+                    $"{name}: left out; it differs from the domain in {met[name].At}. Names must be unique across hosts: "
                     + $"before you apply, shut one of them down, virsh domrename {Typed(name)} NEW-NAME, and import both again");
             return;
         }
@@ -55,7 +55,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         else if (vm.Name != name)
             report.Unsafe(at,
                 $"the domain {name} is called {vm.Name} here. If it runs as {name} when you apply, it is started a second time: "
-                + $"shut it down before, virsh domrename {Typed(name)} {vm.Name}, and import it again");
+                + $"shut it down first, run virsh domrename {Typed(name)} {vm.Name}, and import it again");
         vm.Notes.Clear();
         var ties = new DomainTies(file, domain);
         if (ties.Needs.Count > 0) vm.Notes.Add($"Each of its hosts needs {string.Join(", ", ties.Needs)}.");
@@ -65,9 +65,9 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         Bind(vm, ties);
         if (domain.Attribute("id") is { } id)
             report.Changed(id.At(file),
-                $"{vm.Name}: this is how it runs now, with ports and addresses of this run; dumpxml --inactive writes its definition");
+                $"{vm.Name}: this is the live XML, with the ports and addresses of this run; use dumpxml --inactive");
         if (domain.One("uuid") is null)
-            report.Unsafe(at, $"{vm.Name}: without <uuid> it is another machine with each start, for its guest and for licences");
+            report.Unsafe(at, $"{vm.Name}: without <uuid>, the guest and its licences see a different machine at every start");
         LibvirtFolder.Look(file, name, vm.Name, at, report);
         Define(file, domain, vm);
     }
@@ -94,7 +94,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         vm.MemoryMb = read.MemoryMb;
         if (domain.One("maxMemory") is { } most)
             report.Changed(most.At(file),
-                $"{vm.Name}: planned with {Units.PrintMebibytes(read.MemoryMb)}, up to which it can be enlarged while it runs; "
-                + "where that is not done, memory = less leaves room for others");
+                $"{vm.Name}: planned with {Units.PrintMebibytes(read.MemoryMb)}, the most it can grow to while running; "
+                + "if you never enlarge it, set a lower memory to leave room for other VMs");
     }
 }

@@ -64,7 +64,7 @@ internal sealed partial class ProxmoxFiles
         if (VmFile().Match(name) is not { Success: true } file)
         {
             const string expected = "VMID.conf, as 101.conf, corosync.conf, or a .cfg of Proxmox VE";
-            throw Refusal.Of(path, $"the name {name}", expected, "the name is its number");
+            throw Refusal.Of(path, $"the name {name}", expected, "the file name is the VM ID");
         }
         Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
     }
@@ -85,7 +85,7 @@ internal sealed partial class ProxmoxFiles
         if (Vms.Count == before)
         {
             const string why = "without quorum, or with pve-cluster stopped, /etc/pve is empty";
-            throw Refusal.Of(path, "a folder without virtual machines", "/etc/pve, or one with files as 101.conf", why);
+            throw Refusal.Of(path, "a folder without virtual machines", "/etc/pve, or one with files such as 101.conf", why);
         }
     }
 

@@ -39,10 +39,10 @@ internal sealed class ProxmoxHa(ImportReport report)
     {
         if (!resources.TryGetValue(vmid, out var resource)) return;
         report.Unsafe(resource.At,
-            $"{vm.Name}: Proxmox VE's own high availability manages it, and two of them must not: ha-manager remove vm:{vmid}");
+            $"{vm.Name}: Proxmox VE's HA also manages it, and only one HA manager may: run ha-manager remove vm:{vmid}");
         if (resource.Keys.GetValueOrDefault("state") is ("stopped" or "disabled") and var state)
             report.Unsafe(resource.At,
-                $"{vm.Name} was kept off (state {state}), and ActorHa starts it: take it out of the configuration if it is to stay off");
+                $"{vm.Name} was kept off (state {state}), and ActorHa starts it: remove it from the configuration to keep it off");
         vm.MaxRestarts = Numbers.Whole(resource.Keys.GetValueOrDefault("max_restart"), 0, 1000) ?? vm.MaxRestarts;
         var place = rules.GetValueOrDefault(vmid) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
         if (place is null) return;
@@ -78,7 +78,7 @@ internal sealed class ProxmoxHa(ImportReport report)
             var parts = node.Split(':', 2);
             if (draft.FindHost(parts[0]) is not { } host)
             {
-                report.LeftOut(place.At, $"{parts[0]} in {place.Id}, which is no host that is known");
+                report.LeftOut(place.At, $"{parts[0]} in {place.Id}, which is not a known host");
                 continue;
             }
             if (hosts.Exists(m => m.Host == host.Name)) continue;

@@ -36,7 +36,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         foreach (var node in nodes.Distinct(StringComparer.Ordinal))
         {
             if (corosync is null || corosync.Find(node) is not null) AddHost(node, corosync?.Find(node));
-            else report.LeftOut(new(files.Corosync!, 1, 1), $"the node {node}, which is no member of the cluster any more");
+            else report.LeftOut(new(files.Corosync!, 1, 1), $"the node {node}, which is no longer a member of the cluster");
         }
         foreach (var vm in files.Vms) ReadVm(vm);
         foreach (var path in files.Containers) report.LeftOut(new(path, 1, 1), "a container: ActorHa runs virtual machines only");
@@ -60,15 +60,15 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         if (member?.Address is { } address)
         {
             host.Address = address;
-            report.TakenOver(at, $"the address {address} of {host.Name}: there the members hear each other, and find its etcd");
+            report.TakenOver(at, $"the address {address} of {host.Name}: used for its heartbeats and its etcd");
         }
         if (!host.Name.Equals(node, StringComparison.OrdinalIgnoreCase))
             report.Unsafe(
                 at,
-                $"the node {node} is called {host.Name}, and as that it starts no VM: members are named as their nodes. "
-                + $"Give the node a name that fits: {Names.Form}");
+                $"the node {node} is called {host.Name}, and cannot start VMs under that name: member and node names must match. "
+                + $"Rename the node: {Names.Form}");
         else if (isNew && host.Name != node)
-            report.Changed(at, $"the node {node} is the host {host.Name}: names here have small letters, and it is found by either");
+            report.Changed(at, $"the node {node} is the host {host.Name}: member names are lowercase, and both spellings match");
     }
 
     private void ReadVm(ProxmoxVmFile from)
@@ -90,9 +90,9 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         var vm = NewVm(from.Vmid, name);
         vm.Notes.Add($"{from.Vmid} in Proxmox VE, called {name ?? "nothing"} there.");
         if (name is not null && vm.Name != name)
-            report.Changed(config.AtOf("name"), $"{name} is called {vm.Name}; Proxmox VE goes on calling it {name}");
+            report.Changed(config.AtOf("name"), $"{name} is called {vm.Name}; Proxmox VE still calls it {name}");
         report.TakenOver(file.Start,
-            $"the virtual machine {vm.Name}, {from.Vmid} in Proxmox VE{(home is null ? "" : $", at home on {home}")}");
+            $"the virtual machine {vm.Name}, {from.Vmid} in Proxmox VE{(home is null ? "" : $", preferred host {home}")}");
         if (home is not null && vm.Placement == Placement.Anywhere)
             vm.Placement = Placement.Rather([home], draft);
         ReadMemory(config, vm);
@@ -144,8 +144,8 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     private void ReadStart(ProxmoxConfig config, VmDraft vm)
     {
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
-            ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is 0 while it has it, and 1 again afterwards"
-            : $"{vm.Name} was not started with its host; here it is started if it is off, unless actorha vm stop {vm.Name} is given");
+            ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
+            : $"{vm.Name} was not started with its host; ActorHa will start it unless you run actorha vm stop {vm.Name}");
         if (config["startup"] is not { } startup) return;
         var (first, others) = ProxmoxConfig.Parts(startup);
         if (Numbers.Whole(first.Length > 0 ? first : others.GetValueOrDefault("order")) is { } order)
@@ -165,10 +165,11 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
                 $"{vm.Name}: its memory was saved, and is lost when ActorHa starts it: qm start {vmid} before you apply");
         else if (config["lock"] is { } held)
             report.Unsafe(config.AtOf("lock"),
-                $"{vm.Name} is locked ({held}): nothing starts it until that has ended, or qm unlock {vmid}");
-        if (config.Pending is { } pending) report.Changed(pending, $"{vm.Name}: changes wait for its next start, wherever that is");
+                $"{vm.Name} is locked ({held}): it cannot start until the lock is released, or you run qm unlock {vmid}");
+        if (config.Pending is { } pending)
+            report.Changed(pending, $"{vm.Name}: pending changes take effect at its next start, on any host");
         if (config["protection"] is "1")
-            report.LeftOut(config.AtOf("protection"), $"protection of {vm.Name}: Proxmox VE goes on keeping it from being deleted");
+            report.LeftOut(config.AtOf("protection"), $"protection of {vm.Name}: Proxmox VE still protects it from deletion");
         if (config["cipassword"] is not null)
             report.LeftOut(config.AtOf("cipassword"),
                 $"the cloud-init password of {vm.Name}: it stays in Proxmox VE, and nothing here needs it");

@@ -52,22 +52,22 @@ internal sealed class ProxmoxTies
         {
             case true:
                 if (storages.NodesOf(storage) is { Count: > 0 } nodes && LackIt(nodes) is { Length: > 0 } without)
-                    Dangers.Add((at, $"{key} lies on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
+                    Dangers.Add((at, $"{key} is on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
                 if (others.GetValueOrDefault("cache") is "writeback" or "unsafe" or "writethrough")
-                    Dangers.Add((at, $"{key} has cache={others["cache"]}: the next host may read what it remembers instead of the disk"));
+                    Dangers.Add((at, $"{key} has cache={others["cache"]}: after a failover the new host may read stale cached data"));
                 return;
             case false when isMedium:
                 var drive = key.Split(' ')[^1];
-                Dangers.Add((at, $"{key} holds {volume}, so one host alone starts it: qm set {vmid} --{drive} none,media=cdrom"));
+                Dangers.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {vmid} --{drive} none,media=cdrom"));
                 return;
             case false:
-                Bind(at, $"{key} lies on {storage}, which one host has alone");
+                Bind(at, $"{key} is on {storage}, which is local to one host");
                 return;
             case null when storages.IsGiven:
-                Dangers.Add((at, $"{key} lies on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
+                Dangers.Add((at, $"{key} is on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
                 return;
             default:
-                Dangers.Add((at, $"{key} lies on {storage}: whether each host sees that, storage.cfg says, which was not given"));
+                Dangers.Add((at, $"{key} is on {storage}: without storage.cfg it is unknown whether that is shared"));
                 return;
         }
     }
@@ -84,7 +84,8 @@ internal sealed class ProxmoxTies
     {
         var target = job.Keys.GetValueOrDefault("target", "another node");
         Dangers.Add((job.At,
-            $"the replication job {job.Id} copies its disks to {target}. The job goes on, but ActorHa never starts the VM from a replica, "
+            $"the replication job {job.Id} copies its disks to {target}. The job keeps running, "
+            + "but ActorHa never starts the VM from a replica, "
             + "which lacks the newest writes: it is neither moved nor failed over until its disks are on shared storage"));
     }
 

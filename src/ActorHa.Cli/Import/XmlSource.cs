@@ -56,9 +56,9 @@ internal static partial class XmlSource
     public static XElement Root(SourceFile file, string name, string what)
     {
         var elements = Elements(file);
-        if (elements.Count == 0) throw Refusal.Of(file.Start, "no XML", what);
+        if (elements.Count == 0) throw Refusal.Of(file.Start, "text that is not XML", what);
         if (elements[0].Name.LocalName != name) throw Unexpected(file, elements[0], what);
-        if (elements.Count > 1) throw Refusal.Of(elements[1].At(file), "something behind its end", what);
+        if (elements.Count > 1) throw Refusal.Of(elements[1].At(file), "content after the root element", what);
         return elements[0];
     }
 
@@ -110,7 +110,7 @@ internal static partial class XmlSource
         var line = text.Split('\n', at.Line + 1).ElementAtOrDefault(at.Line - 1) ?? "";
         if (line.Contains("<!DOCTYPE", StringComparison.OrdinalIgnoreCase))
             return Refusal.Of(at, "a document type (<!DOCTYPE)", "none",
-                "it can make a short file endless, and read other files; no program of clusters writes one");
+                "it can expand without limit and read other files; cluster software does not write one");
         return Refusal.Of(at, $"XML that cannot be read: {Plainly(e)}", "well-formed XML");
     }
 

@@ -8,7 +8,7 @@ internal static class HookView
 {
     public static void Print(Terminal terminal, IEnumerable<MemberWordDto> hosts)
     {
-        var table = StatusView.NewTable("HOST", "HYPERVISOR", "ASKS", "VMS", "LIST", "WHY");
+        var table = StatusView.NewTable("HOST", "HYPERVISOR", "ACTIVE", "VMS", "LIST", "REASON");
         foreach (var host in hosts)
             foreach (var row in Rows(host)) table.AddRow([StatusView.Cell(host.Name), .. row]);
         terminal.Canvas().Write(table);
@@ -19,7 +19,7 @@ internal static class HookView
         var none = StatusView.Cell("-");
         if (host.Word?.Hooks is not { } hooks)
         {
-            var why = host.Word is null ? $"no word: {host.WhyNot}" : $"version {host.Word.Version} knows no hooks";
+            var why = host.Word is null ? $"no response: {host.WhyNot}" : $"version {host.Word.Version} does not support hooks";
             return [[none, none, none, none, StatusView.Wrapping(why)]];
         }
 

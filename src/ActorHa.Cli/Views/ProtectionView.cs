@@ -15,7 +15,10 @@ internal static class ProtectionView
             Line(terminal, $"{host.Name}: {(p is { Ready: true } ? "protected" : "NOT PROTECTED")}");
             Line(terminal, $"  because       {p?.Detail ?? "fencing was never checked"}");
             Line(terminal, $"  checked       {Checked(p)}");
-            Line(terminal, $"  switched off  {(p?.Switched is { } at ? $"{Ages.Of(now - at)} ago, proven" : "never by this cluster, as far as is known here: only a drill shows that its device may switch")}");
+            var poweredOff = p?.Switched is { } at
+                ? $"{Ages.Of(now - at)} ago, proven"
+                : "never, as far as this member knows: run a drill to test the fence device";
+            Line(terminal, $"  powered off   {poweredOff}");
             Line(terminal, $"  drill         {p?.Drill ?? $"none yet: actorha fence drill {host.Name}"}");
             foreach (var (member, check) in p?.Checks ?? new Dictionary<string, FenceCheckDto>())
             {
@@ -23,7 +26,8 @@ internal static class ProtectionView
                 Line(terminal, $"  {member,-12}  {found} {Age(check.AgeMs)}: {check.Detail}");
             }
         }
-        foreach (var silent in site?.Members.Where(m => m.Word is null) ?? []) Line(terminal, $"no word of {silent.Name}: {silent.WhyNot}");
+        foreach (var silent in site?.Members.Where(m => m.Word is null) ?? [])
+            Line(terminal, $"no response from {silent.Name}: {silent.WhyNot}");
     }
 
     private static string Checked(ProtectionDto? p)
@@ -31,7 +35,7 @@ internal static class ProtectionView
         // No host looks at its own plug: what the others have found stands below.
         if (p is { AgeMs: null, Checks.Count: > 0 }) return "by the others, not from here";
         var answers = p?.RoundTripMs is { } ms ? $", the device answers in {ms} ms" : "";
-        return $"{Age(p?.AgeMs)}, last found well {Age(p?.ProvenAgeMs)}{answers}";
+        return $"{Age(p?.AgeMs)}, last passed {Age(p?.ProvenAgeMs)}{answers}";
     }
 
     private static string Age(long? ms) => ms is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "never";

@@ -35,7 +35,7 @@ internal static class StatusView
     {
         if (status.Refusals.Count == 0) return;
         canvas.WriteLine();
-        Line(canvas, "NOT DONE, AND WHY", Head);
+        Line(canvas, "BLOCKED ACTIONS", Head);
         foreach (var refusal in status.Refusals) Line(canvas, $"{refusal.Subject}: {refusal.Because}", Style.Plain);
     }
 
@@ -44,12 +44,12 @@ internal static class StatusView
     {
         if (alarms.Count == 0) return;
         canvas.WriteLine();
-        Line(canvas, $"actorha alarm {(alarms.Count == 1 ? alarms[0] : "NAME")}: what it means, and the way out", Head);
+        Line(canvas, $"actorha alarm {(alarms.Count == 1 ? alarms[0] : "NAME")}: shows the cause and how to fix it", Head);
     }
 
     private static void Members(IAnsiConsole canvas, StatusDto status, DateTimeOffset now)
     {
-        var table = NewTable("MEMBER", "ROLE", "VERDICT", "BEAT", "BOOT", "OPEN", "MEMORY", "FENCING");
+        var table = NewTable("MEMBER", "ROLE", "STATE", "HEARD", "BOOT", "ADMISSION", "MEMORY", "FENCING");
         foreach (var m in status.Members)
             table.AddRow(
                 Cell(m.Name),
@@ -75,7 +75,7 @@ internal static class StatusView
             Line(canvas, $"{m.Name} is in standby, set by {m.Standby}: {(left.Count > 0 ? $"still there: {string.Join(", ", left)}" : "no VM is left there")}", Odd);
         }
         foreach (var m in status.Members.Where(m => m.Fences > 0))
-            Line(canvas, $"{m.Name} was fenced {m.Fences} time{(m.Fences == 1 ? "" : "s")} lately", Odd);
+            Line(canvas, $"{m.Name} was fenced {m.Fences} time{(m.Fences == 1 ? "" : "s")} recently", Odd);
     }
 
     private static string Say(FenceRequestDto request, DateTimeOffset now)
@@ -102,7 +102,7 @@ internal static class StatusView
             Line(canvas, "no virtual machines", Style.Plain);
             return;
         }
-        var table = NewTable("VM", "STATE", "HOST", "FOR", "MEMORY", "PRIO", "WHY");
+        var table = NewTable("VM", "STATE", "HOST", "FOR", "MEMORY", "PRIO", "REASON");
         foreach (var v in status.Vms)
             table.AddRow(
                 Cell(v.Name),
@@ -131,7 +131,7 @@ internal static class StatusView
 
     private static string Why(VmDto v)
     {
-        string[] parts = [v.Wanted || v.State == VmState.Stopped ? "" : "not wanted", v.Failover ? "" : "no failover", v.Reason];
+        string[] parts = [v.Wanted || v.State == VmState.Stopped ? "" : "stop requested", v.Failover ? "" : "no failover", v.Reason];
         return string.Join("; ", parts.Where(p => p.Length > 0));
     }
 

@@ -15,7 +15,7 @@ internal static class WordsView
     /// <param name="now">The clock of people.</param>
     public static void Print(IAnsiConsole canvas, SiteDto site, IReadOnlyList<MemberDto> seen, DateTimeOffset now)
     {
-        var table = StatusView.NewTable("MEMBER", "AGENT", "RUNS", "HEARS", "ETCD SYNCS", "CERT", "SEES RUNNING");
+        var table = StatusView.NewTable("MEMBER", "AGENT", "UPTIME", "HEARS", "ETCD SYNCS", "CERT", "RUNNING VMS");
         foreach (var member in site.Members)
         {
             var row = member.Word is { } word ? Row(site, member, word, now) : Silent(member, seen);
@@ -42,7 +42,7 @@ internal static class WordsView
     private static Text Etcd(StoreDto? etcd)
     {
         if (etcd is null) return StatusView.Cell("no answer", StatusView.Bad);
-        return Sync(etcd.SyncMs, etcd.Leads ? ", leads" : "");
+        return Sync(etcd.SyncMs, etcd.Leads ? ", leader" : "");
     }
 
     private static Text Sync(double ms, string more) =>
@@ -55,6 +55,6 @@ internal static class WordsView
         yield return StatusView.Cell("-");
         yield return seen.FirstOrDefault(m => m.Name == member.Name)?.SyncMs is { } ms ? Sync(ms, "") : StatusView.Cell("-");
         yield return StatusView.Cell("-");
-        yield return StatusView.Wrapping($"no word: {member.WhyNot}");
+        yield return StatusView.Wrapping($"no response: {member.WhyNot}");
     }
 }

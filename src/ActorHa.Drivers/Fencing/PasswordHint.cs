@@ -10,6 +10,6 @@ internal sealed class PasswordHint(IEnumerable<string?> passwords)
 
     /// <summary>The check, with the hint where the password may be why it has failed.</summary>
     public ProtectionCheck AddTo(ProtectionCheck check) => _oddity is not null && check is { Ready: false, Wrong: false }
-        ? check with { Detail = $"{check.Detail} (look at the password: {_oddity})" }
+        ? check with { Detail = $"{check.Detail} (check the password: {_oddity})" }
         : check;
 }

@@ -34,7 +34,7 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
     internal async Task<StartAnswer> RunAsync(StartOrder order, Func<string?> call, CancellationToken mayGoOn)
     {
         if (IsOpen(order.Vm)) return No(order, "an earlier start has not ended yet");
-        if (mayGoOn.IsCancellationRequested) return No(order, "the start was called off");
+        if (mayGoOn.IsCancellationRequested) return No(order, "the start was cancelled");
         var asked = Stopwatch.GetTimestamp();
         var answer = Task.Factory.StartNew(call, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _calls[order.Vm] = answer;
@@ -43,25 +43,25 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
         var vm = await processes.FindAsync(order.Vm, CancellationToken.None);
         if (trouble is null)
         {
-            if (vm is null) return No(order, "it was started, and its process is not there");
+            if (vm is null) return No(order, "it was started, but its process was not found");
             if (vm.Process.Epoch == order.Epoch)
             {
                 var took = Stopwatch.GetElapsedTime(asked).TotalMilliseconds;
                 return new StartAnswer(order.Vm, order.Epoch, true, vm.Process.Pid, $"started after {took:0} ms");
             }
-            trouble = $"pid {vm.Process.Pid} is not of this start";
+            trouble = $"pid {vm.Process.Pid} does not belong to this start";
         }
 
         // Half a start is none: whoever tries again, here or elsewhere, must find nothing.
         if (vm is null) return No(order, trouble);
-        return No(order, await processes.KillAsync(vm) ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} does not die");
+        return No(order, await processes.KillAsync(vm) ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} cannot be killed");
     }
 
     private string? Trouble(Task<string?> answer, CancellationToken mayGoOn)
     {
         if (answer.IsCompletedSuccessfully) return answer.Result;
         if (answer.IsFaulted) return answer.Exception.InnerException!.Message;
-        return mayGoOn.IsCancellationRequested ? "the start was called off" : $"no answer within {patience.TotalSeconds:0.#} s";
+        return mayGoOn.IsCancellationRequested ? "the start was cancelled" : $"no answer within {patience.TotalSeconds:0.#} s";
     }
 
     private static StartAnswer No(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);

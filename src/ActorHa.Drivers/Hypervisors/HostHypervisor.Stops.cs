@@ -31,7 +31,8 @@ public sealed partial class HostHypervisor
         }, cancel);
     }
 
-    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried, CancellationToken cancel)
+    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,
+        CancellationToken cancel)
     {
         var story = new List<string>();
         var stuck = new List<string>();
@@ -45,7 +46,7 @@ public sealed partial class HostHypervisor
             {
                 var how = await EndAsync(watched, grace, queue, hurried, cancel);
                 if (how is not null) story.Add($"pid {watched.Process.Pid} {how}");
-                else stuck.Add($"pid {watched.Process.Pid} was killed and does not end: {State(watched.Process.Pid)}");
+                else stuck.Add($"pid {watched.Process.Pid} was killed but has not exited: {State(watched.Process.Pid)}");
             }
 
             found = await SearchAsync(cancel);
@@ -59,7 +60,8 @@ public sealed partial class HostHypervisor
             return new StopAnswer(vm, false, $"gone, but the files that pid {string.Join(", ", unlisted)} held open could not be listed");
         try
         {
-            if (await queue.FlushAsync().WaitAsync(_options.KillPatience, cancel) is { } trouble) return new StopAnswer(vm, false, $"gone, but {trouble}");
+            if (await queue.FlushAsync().WaitAsync(_options.KillPatience, cancel) is { } trouble)
+                return new StopAnswer(vm, false, $"gone, but {trouble}");
         }
         catch (TimeoutException)
         {
@@ -74,7 +76,8 @@ public sealed partial class HostHypervisor
     private List<WatchedVm> Alive(VmName vm) => [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted)];
 
     /// <summary>Ends one process; how, or null where it does not end.</summary>
-    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried, CancellationToken cancel)
+    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,
+        CancellationToken cancel)
     {
         queue.Learn(watched.Process.Images);
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
@@ -124,7 +127,8 @@ public sealed partial class HostHypervisor
     {
         try
         {
-            return File.ReadLines($"/proc/{pid}/status").FirstOrDefault(l => l.StartsWith("State:", StringComparison.Ordinal)) ?? "state unknown";
+            return File.ReadLines($"/proc/{pid}/status").FirstOrDefault(l => l.StartsWith("State:", StringComparison.Ordinal))
+                ?? "state unknown";
         }
         catch (IOException)
         {

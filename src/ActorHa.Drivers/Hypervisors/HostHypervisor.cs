@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
 /// The VMs of this host, whichever hypervisor makes them: each is a QEMU process. The process table shows them, the kernel's pidfds tell
-/// their ends and kill them; each hypervisor adds its hands (<see cref="IHypervisorBackend"/>). Nothing of what it knows must be kept: another
+/// their ends and kill them; each hypervisor adds an <see cref="IHypervisorBackend"/>. Nothing of what it knows must be kept: another
 /// agent's life finds the same processes, with their epochs, in the process table.
 /// </summary>
 /// <remarks>
@@ -146,7 +146,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         using var orClosed = CancellationTokenSource.CreateLinkedTokenSource(cancel, _closed);
         return await QueueOf(order.Vm).StartAsync(
             mayGoOn => StartAsync(order, backend, mayGoOn),
-            () => No(order, "a stop was given after this start"),
+            () => No(order, "a stop was requested after this start"),
             orClosed.Token);
     }
 
@@ -155,13 +155,13 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         try
         {
             if ((await SearchAsync(mayGoOn)).Find(p => p.Is(order.Vm)) is { } leftover)
-                return No(order, $"{order.Vm} runs already: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
+                return No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
             QueueOf(order.Vm).ForgetEnds();
             return await backend.StartAsync(order, mayGoOn);
         }
         catch (OperationCanceledException)
         {
-            return No(order, "the start was called off");
+            return No(order, "the start was cancelled");
         }
         catch (Exception e) when (e is Win32Exception or FormatException or IOException or UnauthorizedAccessException)
         {

@@ -5,8 +5,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
-/// What one hypervisor adds to the eyes of <see cref="HostHypervisor"/>: how its VMs are started, asked to shut down, and what it
-/// still holds of them afterwards. That a process is there or has ended, that it is killed and its disks are flushed, is the eyes' own
+/// What one hypervisor adds to <see cref="HostHypervisor"/>: how its VMs are started, asked to shut down, and what it
+/// still holds of them afterwards. That a process is there or has ended, that it is killed and its disks are flushed, is the monitor's
 /// business: it needs no daemon that may hang.
 /// </summary>
 /// <remarks>
@@ -52,7 +52,7 @@ internal interface IHypervisorBackend : IAsyncDisposable
     /// <exception cref="IOException">It did not start; the message says why. So for the other exceptions of files and programs.</exception>
     Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn);
 
-    /// <summary>Presses the guest's power button, no more: the eyes see the end. False where nobody can press it: it is killed.</summary>
+    /// <summary>Presses the guest's power button, without waiting for its exit. False if that fails: the VM is then killed.</summary>
     Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel);
 
     /// <summary>Why a process has ended, in QEMU's words (<c>guest-shutdown</c>), where the hypervisor was told; soon, or null.</summary>
@@ -96,7 +96,7 @@ internal interface IHypervisorBackend : IAsyncDisposable
     }
 }
 
-/// <summary>What hands may ask of the eyes.</summary>
+/// <summary>What a backend may ask of the process monitor.</summary>
 internal interface IVmProcessMonitor
 {
     /// <summary>

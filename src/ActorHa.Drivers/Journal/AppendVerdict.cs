@@ -27,7 +27,7 @@ internal static class AppendVerdict
         if (ours) return new AppendCommitted();
         // Entries are removed only when they fold into a snapshot: whether this one was ours cannot be read here any more.
         if (stored is null && reached)
-            return new AppendUnknown($"entry {next.Index} is folded away, head is {head}: read the journal anew");
+            return new AppendUnknown($"entry {next.Index} is no longer in the store, head is {head}: read the journal again");
         return new AppendConflict(head);
     }
 

@@ -35,7 +35,7 @@ public sealed class HookCommandTests : IDisposable
         host.Write("run/virtqemud.pid", "4712");
         host.Write("proc/4712/comm", "somebody\n");
         var on = await RunAsync("hook", "on");
-        Assert.Equal((0, $"libvirt asks {host.At("etc/libvirt/hooks/qemu.d/actorha")}\n", ""), on);
+        Assert.Equal((0, $"libvirt now calls {host.At("etc/libvirt/hooks/qemu.d/actorha")}\n", ""), on);
         Assert.Equal(["kill -HUP 4711"], programs);
         var hook = host.At("etc/libvirt/hooks/qemu.d/actorha");
         Assert.Contains($"list='{host.List.Replace("'", "'\\''")}'", await File.ReadAllTextAsync(hook), StringComparison.Ordinal);
@@ -48,7 +48,7 @@ public sealed class HookCommandTests : IDisposable
         Assert.False(File.Exists(hook));
         Assert.Equal("theirs", await File.ReadAllTextAsync(host.At("etc/libvirt/hooks/qemu")));
         Assert.Equal("theirs, too", await File.ReadAllTextAsync(host.At("etc/libvirt/hooks/qemu.d/gpu")));
-        Assert.Equal((0, "libvirt has no hook of ours\n", ""), await RunAsync(away: true, "hook", "off"));
+        Assert.Equal((0, "libvirt has no ActorHa hook\n", ""), await RunAsync(away: true, "hook", "off"));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class HookCommandTests : IDisposable
         host.Write("etc/libvirt/hooks/qemu.d/actorha", "theirs");
         var (code, _, error) = await RunAsync("hook", "on");
         Assert.Equal(ExitCodes.Refused, code);
-        Assert.Contains("is another program", error, StringComparison.Ordinal);
+        Assert.Contains("is not ActorHa's hook", error, StringComparison.Ordinal);
         Assert.Equal(0, (await RunAsync("hook", "off")).Code);
         Assert.Equal("theirs", await File.ReadAllTextAsync(host.At("etc/libvirt/hooks/qemu.d/actorha")));
     }
@@ -86,7 +86,7 @@ public sealed class HookCommandTests : IDisposable
         var (code, said, _) = await RunAsync("hook", "on");
         Assert.Equal(0, code);
         Assert.Equal($"""
-            {file} is there
+            {file} is installed
             VMs are made to ask it when rainbowdash has it, too: actorha hook on, there
 
             """.ReplaceLineEndings("\n"), said);
@@ -95,13 +95,13 @@ public sealed class HookCommandTests : IDisposable
 
         other = new HookDto("proxmox", true, false, 1, "");
         (code, said, _) = await RunAsync("hook", "on");
-        Assert.Equal((0, $"{file} is there\nVM 101 asks {file}\nVM 102 asks {file}\n"), (code, said));
+        Assert.Equal((0, $"{file} is installed\nVM 101 asks {file}\nVM 102 asks {file}\n"), (code, said));
         const string ours = "--hookscript local:snippets/actorha-hook";
         Assert.Equal([$"qm set 101 {ours}", $"qm set 102 {ours}"], programs);
         var earlier = await File.ReadAllTextAsync(host.At("etc/pve/actorha/hookscripts/102"));
         Assert.Equal($"local:snippets/gpu.pl\n{host.At("var/lib/vz/snippets/gpu.pl")}\n", earlier);
         programs.Clear();
-        Assert.Equal((0, $"{file} is there\n", ""), await RunAsync("hook", "on"));
+        Assert.Equal((0, $"{file} is installed\n", ""), await RunAsync("hook", "on"));
         Assert.Empty(programs);
     }
 
@@ -146,13 +146,13 @@ public sealed class HookCommandTests : IDisposable
     public async Task The_file_stays_for_snapshots_and_backups_that_name_it()
     {
         Proxmox();
-        Assert.Equal((0, "Proxmox VE has no hook of ours\n", ""), await RunAsync(away: true, "hook", "off"));
+        Assert.Equal((0, "Proxmox VE has no ActorHa hook\n", ""), await RunAsync(away: true, "hook", "off"));
         other = new HookDto("proxmox", true, true, 1, "");
         await RunAsync("hook", "on");
         var (code, said, _) = await RunAsync(away: true, "hook", "off");
         Assert.Equal(0, code);
         var file = host.At("var/lib/vz/snippets/actorha-hook");
-        Assert.Contains($"{file} lets every start pass; it stays", said, StringComparison.Ordinal);
+        Assert.Contains($"{file} now allows every start; it is kept", said, StringComparison.Ordinal);
         Assert.Null(HookScript.ListOf(await File.ReadAllTextAsync(file)));
     }
 
@@ -177,7 +177,7 @@ public sealed class HookCommandTests : IDisposable
         host.Write("etc/pve/storage.cfg", "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n");
         var (code, _, error) = await RunAsync("hook", "on");
         Assert.Equal(ExitCodes.Refused, code);
-        Assert.Equal("actorha: no storage that every host has takes scripts: pvesm set local --content iso,backup,snippets\n", error);
+        Assert.Equal("actorha: no storage on all hosts allows snippets: run pvesm set local --content iso,backup,snippets\n", error);
     }
 
     [Fact]
@@ -189,9 +189,9 @@ public sealed class HookCommandTests : IDisposable
         var (code, said, _) = await RunAsync("hook", "status");
         Assert.Equal(ExitCodes.NotWell, code);
         Assert.Equal("""
-            HOST         HYPERVISOR  ASKS  VMS  LIST   WHY
-            applejack    libvirt     yes   2    fresh
-            rainbowdash  libvirt     NO    2    fresh  no hook: actorha hook on
+            HOST         HYPERVISOR  ACTIVE  VMS  LIST   REASON
+            applejack    libvirt     yes     2    fresh
+            rainbowdash  libvirt     NO      2    fresh  no hook: actorha hook on
             """.ReplaceLineEndings("\n"), string.Join('\n', said.TrimEnd().Split('\n').Select(l => l.TrimEnd())));
         other = own[0];
         Assert.Equal(0, (await RunAsync("hook", "status")).Code);

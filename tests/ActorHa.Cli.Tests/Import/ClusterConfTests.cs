@@ -37,7 +37,7 @@ public sealed class ClusterConfTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Equal("""
             # Imported from a cluster.conf.
-            # FILL_IN stands where no source says what must be said; actorha config check FILE names each of these places.
+            # FILL_IN marks required values that the input did not contain; actorha config check FILE lists them.
             cluster {
               name = harmony
 
@@ -52,7 +52,7 @@ public sealed class ClusterConfTests : IDisposable
               }
 
               hosts {
-                # memory: what virtual machines may use together. Leave some 2G of the machine's own to the host.
+                # memory: the total available to VMs. Reserve about 2G for the host itself.
                 celestia {
                   memory = FILL_IN
                   fencing = [ { device = chassis, plug = 1 } ]
@@ -63,15 +63,15 @@ public sealed class ClusterConfTests : IDisposable
                 }
               }
 
-              # A small machine outside of the hosts: when one of two is lost, the other one alone decides nothing.
+              # A small separate machine that provides quorum when one of two hosts fails.
               witnesses = [ witness ]
 
               vms {
               }
             }
 
-            # Each member's own part: its addresses, certificates and passwords (docs/install.md).
-            # One word stands for one address, in all places: sed -i s/FILL_IN_CELESTIA_ADDRESS/192.0.2.1/g FILE fills it in.
+            # Settings of each member: addresses, certificates and passwords (docs/install.md).
+            # Each address has one placeholder: sed -i s/FILL_IN_CELESTIA_ADDRESS/192.0.2.1/g FILE fills it in.
             members {
               celestia {
                 name = celestia
@@ -139,9 +139,9 @@ public sealed class ClusterConfTests : IDisposable
             DIR/cluster.conf:9: taken over: the host celestia, fenced by chassis 1
             DIR/cluster.conf:12: taken over: the host luna, fenced by chassis 2
             DIR/cluster.conf:5: changed: password of chassis is a secret, left out: --secrets DIR would keep it in a file of its own; each member needs it as chassis-password-file
-            DIR/cluster.conf:3: left out: <cman>: heartbeats, keys and votes are each member's own part
-            DIR/cluster.conf:9: left out: the address of celestia: no source says it, and the members' part has FILL_IN there
-            DIR/cluster.conf:12: left out: the address of luna: no source says it, and the members' part has FILL_IN there
+            DIR/cluster.conf:3: left out: <cman>: heartbeats, keys and votes are set in the member settings
+            DIR/cluster.conf:9: left out: the address of celestia: not found in the input, so the members section has FILL_IN there
+            DIR/cluster.conf:12: left out: the address of luna: not found in the input, so the members section has FILL_IN there
             actorha: 4 taken over, 1 changed, 3 left out, 0 unsafe; to be filled in (FILL_IN): 5
 
             """.ReplaceLineEndings("\n"), error);
@@ -157,7 +157,7 @@ public sealed class ClusterConfTests : IDisposable
         Assert.Equal(ExitCodes.Bad, code);
         foreach (var key in new[] { "cluster.hosts.celestia.memory", "cluster.hosts.luna.memory" })
             Assert.Contains($"{key}: found FILL_IN, ", error, StringComparison.Ordinal);
-        Assert.Matches("found \"FILL_IN_WITNESS_ADDRESS:7411\", .* \\(it stands in more places: fill in all of them\\)", error);
+        Assert.Matches("found \"FILL_IN_WITNESS_ADDRESS:7411\", .* \\(it appears in several places: fill in all of them\\)", error);
     }
 
     /// <summary>As editors of other systems save it, with what people write into it.</summary>
@@ -199,11 +199,11 @@ public sealed class ClusterConfTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "1:1: found no XML, expected <cluster> of a cluster.conf")]
+    [InlineData("", "1:1: found text that is not XML, expected <cluster> of a cluster.conf")]
     [InlineData("hello", "1:1: found text, expected XML, which begins with <")]
     [InlineData("<domain/>", "1:2: found <domain>, expected <cluster> of a cluster.conf")]
     [InlineData("<cluster name='a'/>", "1:2: found no <clusternode>, expected the hosts of the cluster in <clusternodes>")]
-    [InlineData("<cluster/>\n<cluster/>", "2:2: found something behind its end, expected <cluster> of a cluster.conf")]
+    [InlineData("<cluster/>\n<cluster/>", "2:2: found content after the root element, expected <cluster> of a cluster.conf")]
     [InlineData(
         "<cluster>\n<a></cluster>",
         "2:6: found XML that cannot be read: The 'a' start tag on line 2 position 2 does not match the end tag of 'cluster', "
@@ -293,18 +293,18 @@ public sealed class ClusterConfTests : IDisposable
         var unquoted = (text + error).Replace("\"", "", StringComparison.Ordinal).Replace("\\", "", StringComparison.Ordinal);
         Assert.DoesNotContain("sunset", unquoted, StringComparison.Ordinal);
         Assert.Contains(
-            "changed: two_node: there both halves of a split cluster went on; here a witness decides between them",
+            "changed: two_node: it let both halves of a split cluster continue; ActorHa uses a witness to break the tie",
             error,
             StringComparison.Ordinal);
-        Assert.Contains("left out: of ipmi-node1: delay (who fences is decided before", error, StringComparison.Ordinal);
+        Assert.Contains("left out: of ipmi-node1: delay (the journal already decides who fences", error, StringComparison.Ordinal);
         Assert.Contains(
-            "unsafe: human (fence_manual) is left out of the fencing of node1: it is a person's word",
+            "unsafe: human (fence_manual) is left out of the fencing of node1: it is a manual confirmation",
             error,
             StringComparison.Ordinal);
-        Assert.Contains("unsafe: strip-a: fence_apc reads off also an outlet that is on", error, StringComparison.Ordinal);
+        Assert.Contains("unsafe: strip-a: fence_apc reports off for a powered outlet", error, StringComparison.Ordinal);
 
         // What proves nothing stands there, and is refused until a person trusts it.
-        Assert.Contains("strip-a, whose off proves nothing", await bench.Check(text), StringComparison.Ordinal);
+        Assert.Contains("strip-a, whose report of power off is not trusted", await bench.Check(text), StringComparison.Ordinal);
         var trusted = text.Replace("agent = fence_apc", "agent = fence_apc, trust-off = yes", StringComparison.Ordinal);
         Assert.Equal("well: our-cluster, 2 hosts, 1 witness, 0 virtual machines", await bench.Check(trusted));
     }
@@ -360,11 +360,11 @@ public sealed class ClusterConfTests : IDisposable
             text,
             StringComparison.Ordinal);
         Assert.Contains("vm-103 {\n      driver = proxmox\n      hosts = [ FILL_IN ]\n", text, StringComparison.Ordinal);
-        Assert.Contains("left out: sombra, which is no host of this cluster", error, StringComparison.Ordinal);
-        Assert.Contains("changed: sun-only: what has left its first host does not come back by itself", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("by-the-moon: what has left", error, StringComparison.Ordinal);
+        Assert.Contains("left out: sombra, which is not a host of this cluster", error, StringComparison.Ordinal);
+        Assert.Contains("changed: sun-only: VMs do not fail back automatically", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("by-the-moon: VMs do not fail back", error, StringComparison.Ordinal);
         Assert.Contains("left out: depend = pvevm:101 of vm-102", error, StringComparison.Ordinal);
-        Assert.Contains("changed: vm-102 was started by hand only", error, StringComparison.Ordinal);
+        Assert.Contains("changed: vm-102 was only started manually", error, StringComparison.Ordinal);
         Assert.Contains("left out: old: a virtual machine of Xen", error, StringComparison.Ordinal);
         Assert.Contains("left out: <service> web: ActorHa runs virtual machines", error, StringComparison.Ordinal);
     }
@@ -406,7 +406,7 @@ public sealed class ClusterConfTests : IDisposable
         var file = bench.File("cluster.conf", Blades);
         var (code, _, error) = await bench.Import("cluster-conf", file, "--output", file);
         Assert.Equal(ExitCodes.Bad, code);
-        Assert.Contains("found a file that is there already, expected a new one", error, StringComparison.Ordinal);
+        Assert.Contains("found an existing file, expected a new one", error, StringComparison.Ordinal);
         Assert.Equal(Blades, await File.ReadAllTextAsync(file));
     }
 

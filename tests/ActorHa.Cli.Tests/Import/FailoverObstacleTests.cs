@@ -16,7 +16,7 @@ public sealed class FailoverObstacleTests : IDisposable
     [InlineData("cicustom: user=local:snippets/a.yaml,meta=nas:snippets/b", "the snippet local:snippets/a.yaml (cicustom) must be", false)]
     [InlineData("hookscript: local:snippets/gpu.pl", "the snippet local:snippets/gpu.pl (hookscript) must be on each host", false)]
     [InlineData("[PENDING]\nhostpci0: 0000:03:00.0", "is passed through to it (pending hostpci0)", true)]
-    [InlineData("[PENDING]\nscsi1: tank:vm-101-disk-1", "pending scsi1 lies on tank, which one host has alone", true)]
+    [InlineData("[PENDING]\nscsi1: tank:vm-101-disk-1", "pending scsi1 is on tank, which is local to one host", true)]
     [InlineData("scsi1: old-san:vm-101-disk-1", "storage.cfg has no old-san", false)]
     [InlineData("scsi1: /dev/mapper/lun", "the VM is not moved until the drive has shared=1", false)]
     public async Task What_ties_a_vm_of_proxmox_is_unsafe(string lines, string said, bool isBound)
@@ -40,7 +40,7 @@ public sealed class FailoverObstacleTests : IDisposable
         bench.File("pve/replication.cfg", "local: 101-0\n\ttarget birch\n\nlocal: 1010-0\n\ttarget birch\n");
         var (text, report) = await ProxmoxAsync("scsi0: tank:vm-101-disk-0");
         var line = Assert.Single(Unsafe(report), l => l.Contains("replication", StringComparison.Ordinal));
-        Assert.Contains("job 101-0 copies its disks to birch. The job goes on", line, StringComparison.Ordinal);
+        Assert.Contains("job 101-0 copies its disks to birch. The job keeps running", line, StringComparison.Ordinal);
         Assert.Contains("failover = no", text, StringComparison.Ordinal);
     }
 

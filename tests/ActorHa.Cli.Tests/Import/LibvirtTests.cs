@@ -55,10 +55,10 @@ public sealed class LibvirtTests : IDisposable
         Assert.Equal(Mail.Replace("twilight", "", StringComparison.Ordinal).ReplaceLineEndings("\n"), DefinitionOf(text, "mail"));
         Assert.DoesNotContain("twilight", text + error, StringComparison.Ordinal);
         Assert.Contains(
-            "DIR/mail.xml:19: changed: mail: a secret, left out: --secrets DIR would keep it in a file of its own; the screen stays closed",
+            "DIR/mail.xml:19: changed: mail: a secret, left out: --secrets DIR would keep it in a file of its own; the console stays closed",
             error,
             StringComparison.Ordinal);
-        Assert.Contains("no dump says whose memory libvirt has saved", error, StringComparison.Ordinal);
+        Assert.Contains("a dump does not show a saved memory state", error, StringComparison.Ordinal);
         Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
     }
 
@@ -84,7 +84,7 @@ public sealed class LibvirtTests : IDisposable
     {
         var file = bench.File("mail.xml", Mail.Replace(" passwd='twilight'/>", $"{listen}</graphics>", StringComparison.Ordinal));
         var (_, _, error) = await bench.Import("libvirt", file);
-        var warning = $"mail.xml:19: unsafe: mail: no password for its vnc screen, open to {who} (";
+        var warning = $"mail.xml:19: unsafe: mail: no password for its vnc console, open to {who} (";
         Assert.Equal(who is not null, error.Contains(warning, StringComparison.Ordinal));
     }
 
@@ -96,7 +96,7 @@ public sealed class LibvirtTests : IDisposable
         var (_, text, error) = await bench.Import("libvirt", file, "--secrets", bench.At("s"));
         Assert.False(Directory.Exists(bench.At("s")));
         Assert.Contains("passwd=''", DefinitionOf(text, "mail"), StringComparison.Ordinal);
-        Assert.Contains("was hidden before it came here: it stays closed", error, StringComparison.Ordinal);
+        Assert.Contains("was already masked in the input: the console stays closed", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -121,26 +121,26 @@ public sealed class LibvirtTests : IDisposable
             Assert.Contains(Directory.EnumerateFiles(bench.At("s")), f => File.ReadAllText(f).Contains(secret, StringComparison.Ordinal));
         }
         Assert.Contains("x,password-secret=s0", text, StringComparison.Ordinal);
-        Assert.Equal(3, error.Split("it does not start as before while FILL_IN stands in its definition").Length - 1);
+        Assert.Equal(3, error.Split("it will not start correctly until you replace FILL_IN in its definition").Length - 1);
     }
 
     [Theory]
     [InlineData(
         "<disk type='file' device='disk'><driver cache='none'/><source file='/var/lib/libvirt/images/a.qcow2'/></disk>",
-        "/var/lib/libvirt/images/a.qcow2 lies where libvirt keeps a host's own images")]
+        "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
     [InlineData("<disk type='file' device='disk'><source file='/nfs/a.qcow2'/></disk>", "/nfs/a.qcow2 is opened without cache='none'")]
     [InlineData(
         "<disk type='file' device='cdrom'><source file='/root/debian.iso'/></disk>",
-        "its cdrom /root/debian.iso must lie on each host")]
+        "its cdrom /root/debian.iso must exist on each host")]
     [InlineData(
         "<disk type='block' device='disk'><driver cache='none'/><source dev='/dev/sdc'/></disk>",
         "/dev/sdc may be another disk on the next host, and after a reboot")]
     [InlineData(
         "<disk type='file' device='disk'><driver cache='none'/><source file='/nfs/a.snap'/>"
         + "<backingStore type='file'><source file='/var/lib/libvirt/images/a.qcow2'/><backingStore/></backingStore></disk>",
-        "/var/lib/libvirt/images/a.qcow2 lies where libvirt keeps a host's own images")]
+        "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
     [InlineData("<filesystem type='mount'><source dir='/srv/data'/></filesystem>", "its folder /srv/data is the host's own")]
-    [InlineData("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>", "the memory of its TPM lies on the host alone")]
+    [InlineData("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>", "its TPM state is stored only on this host")]
     public async Task What_may_not_be_on_the_other_host_is_said(string device, string danger)
     {
         var domain = Mail.Replace("<devices>", $"<devices>\n{device}", StringComparison.Ordinal);
@@ -159,7 +159,7 @@ public sealed class LibvirtTests : IDisposable
     public async Task Uefi_settings_of_one_host_are_said(string os, bool isSaid)
     {
         var (_, text, error) = await bench.Import("libvirt", bench.File("mail.xml", Mail.Replace("<os>", os, StringComparison.Ordinal)));
-        Assert.Equal(isSaid, error.Contains("mail.xml:8: unsafe: mail: its UEFI settings lie on the host alone", StringComparison.Ordinal));
+        Assert.Equal(isSaid, error.Contains("mail.xml:8: unsafe: mail: its UEFI settings are stored only on this host", StringComparison.Ordinal));
         Assert.Equal(os.Contains("/OVMF"), text.Contains("needs /dev/mapper/mail on shared storage, the bridge br0, /usr/share/OVMF/"));
     }
 
@@ -170,7 +170,7 @@ public sealed class LibvirtTests : IDisposable
         var file = bench.File("mail.xml", Mail.Replace("<memory ", most, StringComparison.Ordinal));
         var (_, text, error) = await bench.Import("libvirt", file);
         Assert.Contains("      memory = 65888M\n", text, StringComparison.Ordinal);
-        Assert.Contains("mail.xml:5: changed: mail: planned with 65888M, up to which it can be enlarged", error, StringComparison.Ordinal);
+        Assert.Contains("mail.xml:5: changed: mail: planned with 65888M, the most it can grow to", error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -259,7 +259,7 @@ public sealed class LibvirtTests : IDisposable
 
     [Theory]
     [InlineData("6b0c2c9e-6f5b-4a57-9d0e-0d3a0c1e7a11", "left out: mail: this domain was read before, from DIR/a.xml:1:2")]
-    [InlineData("7b0c2c9e-6f5b-4a57-9d0e-0d3a0c1e7a11", "unsafe: mail: left out, and another domain than that of DIR/a.xml:1:2")]
+    [InlineData("7b0c2c9e-6f5b-4a57-9d0e-0d3a0c1e7a11", "unsafe: mail: left out; it differs from the domain in DIR/a.xml:1:2")]
     public async Task Two_domains_of_one_name_are_no_copies_of_one(string uuid, string said)
     {
         var second = Mail.Replace("6b0c2c9e-6f5b-4a57-9d0e-0d3a0c1e7a11", uuid, StringComparison.Ordinal);
@@ -305,11 +305,11 @@ public sealed class LibvirtTests : IDisposable
         var (code, _, error) = await bench.Import("libvirt", bench.At("etc/libvirt/qemu"));
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains(
-            "changed: mail: ActorHa starts it, not libvirt at boot: its autostart is switched off",
+            "changed: mail: ActorHa starts it, not libvirt at boot: its autostart will be disabled",
             error,
             StringComparison.Ordinal);
         Assert.Contains("virsh managedsave-remove mail", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("no dump says", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("a dump does not show", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("""
               vms {
-                # memory: the guest's own, with what its process needs beside it.
+                # memory: guest memory plus the overhead of its QEMU process.
                 # 101 in Proxmox VE, called mail there.
                 mail {
                   driver = proxmox
@@ -74,7 +74,7 @@ public sealed class ProxmoxTests : IDisposable
             """.ReplaceLineEndings("\n"), text, StringComparison.Ordinal);
         Assert.Contains(
             "DIR/pve/nodes/celestia/qemu-server/101.conf:7: changed: mail: "
-            + "ActorHa starts it, not its host at boot: onboot is 0 while it has it",
+            + "ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed",
             error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/celestia/qemu-server/101.conf:9: left out: up=30 of mail", error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/luna/qemu-server/900.conf:2: left out: debian (900) is a template", error, StringComparison.Ordinal);
@@ -99,9 +99,9 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Theory]
-    [InlineData("scsi1: fast:vm-101-disk-1,size=8G", "scsi1 lies on fast, which one host has alone")]
-    [InlineData("scsi1: own:vm-101-disk-1,size=8G", "scsi1 lies on own, which one host has alone")]
-    [InlineData("ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "ide2 lies on local, which one host has alone")]
+    [InlineData("scsi1: fast:vm-101-disk-1,size=8G", "scsi1 lies on fast, which is local to one host")]
+    [InlineData("scsi1: own:vm-101-disk-1,size=8G", "scsi1 lies on own, which is local to one host")]
+    [InlineData("ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "ide2 lies on local, which is local to one host")]
     [InlineData("hostpci0: 0000:06:00.0,pcie=1", "a device of the host is passed through to it (hostpci0)")]
     [InlineData("usb0: host=1234:5678", "a device of the host is passed through to it (usb0)")]
     [InlineData("serial0: /dev/ttyS0", "the port /dev/ttyS0 is passed through to it (serial0)")]
@@ -116,14 +116,14 @@ public sealed class ProxmoxTests : IDisposable
     [Theory]
     [InlineData(
         "ide2: local:iso/debian-12.iso,media=cdrom",
-        "ide2 holds local:iso/debian-12.iso, so one host alone starts it: qm set 101 --ide2 none,media=cdrom")]
+        "ide2 holds local:iso/debian-12.iso, so only one host can start it: qm set 101 --ide2 none,media=cdrom")]
     [InlineData("scsi1: /dev/sdb", "scsi1 is /dev/sdb: it must be the same disk on each host")]
     [InlineData("scsi1: nas:101/disk.qcow2", "scsi1 lies on nas, and storage.cfg has no nas: the VM cannot start on any host")]
     [InlineData("scsi1: san:vm-101-disk-1,cache=writeback", "scsi1 has cache=writeback")]
     [InlineData("scsi1: others:101/disk.qcow2", "mail: scsi1 lies on others, which storage.cfg does not give to luna")]
     [InlineData("hostpci0: mapping=card", "the device card must be mapped on each host")]
     [InlineData("lock: suspended", "mail: its memory was saved, and is lost when ActorHa starts it: qm start 101 before you apply")]
-    [InlineData("lock: backup", "mail is locked (backup): nothing starts it until that has ended, or qm unlock 101")]
+    [InlineData("lock: backup", "mail is locked (backup): it cannot start until the lock is released, or you run qm unlock 101")]
     public async Task What_a_person_must_look_at_is_said(string line, string danger)
     {
         var (_, text, error) = await bench.Import("proxmox", Site($"{line}\n{Mail}"));
@@ -142,7 +142,7 @@ public sealed class ProxmoxTests : IDisposable
         var waiting = Mail.Replace(snapshot, $"[PENDING]\ncores: 4\nmemory: {pending}\n\n{snapshot}", StringComparison.Ordinal);
         var (_, text, error) = await bench.Import("proxmox", Site(waiting));
         Assert.Contains($"      memory = {planned}\n", text, StringComparison.Ordinal);
-        Assert.Contains("101.conf:11: changed: mail: changes wait for its next start", error, StringComparison.Ordinal);
+        Assert.Contains("101.conf:11: changed: mail: pending changes take effect at its next start", error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -167,7 +167,7 @@ public sealed class ProxmoxTests : IDisposable
         bench.File("pve/ha/groups.cfg", "group: nights\n\tnodes celestia:1,luna:2\n\tnofailback 1\n");
         var (_, text, error) = await bench.Import("proxmox", site);
         Assert.Contains(
-            "DIR/pve/ha/resources.cfg:1: unsafe: mail: Proxmox VE's own high availability manages it, and two of them must not: "
+            "DIR/pve/ha/resources.cfg:1: unsafe: mail: Proxmox VE's HA also manages it, and only one HA manager may: run "
             + "ha-manager remove vm:101",
             error, StringComparison.Ordinal);
         Assert.Contains("hosts = [ luna, celestia ]\n      max-restarts = 2\n", text, StringComparison.Ordinal);
@@ -257,7 +257,7 @@ public sealed class ProxmoxTests : IDisposable
         var (_, text, error) = await bench.Import("proxmox", site);
         Assert.Contains("  name = harmony\n", text, StringComparison.Ordinal);
         Assert.DoesNotContain("sombra {", text, StringComparison.Ordinal);
-        Assert.Contains("left out: the node sombra, which is no member of the cluster any more", error, StringComparison.Ordinal);
+        Assert.Contains("left out: the node sombra, which is no longer a member of the cluster", error, StringComparison.Ordinal);
         Assert.Contains("celestia { heartbeat = \"192.0.2.11:7411\", etcd = \"https://192.0.2.11:2379\" }", text, StringComparison.Ordinal);
         const string second = "luna { heartbeat = \"[2001:db8::12]:7411\", etcd = \"https://[2001:db8::12]:2379\" }";
         Assert.Contains(second, text, StringComparison.Ordinal);
@@ -321,7 +321,7 @@ public sealed class ProxmoxTests : IDisposable
         var (_, text, error) = await bench.Import("proxmox", bench.At("pve"));
         Assert.Contains("    pve1 {\n", text, StringComparison.Ordinal);
         Assert.Contains("PVE1:1: changed: the node PVE1 is the host pve1", error, StringComparison.Ordinal);
-        Assert.Contains($"{tooLong}:1: unsafe: the node {tooLong} is called {tooLong[..32]}, and as that", error, StringComparison.Ordinal);
+        Assert.Contains($"{tooLong}:1: unsafe: the node {tooLong} is called {tooLong[..32]}, and cannot start VMs", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class BackendContractTests
         var started = await agent.StartAsync(world.Order(3), None);
         Assert.True(started.Started, started.Detail);
         var again = await agent.StartAsync(world.Order(4), None);
-        Assert.Equal((false, $"{world.Vm} runs already: pid {started.Pid}, e3"), (again.Started, again.Detail));
+        Assert.Equal((false, $"{world.Vm} is already running: pid {started.Pid}, e3"), (again.Started, again.Detail));
         Assert.True(Bench.Runs(started.Pid));
     });
 

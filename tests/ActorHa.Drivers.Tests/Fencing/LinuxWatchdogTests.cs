@@ -111,9 +111,9 @@ public sealed class LinuxWatchdogTests : IDisposable
         if (!OperatingSystem.IsLinux()) return;
         Make().Dispose();
         using var dog = new LinuxWatchdog(Device, Path.Combine(_folder.FullName, "sysfs"), new WatchdogCalls(), "");
-        Assert.Contains("it is no watchdog", Assert.Throws<WatchdogException>(dog.Open).Message, StringComparison.Ordinal);
-        Assert.Contains("does not tell its time-out", Assert.Throws<WatchdogException>(() => dog.ReadTimeout()).Message, StringComparison.Ordinal);
-        Assert.Contains("refuses a time-out of 10 s", Assert.Throws<WatchdogException>(() => dog.SetTimeout(TimeSpan.FromSeconds(10))).Message, StringComparison.Ordinal);
+        Assert.Contains("it is not a watchdog", Assert.Throws<WatchdogException>(dog.Open).Message, StringComparison.Ordinal);
+        Assert.Contains("does not report its timeout", Assert.Throws<WatchdogException>(() => dog.ReadTimeout()).Message, StringComparison.Ordinal);
+        Assert.Contains("refuses a timeout of 10 s", Assert.Throws<WatchdogException>(() => dog.SetTimeout(TimeSpan.FromSeconds(10))).Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -130,7 +130,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
         faults.Silent = false;
         var answer = await off;
         Assert.Equal(SwitchResult.NotSent, answer.Result);
-        Assert.EndsWith("s were over before its turn came", answer.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("s timeout expired while it was queued", answer.Detail, StringComparison.Ordinal);
         await reading;
         await agent.SwitchedAsync();
         Assert.Equal("", one.Done);

@@ -38,7 +38,7 @@ public sealed class AppendVerdictTests
 
     [Fact]
     public void An_entry_that_was_folded_away_since_is_unknown() =>
-        Assert.Contains("folded", Assert.IsType<AppendUnknown>(Failed(Nine, null)).Why, StringComparison.Ordinal);
+        Assert.Contains("no longer in the store", Assert.IsType<AppendUnknown>(Failed(Nine, null)).Why, StringComparison.Ordinal);
 
     [Fact]
     public void An_entry_beyond_head_is_damage_and_no_verdict()

@@ -61,7 +61,7 @@ public sealed class EtcdTxnsTests
             Responses = { new ResponseOp { ResponseRange = head }, new ResponseOp { ResponseRange = new RangeResponse() } },
         };
         var outcome = EtcdTxns.Outcome(answer, new JournalHead(1, 4, "d"), new JournalHead(1, 5, "e"), Utf8("entry"));
-        Assert.Contains("folded", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
+        Assert.Contains("no longer in the store", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -77,12 +77,12 @@ public sealed class ProxmoxTests
         cluster.CutPower("hosta");
         var agent = cluster.Agent("hostb", [backup, half, home], off: "hosta");
         await StartAsync(agent, backup, 7);
-        var removed = $"VM {backup.Id} was locked (backup) by hosta, where nobody works on it any more: unlocked";
+        var removed = $"VM {backup.Id} was locked (backup) by hosta, where no task is working on it any more: unlocked";
         Assert.Contains(removed, cluster.Said, StringComparison.Ordinal);
 
         var refused = await agent.StartAsync(Order(half, 8), None);
         Assert.False(refused.Started);
-        Assert.Equal($"Proxmox has locked VM {half.Id} (create): when it is whole, qm unlock {half.Id}", refused.Detail);
+        Assert.Equal($"Proxmox has locked VM {half.Id} (create): once the VM is complete, run qm unlock {half.Id}", refused.Detail);
         Assert.Equal(refused.Detail, (await DescribeAsync(agent, half.Vm)).Trouble);
 
         using (FakeWork.Task("qmsnapshot", home.Id))
@@ -112,7 +112,7 @@ public sealed class ProxmoxTests
         refused = await agent.StartAsync(Order(template, 7), None);
         Assert.Equal($"Proxmox has VM {template.Id} as a template: it never runs", refused.Detail);
         refused = await agent.StartAsync(Order(away, 7), None);
-        Assert.Contains("stranger, which is no host of this cluster", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains("stranger, which is not a host of this cluster", refused.Detail, StringComparison.Ordinal);
 
         Assert.Equal(0, cluster.Call("hostb", "ha-manager", "remove", $"vm:{own.Id}").Code);
         await StartAsync(agent, own, 8);

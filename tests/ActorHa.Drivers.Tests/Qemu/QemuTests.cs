@@ -73,7 +73,7 @@ public class QemuTests
 
         var again = await driver.StartAsync(bench.Order(epoch: 4), None);
         Assert.False(again.Started);
-        Assert.Equal($"{bench.Vm} runs already: pid {started.Pid}, e3", again.Detail);
+        Assert.Equal($"{bench.Vm} is already running: pid {started.Pid}, e3", again.Detail);
         Assert.True(Bench.Runs(started.Pid));
     }
 
@@ -134,7 +134,7 @@ public class QemuTests
         Assert.Contains("No such file or directory", missing.Detail);
 
         Assert.Contains("JSON array", (await driver.StartAsync(new StartOrder(bench.Vm, new Epoch(2), "-m 64"), None)).Detail);
-        Assert.Contains("driver's own", (await driver.StartAsync(bench.Order(3, "-daemonize"), None)).Detail);
+        Assert.Contains("reserved for the driver", (await driver.StartAsync(bench.Order(3, "-daemonize"), None)).Detail);
         Assert.Contains("not installed", (await bench.Driver("no-such-qemu").StartAsync(bench.Order(4), None)).Detail);
         // A failed start is an answer, not news.
         Assert.Null(bench.Unread(driver));
@@ -199,8 +199,8 @@ public class QemuTests
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.Zero, None);
 
         Assert.True(stopped.Drained, stopped.Detail);
-        Assert.Contains("called off", (await atWork).Detail);
-        Assert.Equal("a stop was given after this start", (await inLine).Detail);
+        Assert.Contains("cancelled", (await atWork).Detail);
+        Assert.Equal("a stop was requested after this start", (await inLine).Detail);
         Assert.DoesNotContain(await driver.FindAsync(None), f => f.Vm == bench.Vm);
     }
 

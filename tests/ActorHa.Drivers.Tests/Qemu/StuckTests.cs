@@ -26,7 +26,7 @@ public class StuckTests
         await FakeQemu.UntilBeheadedAsync(started.Pid);
 
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await driver.FindAsync(None));
-        Assert.Equal($"{bench.Vm} runs already: pid {started.Pid}, e7", (await driver.StartAsync(bench.Order(8), None)).Detail);
+        Assert.Equal($"{bench.Vm} is already running: pid {started.Pid}, e7", (await driver.StartAsync(bench.Order(8), None)).Detail);
         Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         Assert.False(FakeQemu.MayWrite(started.Pid), "called gone while a thread of it was left");
         Assert.DoesNotContain(await driver.FindAsync(None), f => f.Vm == bench.Vm);
@@ -45,7 +45,7 @@ public class StuckTests
         hidden = started.Pid;
 
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await driver.FindAsync(None));
-        Assert.Contains("runs already", (await driver.StartAsync(bench.Order(8), None)).Detail);
+        Assert.Contains("is already running", (await driver.StartAsync(bench.Order(8), None)).Detail);
         Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         Assert.False(FakeQemu.MayWrite(started.Pid), "called gone while it ran");
     }
@@ -79,7 +79,7 @@ public class StuckTests
             },
             FakeQemu.Install(bench));
         // A start is refused before any search by the clock.
-        Assert.Equal($"{bench.Vm} runs already: pid {started.Pid}, {(withoutMemory ? "not ours" : "e7")}", (await second.StartAsync(bench.Order(8), None)).Detail);
+        Assert.Equal($"{bench.Vm} is already running: pid {started.Pid}, {(withoutMemory ? "not ours" : "e7")}", (await second.StartAsync(bench.Order(8), None)).Detail);
         Assert.Contains(new FoundVm(bench.Vm, withoutMemory ? null : new Epoch(7), started.Pid), await second.FindAsync(None));
         var stopped = await second.StopAsync(bench.Vm, TimeSpan.Zero, None);
         Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
@@ -257,7 +257,7 @@ public class StuckTests
         var started = await driver.StartAsync(bench.Order(), None);
         Assert.True(started.Started, started.Detail);
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await driver.FindAsync(None));
-        Assert.Contains("runs already", (await driver.StartAsync(bench.Order(8), None)).Detail);
+        Assert.Contains("is already running", (await driver.StartAsync(bench.Order(8), None)).Detail);
         // Another life of the agent, which watches nothing yet, finds it as well.
         var second = Holding(bench, () => stuck.Id, lets);
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await second.FindAsync(None));
@@ -280,7 +280,7 @@ public class StuckTests
         var other = bench.Order(8) with { Vm = new VmName($"{bench.Vm}-other") };
         var beside = await driver.StartAsync(other, None);
         Assert.True(beside.Started, beside.Detail);
-        Assert.Contains("runs already", (await driver.StartAsync(bench.Order(9), None)).Detail);
+        Assert.Contains("is already running", (await driver.StartAsync(bench.Order(9), None)).Detail);
         Assert.True((await driver.StopAsync(other.Vm, TimeSpan.Zero, None)).Drained);
         lets.Set();
     }

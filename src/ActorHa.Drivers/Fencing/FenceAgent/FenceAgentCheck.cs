@@ -24,7 +24,7 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
         var judgement = BelievedAgents.Of(agent);
         var problems = metadata.Problems(unit.Options, plug.Id).ToList();
         if (!judgement.Believed && !unit.Options.TrustOff)
-            problems.Add($"it cannot prove a host off: it {judgement.Why} (trust-off = yes would take its word)");
+            problems.Add($"it cannot prove a host off: it {judgement.Why} (trust-off = yes would trust it anyway)");
         if (problems.Count > 0) return Not(string.Join("; ", problems));
 
         var began = TimeProvider.System.GetTimestamp();
@@ -33,11 +33,14 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
         if (reading.Power is not (Power.On or Power.Off)) return Not($"plug {plug.Id} cannot be read: {reading.Detail}");
 
         if (await NotListed(metadata, patience, cancel) is { } missing) return Not(missing);
-        var trust = judgement.Believed ? "" : $"; TRUST-OFF: it {judgement.Why}, and two such readings start this host's VMs elsewhere";
+        var trust = judgement.Believed ? "" : $"; TRUST-OFF: it {judgement.Why}, and two such readings fail this host's VMs over";
         // Off: whether that is wrong is for those to say who know whether the host lives.
         return reading.Power == Power.On
-            ? new(true, $"{reading.Detail}; that plug {plug.Id} is this host's is shown only by its being on while the host lives: prove it with a drill{trust}", roundTrip) { Shown = Power.On }
-            : new(false, $"{reading.Detail}; a plug that reads off cannot be shown to be this host's{trust}", roundTrip) { Shown = Power.Off };
+            ? new(true,
+                $"{reading.Detail}; plug {plug.Id} is on, which does not show that it powers this host: prove it with a drill{trust}",
+                roundTrip) { Shown = Power.On }
+            : new(false, $"{reading.Detail}; a plug that reports power off cannot be matched to this host{trust}",
+                roundTrip) { Shown = Power.Off };
     }
 
     /// <summary>Why the plug is not in the agent's list, or the device does not answer; null when all is well.</summary>

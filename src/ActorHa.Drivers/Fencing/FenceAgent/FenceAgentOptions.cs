@@ -33,7 +33,7 @@ public sealed record FenceAgentOptions(
         if (options.Keys.FirstOrDefault(k => !Known.Contains(k) && !k.StartsWith(Prefix, StringComparison.Ordinal)) is { } unknown)
             throw new FormatException($"fence-agent has no option '{unknown}'; it has {string.Join(", ", Known)} and {Prefix}NAME");
         var agent = options.GetValueOrDefault("agent") ?? throw new FormatException("fence-agent needs the option 'agent'");
-        if (!IsAgent(agent)) throw new FormatException($"'{agent}' is no name of an agent: fence_ and a-z, 0-9, _, -");
+        if (!IsAgent(agent)) throw new FormatException($"'{agent}' is not a valid agent name: fence_ and a-z, 0-9, _, -");
         var own = options.Where(o => o.Key.StartsWith(Prefix, StringComparison.Ordinal))
             .ToImmutableSortedDictionary(o => o.Key[Prefix.Length..], o => o.Value, StringComparer.Ordinal);
         foreach (var (name, value) in own)
@@ -59,5 +59,6 @@ public sealed record FenceAgentOptions(
         text.EndsWith('s') && double.TryParse(text.AsSpan(..^1), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
         && seconds > 0 && seconds <= FenceAgentStamp.LongestLife.TotalSeconds
             ? TimeSpan.FromSeconds(seconds)
-            : throw new FormatException($"'{text}' is no patience: more than 0s, at most {FenceAgentStamp.LongestLife.TotalSeconds:0}s");
+            : throw new FormatException(
+                $"'{text}' is not a valid patience (timeout): more than 0s, at most {FenceAgentStamp.LongestLife.TotalSeconds:0}s");
 }

@@ -47,10 +47,12 @@ public sealed partial class FenceAgentPlug : IFenceDevice
             case (2, ["OFF"]):
                 var judgement = BelievedAgents.Of(_unit.Options.Agent);
                 return judgement.Believed ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF")
-                    : _unit.Options.TrustOff ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF, believed by the configuration's trust-off alone")
-                    : Unknown($"Status: OFF, but it {judgement.Why}: not proof alone");
+                    : _unit.Options.TrustOff
+                        ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF, trusted only because of trust-off")
+                    : Unknown($"Status: OFF, but it {judgement.Why}: not accepted as proof");
             default:
-                return Unknown($"exit {run.ExitCode} {(words.Length == 0 ? "without a word of the status" : $"with Status: {string.Join(", ", words)}")}");
+                return Unknown(
+                    $"exit {run.ExitCode} {(words.Length == 0 ? "without a status line" : $"with Status: {string.Join(", ", words)}")}");
         }
     }
 
@@ -65,7 +67,7 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     /// </summary>
     public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
-        if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would bound the time in which this order can strike");
+        if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would limit how long this command can still take effect");
         if (stamp is not FenceAgentStamp(var taken)) throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
         bool IsYoung() => _unit.Time.GetElapsedTime(taken) <= FenceAgentStamp.LatestStart;
         var tooOld = $"the stamp is older than {FenceAgentStamp.LatestStart.TotalSeconds:0} s";

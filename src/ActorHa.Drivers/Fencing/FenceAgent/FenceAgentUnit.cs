@@ -52,7 +52,7 @@ public sealed class FenceAgentUnit : IAsyncDisposable
     /// <exception cref="FormatException">It is no plug's name.</exception>
     public FenceAgentPlug Plug(string plug) =>
         plug.Length is 0 or > 256 || plug.Any(char.IsControl) || plug != plug.Trim()
-            ? throw new FormatException($"\"{plug}\" is no plug")
+            ? throw new FormatException($"\"{plug}\" is not a valid plug")
             // The library would split it and ask about each: a level lists its plugs itself.
             : plug.Contains(',', StringComparison.Ordinal) ? throw new FormatException($"plug \"{plug}\" names several; a level is a list of plugs")
             : new FenceAgentPlug(this, plug);

@@ -118,7 +118,8 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
             why = cancel.IsCancellationRequested ? "ended before it was done" : $"killed after {deadline.TotalSeconds:0.#} s";
         }
         if (why is not null && !gone.IsCompleted) Kill(process, group);
-        if (await Task.WhenAny(gone, Task.Delay(KillTime, CancellationToken.None)) != gone) return new(end, -1, "", "", $"{why}, but not gone yet: the kernel waits for something", gone);
+        if (await Task.WhenAny(gone, Task.Delay(KillTime, CancellationToken.None)) != gone)
+            return new(end, -1, "", "", $"{why}, but it has not exited yet: it is blocked in the kernel", gone);
         if (end == RunEnd.Flooded) return new(end, -1, "", "", why!, gone);
         var (code, said, complained) = (await gone, await output, await errors);
         return why is not null ? new(end, -1, said, complained, why, gone)

@@ -19,18 +19,19 @@ internal sealed class OneAtATime
         CancellationToken giveWay;
         lock (_lock)
         {
-            if (_switching > 0) return FenceRun.Not("it gives way to a switching order");
+            if (_switching > 0) return FenceRun.Not("cancelled in favour of a power command");
             giveWay = _giveWay.Token;
         }
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, giveWay);
         var began = TimeProvider.System.GetTimestamp();
         try
         {
-            if (!await _door.WaitAsync(patience, either.Token)) return FenceRun.Not("the device is busy with another order of ours");
+            if (!await _door.WaitAsync(patience, either.Token))
+                return FenceRun.Not("the device is busy with another command from this agent");
         }
         catch (OperationCanceledException)
         {
-            return FenceRun.Not(cancel.IsCancellationRequested ? "given up" : "it gives way to a switching order");
+            return FenceRun.Not(cancel.IsCancellationRequested ? "cancelled" : "cancelled in favour of a power command");
         }
         return await HoldAsync(() => run(patience - TimeProvider.System.GetElapsedTime(began), either.Token));
     }
@@ -47,11 +48,11 @@ internal sealed class OneAtATime
         try
         {
             await before.CancelAsync();
-            if (!await _door.WaitAsync(patience, cancel)) return FenceRun.Not("the device is busy with another order of ours");
+            if (!await _door.WaitAsync(patience, cancel)) return FenceRun.Not("the device is busy with another command from this agent");
         }
         catch (OperationCanceledException)
         {
-            return FenceRun.Not("given up");
+            return FenceRun.Not("cancelled");
         }
         finally
         {

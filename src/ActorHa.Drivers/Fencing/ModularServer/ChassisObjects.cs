@@ -42,7 +42,7 @@ internal static class ChassisObjects
         if (answer is not SnmpAnswer.Response response) return PowerReading.Unknown(Why(answer));
         // The options offer no user that does not sign; should one come all the same, its readings prove nothing.
         if (response is not { Authenticated: true, At: { } at }) return PowerReading.Unknown("the answer is not signed");
-        if (response.Error != SnmpError.None) return PowerReading.Unknown($"the chassis objects: {response.Error}");
+        if (response.Error != SnmpError.None) return PowerReading.Unknown($"the chassis returned an error: {response.Error}");
         var (presence, led, serial) = (response.Binds[0].Value, response.Binds[1].Value, SerialText(response.Binds[2].Value));
         var detail = $"presence {Show(presence)}, power LED {Show(led)}";
         // Readings of a proof are compared by their source: without a serial they could be of two chassis.
@@ -79,7 +79,7 @@ internal static class ChassisObjects
     {
         SnmpAnswer.Refused refused => refused.Detail,
         SnmpAnswer.NoAnswer none => none.Why,
-        SnmpAnswer.Response { Error: not SnmpError.None } response => $"the chassis objects: {response.Error}",
+        SnmpAnswer.Response { Error: not SnmpError.None } response => $"the chassis returned an error: {response.Error}",
         _ => "answered",
     };
 
@@ -99,6 +99,6 @@ internal static class ChassisObjects
     {
         SnmpValue.Integer integer => $"{integer.Number}",
         SnmpValue.NoSuchInstance or SnmpValue.NoSuchObject => "does not exist",
-        _ => $"is no number ({value})",
+        _ => $"is not a number ({value})",
     };
 }

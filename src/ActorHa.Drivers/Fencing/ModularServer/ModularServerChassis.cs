@@ -47,7 +47,7 @@ public sealed class ModularServerChassis : IAsyncDisposable
     /// <param name="plug">The slot's number, <c>1</c> to <c>6</c>, as the configuration writes it.</param>
     /// <exception cref="FormatException">There is no such slot.</exception>
     public ModularServerDevice Plug(string plug) =>
-        int.TryParse(plug, out var slot) ? Plug(slot) : throw new FormatException($"'{plug}' is no slot of a chassis");
+        int.TryParse(plug, out var slot) ? Plug(slot) : throw new FormatException($"'{plug}' is not a chassis slot");
 
     /// <summary>The fence device of one slot, 1 to 6.</summary>
     /// <exception cref="FormatException">There is no such slot.</exception>

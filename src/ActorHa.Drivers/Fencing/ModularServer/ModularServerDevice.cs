@@ -89,7 +89,7 @@ public sealed class ModularServerDevice : IFenceDevice
 
     /// <summary>Who slept while it waited for its turn wakes with an order that may be taken back by now: whoever gave it looks first.</summary>
     private string? Late(long called, TimeSpan patience) =>
-        chassis.Time.GetElapsedTime(called) > patience ? $"its {patience.TotalSeconds:0.###} s were over before its turn came" : null;
+        chassis.Time.GetElapsedTime(called) > patience ? $"its {patience.TotalSeconds:0.###} s timeout expired while it was queued" : null;
 
     private async Task<SwitchAnswer> SwitchAsync(
         int value, EngineMoment? at, TimeSpan patience, Func<string?>? whyNot, CancellationToken cancel)

@@ -62,18 +62,18 @@ public sealed record ModularServerOptions(
             "AUTHPRIV" => Privacy(Option("privacy") ?? "AES"),
             "NOAUTHNOPRIV" => throw new FormatException(
                 $"modular-server does not offer level '{level}', only authNoPriv and authPriv: a reading that is not signed proves nothing"),
-            _ => throw new FormatException($"'{level}' is no level; there are authNoPriv and authPriv"),
+            _ => throw new FormatException($"'{level}' is not a security level; there are authNoPriv and authPriv"),
         };
         return new ModularServerOptions(
             new IPEndPoint(
-                IPAddress.TryParse(address, out var ip) ? ip : throw new FormatException($"'{address}' is no IP address"),
+                IPAddress.TryParse(address, out var ip) ? ip : throw new FormatException($"'{address}' is not an IP address"),
                 ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
                     ? number
-                    : throw new FormatException($"'{port}' is no port")),
+                    : throw new FormatException($"'{port}' is not a port")),
             Needed("user"),
             AuthNames.TryGetValue(auth, out var protocol)
                 ? protocol
-                : throw new FormatException($"'{auth}' is no authentication; there are {string.Join(", ", AuthNames.Keys)}"),
+                : throw new FormatException($"'{auth}' is not an authentication protocol; there are {string.Join(", ", AuthNames.Keys)}"),
             Option("serial"),
             priv);
     }
@@ -82,12 +82,12 @@ public sealed record ModularServerOptions(
     {
         "AES" => PrivProtocol.Aes128,
         "DES" => PrivProtocol.Des,
-        _ => throw new FormatException($"'{name}' is no privacy; there are AES and DES"),
+        _ => throw new FormatException($"'{name}' is not a privacy protocol; there are AES and DES"),
     };
 
     private IEnumerable<string> Weaknesses()
     {
         if (Auth == AuthProtocol.Md5) yield return "auth = MD5 is a broken hash: use SHA or better where the chassis knows it";
-        if (Priv == PrivProtocol.Des) yield return "privacy = DES can be broken by search: use AES where the chassis knows it";
+        if (Priv == PrivProtocol.Des) yield return "privacy = DES can be broken by brute force: use AES where the chassis knows it";
     }
 }

@@ -58,13 +58,14 @@ internal sealed class SlotCheck(
         if (before is not null && now is not null && !before.Engine.Equals(now.Engine))
             return $"the chassis' engine id has changed from {before.Engine} to {now.Engine}: has its management module been replaced or reset?";
         return wentBack > backBefore
-            ? $"the chassis' clock went back ({before?.ToString() ?? "not heard before"}, now {now}): it forgets its boots, so a recorded order may come true again"
+            ? $"the chassis' clock went back ({before?.ToString() ?? "not heard before"}, now {now}): "
+                + "it does not keep its SNMP boot counter, so a captured command could be replayed"
             : null;
     }
 
     private IEnumerable<string> Notes()
     {
-        if (wentBack > 0) yield return $"warning: the chassis' clock went back {wentBack} times, it forgets its boots";
+        if (wentBack > 0) yield return $"warning: the chassis' clock went back {wentBack} times, it does not keep its SNMP boot counter";
         foreach (var weak in chassis.Options.Warnings) yield return $"warning: {weak}";
     }
 

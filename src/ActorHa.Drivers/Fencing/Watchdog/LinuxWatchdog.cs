@@ -104,7 +104,7 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new WatchdogException($"{_device} takes no feeding: {e.Message}", e);
+            throw new WatchdogException($"{_device} cannot be fed: {e.Message}", e);
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class WatchdogCalls : IWatchdogCalls
     public (uint Options, string Identity) GetSupport(SafeFileHandle device)
     {
         var info = new byte[InfoSize];
-        Check(Ioctl(device, GetSupportCall, info), "is no watchdog");
+        Check(Ioctl(device, GetSupportCall, info), "is not a watchdog");
         return Parse(info);
     }
 
@@ -51,7 +51,7 @@ internal sealed class WatchdogCalls : IWatchdogCalls
     public int GetTimeout(SafeFileHandle device)
     {
         var value = new byte[sizeof(int)];
-        Check(Ioctl(device, GetTimeoutCall, value), "does not tell its time-out");
+        Check(Ioctl(device, GetTimeoutCall, value), "does not report its timeout");
         return MemoryMarshal.Read<int>(value);
     }
 
@@ -60,7 +60,7 @@ internal sealed class WatchdogCalls : IWatchdogCalls
     {
         var value = new byte[sizeof(int)];
         MemoryMarshal.Write(value, seconds);
-        Check(Ioctl(device, SetTimeoutCall, value), $"refuses a time-out of {seconds} s");
+        Check(Ioctl(device, SetTimeoutCall, value), $"refuses a timeout of {seconds} s");
         return MemoryMarshal.Read<int>(value);
     }
 

@@ -127,7 +127,7 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         using var domain = connection.Find(definedAs);
         if (domain is null) return "";
         if (domain.StartsWithHost && IsSurelyManaged(vm, true)) domain.StartsWithHost = false;
-        return $"it was defined in libvirt on {host} (virsh edit, virsh define), which counts for nothing while ActorHa manages it: "
+        return $"it was defined in libvirt on {host} (virsh edit, virsh define), which has no effect while ActorHa manages it: "
             + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
     }
 

@@ -63,7 +63,7 @@ internal sealed class DomainEnds
         2 => "guest-panic",
         Migrated => "it was migrated by libvirt",
         4 => "it was saved by libvirt (virsh save)",
-        6 => "it was put back to a snapshot",
+        6 => "it was reverted to a snapshot",
         _ => null,
     };
 

@@ -26,7 +26,7 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
     {
         ("crashed", _) or ("paused", "panicked") => (VmNoticeKind.GuestPanicked, "the guest panicked"),
         ("paused", "ioerror") => (VmNoticeKind.Stopped, "libvirt has stopped the guest: I/O error on a disk"),
-        ("paused", "watchdog") => (VmNoticeKind.Stopped, "libvirt has stopped the guest: its watchdog ran out"),
+        ("paused", "watchdog") => (VmNoticeKind.Stopped, "libvirt has stopped the guest: its watchdog expired"),
         ("paused", "starting up" or "shutdown") => null,
         ("paused", "user" or "unknown") => (VmNoticeKind.Paused, "it was paused in libvirt (virsh resume lets it continue)"),
         ("paused", _) => (VmNoticeKind.Paused, $"libvirt has paused it ({Reason})"),

@@ -55,7 +55,7 @@ internal static class DomainText
     internal static XElement Read(string definition, VmName vm, MemberName host, Epoch epoch)
     {
         if (LibvirtDomain.Read(definition, out var why) is not { } read)
-            throw new FormatException($"the definition is no libvirt domain, but {why}");
+            throw new FormatException($"the definition is not a libvirt domain, but {why}");
         var domain = read.Element;
         Fill(domain, text => Filled(text, vm, host, epoch));
         // Taken from a domain that ActorHa had started.

@@ -121,7 +121,7 @@ internal sealed class FollowedDomain
         var now = _status.Standstill;
         if (now == _standstill) return;
         _standstill = now;
-        _parts.Tell(_process.Vm, now?.Kind ?? VmNoticeKind.Resumed, now?.Why ?? "the guest goes on");
+        _parts.Tell(_process.Vm, now?.Kind ?? VmNoticeKind.Resumed, now?.Why ?? "the guest has resumed");
     }
 }
 

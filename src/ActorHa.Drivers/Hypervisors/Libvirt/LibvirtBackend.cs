@@ -122,7 +122,7 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     private string? Create(StartOrder order, string xml, long asked, CancellationToken mayGoOn) => _line.Ask(connection =>
     {
         // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
-        if (mayGoOn.IsCancellationRequested) return "the start was called off";
+        if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
         if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
         _ends.Begin(order.Vm);
         _follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
@@ -197,7 +197,7 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
-        // Each driver's VM is settled with all hands: libvirt must not delay those of others.
+        // Each driver's VM is settled with all backends: libvirt must not delay those of others.
         if (!_ours.ContainsKey(vm)) return null;
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
         // It may have begun after the stop had looked for the last time.
@@ -205,7 +205,8 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         try
         {
             // Stops are given again and again: one question of each VM at a time.
-            return await _held.GetOrAdd(vm, _ => new SingleFlightWorker<string?>(() => WhyHeld(vm))).Ask().WaitAsync(_options.Patience * 2, cancel);
+            return await _held.GetOrAdd(vm, _ => new SingleFlightWorker<string?>(() => WhyHeld(vm)))
+                .Ask().WaitAsync(_options.Patience * 2, cancel);
         }
         catch (TimeoutException)
         {
@@ -241,7 +242,7 @@ internal sealed class LibvirtBackend : IHypervisorBackend
             if (domain is null || !domain.IsActive) return null;
         }
 
-        return "libvirt still clears away after it, or starts it anew";
+        return "libvirt is still cleaning up after it, or is restarting it";
     }
 
     /// <inheritdoc/>

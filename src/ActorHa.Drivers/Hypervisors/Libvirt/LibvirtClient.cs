@@ -50,7 +50,7 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         // Who comes while another opens it would hang by himself as well.
         lock (_opening)
         {
-            if (_closed) throw new IOException("the agent ends");
+            if (_closed) throw new IOException("the agent is stopping");
             if (_events is { IsAlive: true }) return;
             GiveUp();
             var events = LibvirtConnection.Open(uri);

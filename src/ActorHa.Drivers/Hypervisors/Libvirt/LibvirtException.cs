@@ -13,7 +13,7 @@ internal sealed class LibvirtException(int code, string message) : IOException($
         // struct _virError: code, domain, message.
         var error = LibvirtCalls.virGetLastError();
         return error == 0
-            ? new LibvirtException(0, "it failed and says nothing")
+            ? new LibvirtException(0, "it failed without an error message")
             : new LibvirtException(Marshal.ReadInt32(error), Marshal.PtrToStringUTF8(Marshal.ReadIntPtr(error, 8)) ?? "it failed");
     }
 }

@@ -75,7 +75,7 @@ internal sealed class RecordKeeper
 
     private bool IsTimeToTry => _tried is not { } tried || Stopwatch.GetElapsedTime(tried) >= RetryAfter;
 
-    private string HowToGiveUp => $"to give them up, delete {_unrestoredFile} on the host that runs it";
+    private string HowToGiveUp => $"to discard them, delete {_unrestoredFile} on the host that runs it";
 
     private bool Restore(LibvirtDomainRef domain, DomainRecord record)
     {

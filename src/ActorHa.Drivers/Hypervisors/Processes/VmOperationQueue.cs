@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// The desk that all orders for one VM pass, one at a time. A stop voids every start asked before it, also the one whose
+/// The queue that all orders for one VM pass, one at a time. A stop voids every start asked before it, also the one whose
 /// turn it is: after the stop's answer no earlier order can take effect any more. A kill does not wait out the grace of a stop
 /// before it: that stop kills.
 /// </summary>

@@ -7,7 +7,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
-/// <summary>One VM process under our eyes, started or adopted: what it says (QMP) and how it ends (pidfd).</summary>
+/// <summary>One VM process that is monitored, started or adopted: what it says (QMP) and how it ends (pidfd).</summary>
 internal sealed class WatchedVm : IDisposable
 {
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMinutes(1);
@@ -188,7 +188,7 @@ internal sealed class WatchedVm : IDisposable
                 Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: internal error", before);
                 break;
             case "watchdog":
-                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog ran out", before);
+                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog expired", before);
                 break;
             case "paused":
                 Stand(VmNoticeKind.Paused, "it was paused on a QEMU monitor (cont lets it continue)", before);
@@ -281,7 +281,7 @@ internal sealed class WatchedVm : IDisposable
             _resumed++;
             _ioErrors.Clear();
         }
-        if (stood) Tell(VmNoticeKind.Resumed, "the guest goes on");
+        if (stood) Tell(VmNoticeKind.Resumed, "the guest has resumed");
     }
 
     private void Tell(VmNoticeKind kind, string why) => _ = _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why));

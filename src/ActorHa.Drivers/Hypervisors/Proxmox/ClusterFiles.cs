@@ -26,7 +26,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new IOException($"{root} is empty: Proxmox's cluster file system is not there (systemctl status pve-cluster)", e);
+            throw new IOException($"{root} is empty: Proxmox's cluster file system is not mounted (systemctl status pve-cluster)", e);
         }
         catch (IOException e)
         {
@@ -54,7 +54,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
             catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
                 // It has moved since.
-                if (tries == 3) throw new IOException($"the configuration of VM {id} moves about", e);
+                if (tries == 3) throw new IOException($"the configuration of VM {id} keeps moving between nodes", e);
                 if (!Nodes().TryGetValue(id, out node)) return null;
             }
         }

@@ -21,7 +21,8 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
     /// <summary>Whether only a person can say what is left of the VM under this lock.</summary>
     internal static bool NeedsAPerson(string held) => !Harmless.Contains(held);
 
-    internal static string WayOut(string id, string held) => $"Proxmox has locked VM {id} ({held}): when it is whole, qm unlock {id}";
+    internal static string WayOut(string id, string held) =>
+        $"Proxmox has locked VM {id} ({held}): once the VM is complete, run qm unlock {id}";
 
     /// <summary>Whether an error of <c>qm</c> means that another task has the VM.</summary>
     internal static bool SaysLocked(string error) =>
@@ -59,7 +60,7 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
         if (worker(id, file) is { } work) return Busy(id, file, work);
         if (NeedsAPerson(held)) return new StartRefusal(WayOut(id, held));
         if (unlock(id) is { } why) return new StartRefusal($"Proxmox has locked VM {id} ({held}), and does not unlock it: {why}");
-        say($"VM {id} was locked ({held}) by {holder}, where nobody works on it any more: unlocked");
+        say($"VM {id} was locked ({held}) by {holder}, where no task is working on it any more: unlocked");
         return null;
     }
 

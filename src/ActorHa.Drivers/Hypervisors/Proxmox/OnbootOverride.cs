@@ -21,7 +21,7 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         Directory.CreateDirectory(files.Notes);
         File.WriteAllText(note, $"onboot of {vm}\n");
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
-        say($"VM {id} is {vm} of ActorHa now: its onboot was set to 0, and is given back when it leaves");
+        say($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
         return null;
     }
 

@@ -114,7 +114,7 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     private StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
     {
         var id = order.Definition;
-        if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is no VM's number");
+        if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
         using var permit = _permits.Lay(Name, id, order.Epoch);
         // A start that is called off while it hangs is refused by the hook, should it ever go on.
         using var revoked = mayGoOn.Register(permit.Dispose);
@@ -167,7 +167,8 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain))
         {
-            var told = (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
+            var told =
+                (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
             if (told is not null) return told.Value ? "guest-shutdown" : null;
         }
         return null;
@@ -231,7 +232,7 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         }
         catch (TimeoutException)
         {
-            throw new IOException("what Proxmox is at cannot be read: one of its processes does not answer");
+            throw new IOException("Proxmox's running tasks cannot be read: one of its processes does not answer");
         }
     }
 
@@ -370,7 +371,7 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     /// <summary>A short call about one VM. While one hangs it is not waited for again: others' VMs are next.</summary>
     private string? Call(string command, string id, params string[] words)
     {
-        if (_calls.TryGetValue(id, out var last) && !last.IsCompleted) return "an earlier call of qm about it has not ended";
+        if (_calls.TryGetValue(id, out var last) && !last.IsCompleted) return "an earlier qm command for it is still running";
         return Bounded(() => _calls[id] = _programs.RunAsync(_options.Qm, $"{id}.{command}", [command, id, .. words], []));
     }
 

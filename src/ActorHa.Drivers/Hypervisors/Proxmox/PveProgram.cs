@@ -27,21 +27,21 @@ internal sealed class PveProgram(string folder) : IDisposable
     /// <exception cref="System.ComponentModel.Win32Exception">It could not be executed.</exception>
     internal async Task<ProgramEnd> RunAsync(string program, string call, IReadOnlyList<string> words, IReadOnlyList<string> surroundings)
     {
-        var path = Programs.OnPath(program) ?? throw new IOException($"{program} is not installed: this is no host of Proxmox VE");
+        var path = Programs.OnPath(program) ?? throw new IOException($"{program} is not installed: this is not a Proxmox VE host");
         Directory.CreateDirectory(folder);
         var log = Path.Combine(folder, call);
         VmLog.Begin(log);
         var end = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Our own child cannot vanish before we reap it.
         var pid = Spawn.Start(path, words, log, surroundings);
-        var fd = PidFd.Open(pid) ?? throw new IOException($"{program} runs unwatched: no descriptor is left");
+        var fd = PidFd.Open(pid) ?? throw new IOException($"{program} cannot be monitored: out of file descriptors");
         _running[end] = 0;
         _ends.Value.Add(fd, reap: true, how => end.TrySetResult(how));
         var how = await end.Task;
         _running.TryRemove(end, out _);
         var done = how == "exit code 0";
         var said = VmLog.LastLines(log);
-        return new ProgramEnd(done, done || said.Length > 0 ? said : $"{Path.GetFileName(program)} ended with {how}");
+        return new ProgramEnd(done, done || said.Length > 0 ? said : $"{Path.GetFileName(program)} exited with {how}");
     }
 
     /// <summary>Nobody waits any more; the programs go on.</summary>

@@ -60,8 +60,8 @@ internal sealed class PveQuorum(
         if (!MayRunAlone()) return IsCorosyncDown() ? CorosyncDown : Waiting();
         var error = pvecm(["expected", "1"]);
         if (SaysCorosyncIsDown(error)) return CorosyncDown;
-        var refused = error is null ? "" : $", and refuses: {error}";
-        say($"Proxmox has no quorum, and every other host is proven off: it is told to expect one vote{refused}");
+        var refused = error is null ? "" : $", which failed: {error}";
+        say($"Proxmox has no quorum, and every other host is proven off: running pvecm expected 1{refused}");
         for (var began = Stopwatch.GetTimestamp(); !HasQuorum(); cancel.WaitHandle.WaitOne(Pause))
         {
             if (cancel.IsCancellationRequested) return StartRefusal.Cancelled;

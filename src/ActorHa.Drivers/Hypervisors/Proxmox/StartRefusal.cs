@@ -4,7 +4,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 internal sealed record StartRefusal(string Why)
 {
     /// <summary>The start was cancelled.</summary>
-    internal static readonly StartRefusal Cancelled = new("the start was called off");
+    internal static readonly StartRefusal Cancelled = new("the start was cancelled");
 
     /// <summary>See <see cref="Ports.StartAnswer.IsBlocked"/>.</summary>
     internal bool IsBlocked { get; init; }

@@ -87,7 +87,7 @@ internal sealed class VmConfigRelocator : IDisposable
     {
         for (var began = Stopwatch.GetTimestamp(); !cancel.IsCancellationRequested; cancel.WaitHandle.WaitOne(Pause))
         {
-            if (!_files.KnowsUs) return new StartRefusal($"Proxmox has no node {_self}: members must be named as their nodes");
+            if (!_files.KnowsUs) return new StartRefusal($"Proxmox has no node {_self}: member and node names must match");
             if (_quorum.Ensure(cancel) is { } noQuorum) return noQuorum;
             if (_files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id} any more");
             if (file.Node == _self) return null;

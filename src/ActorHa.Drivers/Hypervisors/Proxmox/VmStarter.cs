@@ -11,8 +11,8 @@ internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHo
 
 /// <summary>
 /// Starts a VM wherever its configuration stands. From the folder of a node that is proven off it is started at once, as Proxmox's own
-/// moves do it, and the configuration follows (<see cref="VmConfigRelocator"/>). Everywhere else, and where that way fails, the configuration
-/// comes first.
+/// moves do it, and the configuration follows (<see cref="VmConfigRelocator"/>). Everywhere else, and where that way fails, the
+/// configuration comes first.
 /// </summary>
 /// <remarks>Blocks: <see cref="DelegatedStart"/> gives it a thread.</remarks>
 internal sealed class VmStarter(
@@ -52,7 +52,7 @@ internal sealed class VmStarter(
         if (files.IsUnderOwnHa(id)) return $"Proxmox's own HA manages VM {id}, too: ha-manager remove vm:{id}";
         if (file.IsTemplate) return $"Proxmox has VM {id} as a template: it never runs";
         if (!hosts.Has(file.Node))
-            return $"Proxmox has VM {id} on {file.Node}, which is no host of this cluster: move it to one (qm migrate {id})";
+            return $"Proxmox has VM {id} on {file.Node}, which is not a host of this cluster: move it to one (qm migrate {id})";
         return file.Lock is { } held && Locks.NeedsAPerson(held) ? Locks.WayOut(id, held) : null;
     }
 

@@ -21,12 +21,13 @@ internal static class CommandLine
         }
         catch (JsonException e)
         {
-            throw new FormatException($"the definition is no JSON array of QEMU arguments: {e.Message}", e);
+            throw new FormatException($"the definition is not a JSON array of QEMU arguments: {e.Message}", e);
         }
 
-        if (given is null || Array.Exists(given, a => a is null)) throw new FormatException("the definition is no JSON array of QEMU arguments");
+        if (given is null || Array.Exists(given, a => a is null))
+            throw new FormatException("the definition is not a JSON array of QEMU arguments");
         if (Array.Find(given, QemuArguments.AreTheDriversOwn) is { } own)
-            throw new FormatException($"{own} is the driver's own argument");
+            throw new FormatException($"{own} is reserved for the driver");
 
         return
         [

@@ -52,7 +52,7 @@ internal sealed class QemuBackend : IHypervisorBackend
             program = _systemdRun;
         }
 
-        if (mayGoOn.IsCancellationRequested) return No(order, "the start was called off");
+        if (mayGoOn.IsCancellationRequested) return No(order, "the start was cancelled");
         if (_processes.Execute(order.Vm, program, arguments, plan.Log) is not { } vm)
             return No(order, "the process could not be watched: killed");
         return ImageLocks.Judge(await GreetAsync(order, vm, plan, asked, mayGoOn));
@@ -74,9 +74,9 @@ internal sealed class QemuBackend : IHypervisorBackend
         if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, patience); // the line has ended, so does the process
         if (vm.Ended.IsCompleted) return No(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
         var why = mayGoOn.IsCancellationRequested
-            ? "the start was called off"
+            ? "the start was cancelled"
             : $"no answer by QMP within {_options.StartPatience.TotalSeconds:0.#} s";
-        return No(order, await _processes.KillAsync(vm) ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} does not die");
+        return No(order, await _processes.KillAsync(vm) ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
     }
 
     /// <inheritdoc/>

@@ -117,6 +117,7 @@ public sealed class EtcdLeaderKeeper(
     {
         var report = await leadership.LookAsync(cancel);
         if (report is not { Sure: true, Leader: { } leader } || leader == self) return;
-        if (await leadership.MoveToAsync(self, cancel)) moved(leader, self, "a host's death costs an election where it leads");
+        if (await leadership.MoveToAsync(self, cancel))
+            moved(leader, self, "if the leader is on a host, that host's failure forces an election");
     }
 }

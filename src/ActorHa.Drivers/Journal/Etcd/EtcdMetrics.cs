@@ -68,7 +68,8 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     public bool IsCutForLarge => _paths.Count(p => !p.LosesLarge) + 1 <= (_paths.Length + 1) / 2;
 
     /// <summary>What is known of whom. Each is read once: the next moment it may be gone.</summary>
-    internal static IReadOnlyDictionary<MemberName, T> Known<T>(IEnumerable<EtcdMetricsScraper> meters, Func<EtcdMetricsScraper, T?> read) where T : class
+    internal static IReadOnlyDictionary<MemberName, T> Known<T>(
+        IEnumerable<EtcdMetricsScraper> meters, Func<EtcdMetricsScraper, T?> read) where T : class
     {
         var known = new Dictionary<MemberName, T>();
         foreach (var meter in meters)

@@ -114,7 +114,7 @@ public sealed class FenceDriverContractTests
     {
         world.Darken();
         var check = await device.CheckAsync(Macs, Short, default);
-        Assert.EndsWith("(look at the password: it ends with a blank)", check.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("(check the password: it ends with a space)", check.Detail, StringComparison.Ordinal);
     }, new Secret("switchThePower "));
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class BadHabitTests : IDisposable
         bench.Power = "off";
         var reading = await Read(device);
         Assert.Equal(Power.Unknown, reading.Power);
-        Assert.Contains("not proof alone", reading.Detail, StringComparison.Ordinal);
+        Assert.Contains("not accepted as proof", reading.Detail, StringComparison.Ordinal);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]

@@ -21,7 +21,7 @@ public sealed class FenceAgentCheckTests : IDisposable
         Assert.True(check.Ready, check.Detail);
         Assert.Equal(Power.On, check.Shown);
         Assert.Contains("prove it with a drill", check.Detail, StringComparison.Ordinal);
-        Assert.Contains("TRUST-OFF: it is not in the table", check.Detail, StringComparison.Ordinal);
+        Assert.Contains("TRUST-OFF: it is not in the list", check.Detail, StringComparison.Ordinal);
         // Nothing was switched.
         Assert.Equal("status list", bench.Done);
     }
@@ -49,7 +49,7 @@ public sealed class FenceAgentCheckTests : IDisposable
         Assert.False(check.Ready);
         Assert.Equal("""
             fence_habits: option lanplus: found 2, expected 1 or 0; option level: found middle, expected low or high; it has no option udpport; the plug must be named; 
-            """.Trim() + " it cannot prove a host off: it is not in the table of agents whose way to off was read (trust-off = yes would take its word)", check.Detail);
+            """.Trim() + " it cannot prove a host off: it is not in the list of agents whose power-off reporting has been reviewed (trust-off = yes would trust it anyway)", check.Detail);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]

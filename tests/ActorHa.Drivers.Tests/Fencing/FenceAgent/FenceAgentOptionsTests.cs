@@ -29,12 +29,12 @@ public sealed class FenceAgentOptionsTests
     }
 
     [Theory]
-    [InlineData("agent", "ipmilan", "no name of an agent")]
-    [InlineData("agent", "fence_../../bin/sh", "no name of an agent")]
-    [InlineData("agent", "fence_IPMI", "no name of an agent")]
-    [InlineData("patience", "31s", "no patience")]
-    [InlineData("patience", "0s", "no patience")]
-    [InlineData("patience", "20", "no patience")]
+    [InlineData("agent", "ipmilan", "not a valid agent name")]
+    [InlineData("agent", "fence_../../bin/sh", "not a valid agent name")]
+    [InlineData("agent", "fence_IPMI", "not a valid agent name")]
+    [InlineData("patience", "31s", "not a valid patience")]
+    [InlineData("patience", "0s", "not a valid patience")]
+    [InlineData("patience", "20", "not a valid patience")]
     [InlineData("trust-off", "maybe", "yes or no")]
     [InlineData("option.ip", "192.0.2.7\naction=on", "control character")]
     [InlineData("trust", "yes", "no option 'trust'")]

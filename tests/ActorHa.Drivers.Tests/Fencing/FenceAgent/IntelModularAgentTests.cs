@@ -61,8 +61,8 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
         Assert.False(one.HasPower);
         var reading = await plug.ReadAsync(Patience, default);
         Assert.Equal(Power.Unknown, reading.Power);
-        Assert.Contains("fence_intelmodular: Status: OFF, but it reads off also when it cannot read", reading.Detail, StringComparison.Ordinal);
-        Assert.Contains("not proof alone", reading.Detail, StringComparison.Ordinal);
+        Assert.Contains("fence_intelmodular: Status: OFF, but it reports off for anything that is not on", reading.Detail, StringComparison.Ordinal);
+        Assert.Contains("not accepted as proof", reading.Detail, StringComparison.Ordinal);
     }
 
     [NeedsFact(Programs, root: true)]
@@ -90,7 +90,7 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
         Assert.Contains("it cannot prove a host off", careful.Detail, StringComparison.Ordinal);
         var trusting = await Plug(trust: true).CheckAsync([], Patience, default);
         Assert.True(trusting.Ready, trusting.Detail);
-        Assert.Contains("TRUST-OFF: it reads off also when it cannot read", trusting.Detail, StringComparison.Ordinal);
+        Assert.Contains("TRUST-OFF: it reports off for anything that is not on", trusting.Detail, StringComparison.Ordinal);
     }
 
     [NeedsFact(Programs, root: true)]
