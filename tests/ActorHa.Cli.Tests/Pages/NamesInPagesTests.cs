@@ -41,6 +41,23 @@ public sealed partial class NamesInPagesTests
         }
     }
 
+    [Fact]
+    public async Task The_example_for_Proxmox_and_IPMI_is_a_configuration()
+    {
+        var page = Page.Manual.Single(p => p.Path == "docs/hypervisors.md");
+        var file = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(file, page.Blocks.Single(b => b.StartsWith("cluster {", StringComparison.Ordinal)));
+            var (code, _, error) = await new Run().Of(["config", "check", file]);
+            Assert.Equal((ExitCodes.Ok, ""), (code, error));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
     /// <summary>Who follows the installation fills both in, side by side.</summary>
     [Fact]
     public void The_examples_are_of_one_site()
