@@ -230,7 +230,7 @@ public sealed class ConfigTests : IDisposable
         var warned = await new Run().Of(["config", "check", file]);
         Assert.Equal(ExitCodes.Ok, warned.Code);
         Assert.StartsWith(
-            $"warning: {file}:8:26: cluster.vms.mail.hosts: found applejack alone, expected a second host, or failover = no",
+            $"warning: {file}:8:26: cluster.vms.mail.hosts: found only applejack, expected a second host, or failover = no",
             warned.Error,
             StringComparison.Ordinal);
         Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "config", "apply", file, "--yes")).Code);

@@ -23,7 +23,7 @@ public sealed class FenceConfirmTests
               device reports       unknown: no answer for 40 s
               last sign of life    10m ago
               known                the witness does not hear it either
-              starts elsewhere     lists, mail
+              will fail over       lists, mail
 
             If the host is still running, these VMs will run twice and corrupt their disks.
 

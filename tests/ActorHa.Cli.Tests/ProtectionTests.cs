@@ -23,12 +23,12 @@ public sealed class ProtectionTests
             applejack: protected
               because       its own MAC is in slot 1
               checked       12s ago, last passed 12s ago, the device answers in 3 ms
-              switched off  2d ago, proven
+              powered off   2d ago, proven
               drill         good, 2025-12-31 12:00Z
             rainbowdash: NOT PROTECTED
               because       ims does not answer
               checked       4s ago, last passed 10m ago
-              switched off  never, as far as this member knows: run a drill to test the fence device
+              powered off   never, as far as this member knows: run a drill to test the fence device
               drill         none yet: actorha fence drill rainbowdash
 
             """.ReplaceLineEndings("\n"), text);

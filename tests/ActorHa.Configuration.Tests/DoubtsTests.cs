@@ -43,7 +43,7 @@ public sealed class DoubtsTests
         "cluster.vms.mail.memory: found 3G, which only a has, expected a second host, or failover = no")]
     [InlineData(
         "memory = 1G, hosts = [ b ], definition = [ x ]",
-        "cluster.vms.mail.hosts: found b alone, expected a second host, or failover = no")]
+        "cluster.vms.mail.hosts: found only b, expected a second host, or failover = no")]
     [InlineData("memory = 1G, definition = [ \"-m 512\" ]", "found \"-m 512\", expected the option and its value as separate strings")]
     [InlineData("memory = 1G, definition = [ /usr/bin/kvm, \"-m\", \"512\" ]", "found /usr/bin/kvm, expected only the program's arguments")]
     [InlineData("memory = 1G, definition = [ \"-append\", \"-v quiet\", \"-hda\", \"/srv/my disk\" ]", null)]

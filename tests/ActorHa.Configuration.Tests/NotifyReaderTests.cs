@@ -28,7 +28,7 @@ public sealed class NotifyReaderTests
         "x { by = mail, server = \"m:25\", from = \"a@b\", to = [] }",
         "x.to: found an empty list, expected at least one mail address")]
     [InlineData("x { by = mail, server = \"m:25\", from = \"a@b\", to = [ \"a@b\" ], password = geheim }", "none here: member.secrets")]
-    [InlineData("x { by = webhook, url = \"ftp://example.org\" }", "x.url: found \"ftp://example.org\", expected an address")]
+    [InlineData("x { by = webhook, url = \"ftp://example.org\" }", "x.url: found \"ftp://example.org\", expected a URL")]
     [InlineData("x { by = webhook, url = \"https://user:secret@example.org\" }", "without a user name or password")]
     [InlineData("x { by = command, command = [ page ] }", "x.command: found page, expected the absolute path of a program")]
     [InlineData("d { by = command, command = [ /x ] }", "found d, which is a fence device, expected a name of its own")]

@@ -19,7 +19,10 @@ internal static class StatusView
         Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
         Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}", status.Quorate ? Good : Bad);
         if (status.Maintenance.On)
-            Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {(status.Maintenance.Until is { } until ? $"for {Ages.Of(until - now)} more" : "until somebody ends it")}", Odd);
+        {
+            var end = status.Maintenance.Until is { } until ? $"for {Ages.Of(until - now)} more" : "until an operator ends it";
+            Line(canvas, $"MAINTENANCE: nothing is started, stopped or fenced, {end}", Odd);
+        }
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
             Line(canvas, $"NOT PROTECTED: {member.Name}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
         foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))

@@ -87,7 +87,7 @@ public sealed class HookCommandTests : IDisposable
         Assert.Equal(0, code);
         Assert.Equal($"""
             {file} is installed
-            VMs are made to ask it when rainbowdash has it, too: actorha hook on, there
+            VMs will use it once it is also installed on rainbowdash: run actorha hook on there
 
             """.ReplaceLineEndings("\n"), said);
         Assert.True(File.Exists(file));
@@ -209,7 +209,7 @@ public sealed class HookCommandTests : IDisposable
         await RunAsync("hook", "on");
         var (code, said, _) = await RunAsync(away: true, "hook", "status");
         Assert.Equal(ExitCodes.NoAnswer, code);
-        Assert.Contains("this host  libvirt     yes   1    OLD", said, StringComparison.Ordinal);
+        Assert.Contains("this host  libvirt     yes     1    OLD", said, StringComparison.Ordinal);
     }
 
     private HookDto? other;

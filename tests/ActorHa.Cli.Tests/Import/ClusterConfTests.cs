@@ -134,18 +134,18 @@ public sealed class ClusterConfTests : IDisposable
 
             """.ReplaceLineEndings("\n"), text);
         Assert.Equal("""
-            DIR/cluster.conf:2: taken over: the cluster harmony, version 12
-            DIR/cluster.conf:5: taken over: the chassis chassis, by the driver modular-server
-            DIR/cluster.conf:9: taken over: the host celestia, fenced by chassis 1
-            DIR/cluster.conf:12: taken over: the host luna, fenced by chassis 2
+            DIR/cluster.conf:2: imported: the cluster harmony, version 12
+            DIR/cluster.conf:5: imported: the chassis chassis, by the driver modular-server
+            DIR/cluster.conf:9: imported: the host celestia, fenced by chassis 1
+            DIR/cluster.conf:12: imported: the host luna, fenced by chassis 2
             DIR/cluster.conf:5: changed: password of chassis is a secret, left out: --secrets DIR would keep it in a file of its own; each member needs it as chassis-password-file
             DIR/cluster.conf:3: left out: <cman>: heartbeats, keys and votes are set in the member settings
             DIR/cluster.conf:9: left out: the address of celestia: not found in the input, so the members section has FILL_IN there
             DIR/cluster.conf:12: left out: the address of luna: not found in the input, so the members section has FILL_IN there
-            actorha: 4 taken over, 1 changed, 3 left out, 0 unsafe; to be filled in (FILL_IN): 5
+            actorha: 4 imported, 1 changed, 3 left out, 0 unsafe; to be filled in (FILL_IN): 5
 
             """.ReplaceLineEndings("\n"), error);
-        Assert.Equal("well: harmony, 2 hosts, 1 witness, 0 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: harmony, 2 hosts, 1 witness, 0 virtual machines", await bench.Check(text));
     }
 
     [Fact]
@@ -306,7 +306,7 @@ public sealed class ClusterConfTests : IDisposable
         // What proves nothing stands there, and is refused until a person trusts it.
         Assert.Contains("strip-a, whose report of power off is not trusted", await bench.Check(text), StringComparison.Ordinal);
         var trusted = text.Replace("agent = fence_apc", "agent = fence_apc, trust-off = yes", StringComparison.Ordinal);
-        Assert.Equal("well: our-cluster, 2 hosts, 1 witness, 0 virtual machines", await bench.Check(trusted));
+        Assert.Equal("OK: our-cluster, 2 hosts, 1 witness, 0 virtual machines", await bench.Check(trusted));
     }
 
     /// <summary>One of two power supplies that is left out would have a running host called off.</summary>

@@ -59,7 +59,7 @@ public sealed class LibvirtTests : IDisposable
             error,
             StringComparison.Ordinal);
         Assert.Contains("a dump does not show a saved memory state", error, StringComparison.Ordinal);
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class LibvirtTests : IDisposable
         "<disk type='file' device='disk'><driver cache='none'/><source file='/nfs/a.snap'/>"
         + "<backingStore type='file'><source file='/var/lib/libvirt/images/a.qcow2'/><backingStore/></backingStore></disk>",
         "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
-    [InlineData("<filesystem type='mount'><source dir='/srv/data'/></filesystem>", "its folder /srv/data is the host's own")]
+    [InlineData("<filesystem type='mount'><source dir='/srv/data'/></filesystem>", "its folder /srv/data is local to the host")]
     [InlineData("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>", "its TPM state is stored only on this host")]
     public async Task What_may_not_be_on_the_other_host_is_said(string device, string danger)
     {
@@ -239,7 +239,7 @@ public sealed class LibvirtTests : IDisposable
         var (code, text, error) = await bench.Import("libvirt", bench.File("all.xml", all));
         Assert.Equal(ExitCodes.Ok, code);
         foreach (var name in names.Skip(1)) Assert.Contains($"changed: the domain {name} is called ", error, StringComparison.Ordinal);
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 6 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 6 virtual machines", await bench.Check(text));
     }
 
     /// <summary>Where it runs it is found by its identity, or by its name: a start of the same disks would be a second life.</summary>
@@ -331,14 +331,14 @@ public sealed class LibvirtTests : IDisposable
             "memory = 4208M\n      hosts = [ luna, celestia ]\n      definition = \"\"\"<domain ",
             text,
             StringComparison.Ordinal);
-        Assert.Equal("well: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
+        Assert.Equal("OK: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
     }
 
     [Fact]
     public async Task Virtual_machines_alone_are_included_in_a_cluster_that_there_is()
     {
         await bench.Import("libvirt", bench.File("mail.xml", Mail), "--vms-only", "--output", bench.At("vms.conf"));
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check("""
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check("""
             include "vms.conf"
             cluster { name = ppnrw, hosts { a { memory = 8G, fencing = [] }, b { memory = 8G, fencing = [] } }, witnesses = [ w ] }
             """));

@@ -80,7 +80,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Contains("DIR/pve/nodes/luna/qemu-server/900.conf:2: left out: debian (900) is a template", error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/celestia/lxc/200.conf:1: left out: a container", error, StringComparison.Ordinal);
         Assert.Contains("changed: lists-example-org was not started with its host", error, StringComparison.Ordinal);
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
     }
 
     /// <summary>An address stands in each member's part, and the cluster's name too: a person fills in each once.</summary>
@@ -99,9 +99,9 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Theory]
-    [InlineData("scsi1: fast:vm-101-disk-1,size=8G", "scsi1 lies on fast, which is local to one host")]
-    [InlineData("scsi1: own:vm-101-disk-1,size=8G", "scsi1 lies on own, which is local to one host")]
-    [InlineData("ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "ide2 lies on local, which is local to one host")]
+    [InlineData("scsi1: fast:vm-101-disk-1,size=8G", "scsi1 is on fast, which is local to one host")]
+    [InlineData("scsi1: own:vm-101-disk-1,size=8G", "scsi1 is on own, which is local to one host")]
+    [InlineData("ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "ide2 is on local, which is local to one host")]
     [InlineData("hostpci0: 0000:06:00.0,pcie=1", "a device of the host is passed through to it (hostpci0)")]
     [InlineData("usb0: host=1234:5678", "a device of the host is passed through to it (usb0)")]
     [InlineData("serial0: /dev/ttyS0", "the port /dev/ttyS0 is passed through to it (serial0)")]
@@ -110,7 +110,7 @@ public sealed class ProxmoxTests : IDisposable
         var (_, text, error) = await bench.Import("proxmox", Site($"{line}\n{Mail}"));
         Assert.Contains("failover = no\n      hosts = [ celestia ]\n", text, StringComparison.Ordinal);
         Assert.Contains($"101.conf:1: unsafe: mail: {why}: it cannot start on another host", error, StringComparison.Ordinal);
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
     }
 
     [Theory]
@@ -118,9 +118,9 @@ public sealed class ProxmoxTests : IDisposable
         "ide2: local:iso/debian-12.iso,media=cdrom",
         "ide2 holds local:iso/debian-12.iso, so only one host can start it: qm set 101 --ide2 none,media=cdrom")]
     [InlineData("scsi1: /dev/sdb", "scsi1 is /dev/sdb: it must be the same disk on each host")]
-    [InlineData("scsi1: nas:101/disk.qcow2", "scsi1 lies on nas, and storage.cfg has no nas: the VM cannot start on any host")]
+    [InlineData("scsi1: nas:101/disk.qcow2", "scsi1 is on nas, and storage.cfg has no nas: the VM cannot start on any host")]
     [InlineData("scsi1: san:vm-101-disk-1,cache=writeback", "scsi1 has cache=writeback")]
-    [InlineData("scsi1: others:101/disk.qcow2", "mail: scsi1 lies on others, which storage.cfg does not give to luna")]
+    [InlineData("scsi1: others:101/disk.qcow2", "mail: scsi1 is on others, which storage.cfg does not give to luna")]
     [InlineData("hostpci0: mapping=card", "the device card must be mapped on each host")]
     [InlineData("lock: suspended", "mail: its memory was saved, and is lost when ActorHa starts it: qm start 101 before you apply")]
     [InlineData("lock: backup", "mail is locked (backup): it cannot start until the lock is released, or you run qm unlock 101")]
@@ -227,7 +227,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Contains("hosts = [ luna, celestia ]\n      stop-grace = 2m\n      definition = \"101\"", text, StringComparison.Ordinal);
         Assert.DoesNotContain("vm-101", text, StringComparison.Ordinal);
         Assert.DoesNotContain("starlight", text + error, StringComparison.Ordinal);
-        Assert.Equal("well: harmony, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: harmony, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
     }
 
     [Fact]
@@ -261,9 +261,9 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Contains("celestia { heartbeat = \"192.0.2.11:7411\", etcd = \"https://192.0.2.11:2379\" }", text, StringComparison.Ordinal);
         const string second = "luna { heartbeat = \"[2001:db8::12]:7411\", etcd = \"https://[2001:db8::12]:2379\" }";
         Assert.Contains(second, text, StringComparison.Ordinal);
-        Assert.Contains("corosync.conf:7: taken over: the address 2001:db8::12 of luna", error, StringComparison.Ordinal);
+        Assert.Contains("corosync.conf:7: imported: the address 2001:db8::12 of luna", error, StringComparison.Ordinal);
         Assert.DoesNotContain("the address of", error, StringComparison.Ordinal);
-        Assert.Equal("well: harmony, 2 hosts, 1 witness, 3 virtual machines", await bench.Check(text));
+        Assert.Equal("OK: harmony, 2 hosts, 1 witness, 3 virtual machines", await bench.Check(text));
     }
 
     private const string TwoNodes = """
@@ -298,7 +298,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("hosts = [ celestia, luna ]", text, StringComparison.Ordinal);
         Assert.DoesNotContain("FILL_IN_HOST", text, StringComparison.Ordinal);
-        Assert.Equal("well: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
+        Assert.Equal("OK: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
     }
 
     /// <summary>A list of one would keep it from every other host for good.</summary>
@@ -332,7 +332,7 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("definition = \"101\"", text, StringComparison.Ordinal);
         Assert.DoesNotContain("hosts = [", text, StringComparison.Ordinal);
-        Assert.Equal("well: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
+        Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));
     }
 
     [Theory]

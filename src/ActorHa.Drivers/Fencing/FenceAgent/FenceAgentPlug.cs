@@ -47,8 +47,7 @@ public sealed partial class FenceAgentPlug : IFenceDevice
             case (2, ["OFF"]):
                 var judgement = BelievedAgents.Of(_unit.Options.Agent);
                 return judgement.Believed ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF")
-                    : _unit.Options.TrustOff
-                        ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF, trusted only because of trust-off")
+                    : _unit.Options.TrustOff ? new(Power.Off, Source, $"{_unit.Options.Agent}: Status: OFF, trusted only by trust-off")
                     : Unknown($"Status: OFF, but it {judgement.Why}: not accepted as proof");
             default:
                 return Unknown(
