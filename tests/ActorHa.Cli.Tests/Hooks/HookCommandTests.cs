@@ -95,7 +95,7 @@ public sealed class HookCommandTests : IDisposable
 
         other = new HookDto("proxmox", true, false, 1, "");
         (code, said, _) = await RunAsync("hook", "on");
-        Assert.Equal((0, $"{file} is installed\nVM 101 asks {file}\nVM 102 asks {file}\n"), (code, said));
+        Assert.Equal((0, $"{file} is installed\nVM 101 now calls {file}\nVM 102 now calls {file}\n"), (code, said));
         const string ours = "--hookscript local:snippets/actorha-hook";
         Assert.Equal([$"qm set 101 {ours}", $"qm set 102 {ours}"], programs);
         var earlier = await File.ReadAllTextAsync(host.At("etc/pve/actorha/hookscripts/102"));
