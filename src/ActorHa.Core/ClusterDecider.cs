@@ -58,11 +58,11 @@ public static class ClusterDecider
     /// <summary>What a member without a majority needs.</summary>
     private static string WayBack(ClusterState s, View v)
     {
-        if (v.NotQuorateSince is null) return "a majority takes its writes, but what it reads of the journal is older than they are";
-        if (v.Full) return "etcd is full, and takes no writes: compact, defragment, disarm its alarm";
+        if (v.NotQuorateSince is null) return "a majority accepts its writes, but its reads of the journal are stale";
+        if (v.Full) return "etcd is full and rejects writes: compact it, defragment it and disarm its alarm";
         // Where our own fence is part of the trouble (docs/cases.md, 16).
         var off = s.Hosts.Where(h => h.Value.SwitchedOff is not null).Select(h => $", or actorha power on {h.Key}").FirstOrDefault();
-        return $"actorha status says what each voter answers{off}";
+        return $"actorha status shows the state of each etcd member{off}";
     }
 
     /// <summary>The same by other rules.</summary>
@@ -70,10 +70,12 @@ public static class ClusterDecider
     {
         var no = new Refusals();
         if (s.ConfigNumber == 0)
-            return new(null, [new(v.Self.Value, "no configuration is applied yet: actorha config apply FILE", AlarmKind.NoConfiguration)]);
+            return new(
+                null,
+                [new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration)]);
         if (!v.Quorate)
         {
-            var because = $"not quorate: asks for nothing, starts nothing, leaves what runs; {WayBack(s, v)}";
+            var because = $"not quorate: no fencing and no VM starts, running VMs keep running; {WayBack(s, v)}";
             return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
         if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);

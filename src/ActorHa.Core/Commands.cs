@@ -77,7 +77,7 @@ public static class CommandDecider
         // Also its stop: it would be announced in the name of the other.
         _ when MemberRules.OtherMachine(s, v) is { } other => No(other),
         ApplyConfig c => Apply(s, v, c),
-        _ when s.ConfigNumber == 0 => No("no configuration is applied yet: actorha config apply FILE"),
+        _ when s.ConfigNumber == 0 => No("no configuration has been applied yet: run actorha config apply FILE"),
         _ when !v.Quorate => NotHere("not quorate: nothing can be recorded"),
         WantVm c => Want(s, c),
         MoveVm c => Move(s, c),
@@ -88,7 +88,9 @@ public static class CommandDecider
         DrillHost c => DrillRules.Begin(s, v, c),
         ConfirmFence c => Confirm(s, v, c),
         ReleaseHost c when !s.Config.Hosts.ContainsKey(c.Host) => No($"there is no host {c.Host}"),
-        ReleaseHost c => Decision.Record("host release", $"{c.Operator} releases {c.Host}: its fences are forgotten", new HostReleased(c.Host, c.Operator)),
+        ReleaseHost c =>
+            Decision.Record(
+                "host release", $"{c.Operator} releases {c.Host}: its fence count is reset", new HostReleased(c.Host, c.Operator)),
         AnnounceStop c => Decision.Record("agent stop", $"the agent of {v.Self} stops for at most {c.Within.TotalSeconds:0} s", new AgentStopAnnounced(v.Self, c.Within)),
         LeaveHost when !v.IsHost => Decision.Record("agent stop", $"the agent of {v.Self} stops", new AgentStopAnnounced(v.Self, TimeSpan.Zero)),
         LeaveHost => Decision.Record("host leave", $"{v.Self} is being shut down: its VMs leave it", new HostLeaving(v.Self, s.Host(v.Self).Joined)),
@@ -103,16 +105,21 @@ public static class CommandDecider
 
     private static Decision Apply(ClusterState s, View v, ApplyConfig c)
     {
-        if (c.Expected is { } expected && expected != s.ConfigNumber) return No($"configuration {expected} was to be replaced, but {s.ConfigNumber} is applied now: look at the difference again");
+        if (c.Expected is { } expected && expected != s.ConfigNumber)
+            return No(
+                $"configuration {expected} was to be replaced, but {s.ConfigNumber} has been applied since: review the changes again");
         foreach (var vm in c.AllowOldDisks)
             if (!c.Config.Vms.ContainsKey(vm)) return No($"there is no VM {vm} in the file");
-        if (c.Sha256 == s.ConfigSha256 && c.AllowOldDisks.Count == 0) return Done($"configuration {s.ConfigNumber} is the same already");
+        if (c.Sha256 == s.ConfigSha256 && c.AllowOldDisks.Count == 0) return Done($"configuration {s.ConfigNumber} is already applied");
         if (s.ConfigNumber > 0 && c.Config.Name != s.Config.Name) return No($"this is cluster {s.Config.Name}, not {c.Config.Name}");
         // What it runs by the line that was lost nobody here knows: without it nobody would wait for its word (rule 16).
         var unheard = s.Derived.Configured.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h.Host) && RestoreRules.IsAwaited(s, h.State)).Host;
-        if (unheard.Value is not null) return No($"{unheard} is missing in it, and has not reported what it runs since the journal was put back: wait for that, or until it is proven off");
+        if (unheard.Value is not null)
+            return No(
+                $"{unheard} is missing from the file and has not reported its VMs since the journal was restored: "
+                + "wait until it reports or is proven off");
         var gone = s.Hosts.Keys.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h) && s.Vms.Keys.Any(vm => s.Owns(h, vm)));
-        if (gone.Value is not null) return No($"{gone} is missing in it and still owns VMs: move them first");
+        if (gone.Value is not null) return No($"{gone} is missing from the file but still owns VMs: move them first");
         if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed) return No($"{closed.Key} is being fenced: wait");
         var disks = new DiskChanges(s, v, c);
         if (disks.Refusal is { } old) return No(old);
@@ -138,10 +145,10 @@ public static class CommandDecider
         if (c.Running && isDown && state.Unsettled is not null)
             return Decision.Record(
                 "vm start",
-                $"{c.Operator} wants {c.Vm} running on the disks of its definition, though {state.Unsettled}",
+                $"{c.Operator} starts {c.Vm} on the disks of its definition, although {state.Unsettled}",
                 new VmWanted(c.Vm, true, c.Operator), new VmDisksUnsettled(c.Vm, null));
         var isDone = state.Wanted == c.Running && (!c.Running || s.IsOwned(c.Vm) && state.GaveUpOn.IsEmpty && state.Failures == 0);
-        if (isDone && !state.StartedByHand) return Done($"{c.Vm} is {(c.Running ? "wanted running" : "stopped by an operator")} already");
+        if (isDone && !state.StartedByHand) return Done($"{c.Vm} is {(c.Running ? "set to run" : "stopped by an operator")} already");
         return Decision.Record(c.Running ? "vm start" : "vm stop", $"{c.Operator} wants {c.Vm} {(c.Running ? "running" : "stopped")}", new VmWanted(c.Vm, c.Running, c.Operator));
     }
 
@@ -149,7 +156,8 @@ public static class CommandDecider
     {
         if (!s.Config.Vms.TryGetValue(c.Vm, out var vm)) return No($"there is no VM {c.Vm}");
         if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
-        if (!s.IsOwned(c.Vm) || s.Vm(c.Vm).Owner is not { } owner) return No($"{c.Vm} runs nowhere: actorha vm start {c.Vm}");
+        if (!s.IsOwned(c.Vm) || s.Vm(c.Vm).Owner is not { } owner)
+            return No($"{c.Vm} is not running: start it with actorha vm start {c.Vm}");
         var allowed = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
         bool Fits(MemberName h) => s.Host(h) is { IsFit: true, Leaving: false, Standby: null } && s.Config.Hosts[h].MemoryMb - Placer.MemoryUsed(s, h) >= vm.MemoryMb;
         if (!vm.Failover) return No($"{c.Vm} is not marked for failover: it stays with its host");
@@ -161,7 +169,7 @@ public static class CommandDecider
             if (!s.Config.Hosts.ContainsKey(t)) return No($"there is no host {t}");
             if (t == owner.Host) return Done($"{c.Vm} is on {t} already");
             if (!allowed.Contains(t)) return No($"{c.Vm} may not run on {t}");
-            if (!s.Host(t).IsFit) return No($"{t} may not take VMs now: it is not admitted, or closed");
+            if (!s.Host(t).IsFit) return No($"{t} cannot take VMs now: it is not admitted, or has a fence pending");
             if (s.Host(t).Standby is { } person) return No($"{t} is in standby, set by {person}: end it first (actorha standby off {t})");
             if (!Fits(t)) return No($"{c.Vm} needs {vm.MemoryMb} MiB, {t} has {Math.Max(0, s.Config.Hosts[t].MemoryMb - Placer.MemoryUsed(s, t))}");
         }
@@ -174,7 +182,7 @@ public static class CommandDecider
     private static Decision Maintain(ClusterState s, SetMaintenance c)
     {
         if (!c.On) return s.Maintenance is null
-            ? Done("there is no maintenance")
+            ? Done("maintenance is already off")
             : Decision.Record("maintenance off", $"{c.Operator} ends maintenance", SearchRules.EndMaintenance(s, c.Operator));
         if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed) return No($"{closed.Key} is being fenced: wait until that is over");
         var length = c.For is { } t ? $" for {Spans.Of(t)}" : "";
@@ -190,43 +198,44 @@ public static class CommandDecider
         if (!s.Config.Hosts.ContainsKey(host)) return No($"there is no host {host}");
         var h = s.Host(host);
         if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
-        if (host == v.Self) return NotHere($"{host} cannot switch itself off through the proof: ask another member");
+        if (host == v.Self) return NotHere($"{host} cannot fence itself: run the command on another member");
         if (!h.IsLiving) return No(WhyNotOff(s, v, host) ?? OffAlready(v, host));
         if (h.IsClosed) return No($"{host} is being fenced already");
         if (FenceRules.Brake(s, host) is { } brake) return No(brake);
-        if (v.IsHost && !s.Host(v.Self).IsFit) return NotHere($"{v.Self} is not admitted, or closed: ask another member");
+        if (v.IsHost && !s.Host(v.Self).IsFit)
+            return NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
         return Arming.WhyNot(s, host) is { Length: > 0 } why ? No($"{host} is not protected: {why}") : null;
     }
 
     /// <summary>Why a host without a life in the journal may have power all the same; null while its proof is the last word.</summary>
     private static string? WhyNotOff(ClusterState s, View v, MemberName host)
     {
-        const string Help = "it can be switched off at its device, or from here when it has joined";
+        const string Help = "power it off at its fence device, or from here after it has joined";
         var h = s.Host(host);
         if (h.Joined == Incarnation.None) return $"{host} has never joined: {Help}";
         var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
         var wasSwitchedOn = endedByDevice && h.SwitchedOff is null;
         // For a moment the watcher's reading is older than the proof.
         var readsOn = v.Peer(host).Power == Power.On && v.SinceLearned(h.LastFenced) > s.Config.Timers.DevicePatience;
-        return wasSwitchedOn || readsOn ? $"{host} has got power since it was proven off: {Help}" : null;
+        return wasSwitchedOn || readsOn ? $"{host} has been powered on since it was proven off: {Help}" : null;
     }
 
     /// <summary>A proof tells of its own time. A witness, or a host whose device is silent, knows nothing newer, and says so.</summary>
     private static string OffAlready(View v, MemberName host) => v.Peer(host).Power is Power.On or Power.Off
-        ? $"{host} is off already, proven"
-        : $"{host} is off already, proven, unless it was switched on by hand since: {v.Self} has no reading of its power";
+        ? $"{host} is already proven off"
+        : $"{host} is already proven off, unless it was powered on manually since: {v.Self} cannot read its power state";
 
     private static Decision PowerOff(ClusterState s, View v, PowerHost c)
     {
         var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
-        if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} wants it off");
+        if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} requested a power-off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
             return WhyNotOff(s, v, c.Host) is { } why ? No(why) : Done(OffAlready(v, c.Host));
         if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
         var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
         if (owned.Count > 0 && !c.Force) return No($"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
         var request = s.LastEpoch.Next();
-        return Decision.Record("power off", $"{c.Operator} switches {c.Host} off ({request})",
+        return Decision.Record("power off", $"{c.Operator} powers {c.Host} off ({request})",
             new FenceRequested(request, c.Host, s.Host(c.Host).Joined, v.Self, c.Operator), new FenceSwitching(request, c.Host, v.Self, v.Run));
     }
 
@@ -236,9 +245,9 @@ public static class CommandDecider
         if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Done($"{c.Host} is alive");
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return No(why);
         var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
-        var when = wait > 0 ? $" in {wait:0} s, when no order to switch it off can take effect any more" : "";
+        var when = wait > 0 ? $" in {wait:0} s, when no earlier power-off command can still take effect" : "";
         var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
-        return Decision.Record("power on", $"{c.Operator} switches {c.Host} on{when}", order);
+        return Decision.Record("power on", $"{c.Operator} powers {c.Host} on{when}", order);
     }
 
     /// <summary>A person's word is a proof (docs/safety.md): refused while anything says that he may be wrong.</summary>
@@ -246,11 +255,11 @@ public static class CommandDecider
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return No($"there is no host {c.Host}");
         if (s.Host(c.Host).Request is not { } request) return No($"there is no open fence request against {c.Host}: nothing to confirm");
-        if (c.TypedName != c.Host.Value) return No($"the name typed is \"{c.TypedName}\", the host is {c.Host}: nothing is confirmed");
+        if (c.TypedName != c.Host.Value) return No($"you typed \"{c.TypedName}\", the host is {c.Host}: nothing is confirmed");
         // Whoever confirms his own host's death at that host is wrong: an agent lives there, and so may VMs.
-        if (c.Host == v.Self) return No($"{c.Host} is this very host, and its agent lives: nothing is confirmed here");
+        if (c.Host == v.Self) return No($"{c.Host} is this host, and its agent is running: nothing is confirmed here");
         var peer = v.Peer(c.Host);
-        if (peer.Power == Power.On) return No($"the device reads {c.Host} on: remove its power first");
+        if (peer.Power == Power.On) return No($"the fence device reports that {c.Host} is on: remove its power first");
         if (ReaderBeside(s, v, c.Host) is { } reader)
             return No($"{v.Self} does not read the fence device, {reader} does: confirm it there");
         if (WhyItMayLive(s, v, c.Host, request) is { } sign) return No(sign);
@@ -285,8 +294,8 @@ public static class CommandDecider
         var spoke = v.SinceLearned(s.Host(host).Spoke);
         var lifetime = s.Config.Timers.SetLifetime;
         if (request.Phase(s.Host(host)) == FencePhase.Disputed && spoke < lifetime)
-            return $"{host} said in the journal {Seconds(spoke)} ago that it lives: refused within {Seconds(lifetime)} of that, "
-                + "until it is asked again and does not answer";
+            return $"{host} reported in the journal {Seconds(spoke)} ago that it is alive: refused within {Seconds(lifetime)} of that, "
+                + "unless it is challenged again and does not answer";
         if (peer.HeardAt is null)
         {
             // It has joined, and was not heard yet: that is a sign of life, too.
@@ -296,7 +305,7 @@ public static class CommandDecider
             // An agent that has just started has heard nothing because it was not there.
             var listened = v.Now - v.Started;
             if (listened < ConfirmSilence)
-                return $"{v.Self} has listened for {Seconds(listened)} only, since it could first read the journal: "
+                return $"{v.Self} has listened for only {Seconds(listened)} since it could first read the journal: "
                     + $"{Seconds(ConfirmSilence)} are needed";
         }
         var answers = peer.Verdict is Verdict.Alive or Verdict.Degraded or Verdict.AgentSilent or Verdict.Contradiction;

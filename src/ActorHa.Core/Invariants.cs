@@ -28,17 +28,19 @@ public static class Invariants
         // I2: a VM leaves an owner only on proof, and goes only to a host that may own it.
         VmAssigned a when s.IsOwned(a.Vm) => $"I2: {a.Vm} is assigned to {a.Host} while {s.Vm(a.Vm).Owner!.Host} owns it",
         VmAssigned a when !s.Host(a.Host).IsFit || s.Host(a.Host).Joined != a.Incarnation => $"I2: {a.Vm} is assigned to {a.Host}, which may not own VMs",
-        VmAssigned or VmStarting when RestoreRules.Awaited(s) is { } awaited => $"I2: a VM is given away, and {awaited} has not reported since the journal was put back",
+        VmAssigned or VmStarting when RestoreRules.Awaited(s) is { } awaited =>
+            $"I2: a VM is assigned, and {awaited} has not reported since the journal was restored",
         VmAssigned a when RestoreRules.Unlooked(s, a.Vm) is { } unlooked =>
-            $"I2: {a.Vm} is given away, and {unlooked} has not looked for it",
+            $"I2: {a.Vm} is assigned, and {unlooked} has not looked for it",
         // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
-        VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is given away while it is searched for",
+        VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is assigned while it is searched for",
         VmStarting t when s.Vm(t.Vm).Search is not null => $"I2: {t.Vm} is started while it is searched for",
         VmSearchEnded x when SearchRules.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
         VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",
         HostReported r when r.Running.Any(vm => vm.Adopted && s.IsOwned(vm.Vm) && !s.Owns(r.Host, vm.Vm)) =>
             $"I2: {r.Host} takes over a VM that another owns",
-        HostAdmitted a when s.Host(a.Host).Reported < s.Restored => $"I2: {a.Host} is admitted, and has not reported since the journal was put back",
+        HostAdmitted a when s.Host(a.Host).Reported < s.Restored =>
+            $"I2: {a.Host} is admitted, and has not reported since the journal was restored",
         VmAssigned a when a.Epoch.Number <= s.LastEpoch.Number => $"I2: epoch {a.Epoch} is not new",
         // I2: a start belongs to the owner, in its life, under its epoch.
         VmStarting t when s.Vm(t.Vm).Owner is not { } o || s.Vm(t.Vm).Epoch != t.Epoch || o.Incarnation != t.Incarnation || s.IsOver(o.Host, o.Incarnation) => $"I2: {t.Vm} is started without being owned",
@@ -49,7 +51,7 @@ public static class Invariants
         HostFenced { Proof.Method: WatchdogRules.Method } f when s.Host(f.Host).Watchdog?.Incarnation != f.Incarnation => $"I2: {f.Host} is proven off by a watchdog that was not armed",
         HostFenced { Proof.Method: not Proof.Person } f when WatchdogRules.NeedsTwo(s, f.Host) && (s.Host(f.Host).Request?.Half is null || s.Host(f.Host).Watchdog is null) => $"I2: {f.Host} is proven off by one proof, two are required",
         // I3: nothing is switched without a request.
-        FenceSwitching w when s.Host(w.Host).Request?.Number != w.Request => $"I3: {w.Host} is switched without an open request",
+        FenceSwitching w when s.Host(w.Host).Request?.Number != w.Request => $"I3: {w.Host} is powered off without an open request",
         HostFenced f when s.Host(f.Host).Request?.Number != f.Request => $"I3: {f.Host} is proven off for no open request",
         // I4: who asks must leave another host that may take over.
         FenceRequested r when FenceRules.Brake(s, r.Host) is { } brake => $"I4: {brake}",

@@ -53,9 +53,9 @@ public sealed class AcceptJournalTests
     [Fact]
     public void It_wants_the_clusters_name_a_majority_and_the_whole_journal()
     {
-        Assert.Equal((false, $"the name typed is \"other\", the cluster is {Name}: nothing is accepted"), Refused(MindBench.AtRest().Hear(Accepts("other"))));
+        Assert.Equal((false, $"you typed \"other\", the cluster is {Name}: nothing is accepted"), Refused(MindBench.AtRest().Hear(Accepts("other"))));
         Assert.Equal((false, "not quorate: nothing can be recorded"), Refused(MindBench.AtRest().Hear(Accepts(), 30)));
-        Assert.Equal((false, "the journal is not read to its end yet"), Refused(new MindBench(Line()).Quorate().Hear(Accepts())));
+        Assert.Equal((false, "the journal has not been read to its end yet"), Refused(new MindBench(Line()).Quorate().Hear(Accepts())));
         var wrong = new MindBench(Line(), seen: new JournalHead(1, 1, "another")).Quorate().Reads();
         Assert.Equal((false, wrong.Mind.ReadOnly), Refused(wrong.Hear(Accepts())));
 
@@ -67,7 +67,7 @@ public sealed class AcceptJournalTests
     {
         var bench = new MindBench(Line(new MaintenanceEnded("x"), new MaintenanceEnded("y"))).Quorate().Reads();
         bench.Hear(new TailRead(new JournalHead(2, 2, "new"), []));
-        Assert.Contains("its line 2 begun: this agent starts anew", Assert.Single(bench.Effects.OfType<StartAgentAnew>()).Why, StringComparison.Ordinal);
+        Assert.Contains("generation 2 has begun: this agent restarts", Assert.Single(bench.Effects.OfType<StartAgentAnew>()).Why, StringComparison.Ordinal);
         Assert.Empty(bench.Hear(new TailRead(new JournalHead(2, 2, "new"), [])).Effects.OfType<StartAgentAnew>());
         // As long as what was lost.
         var same = new MindBench(Line(new MaintenanceEnded("x"))).Quorate().Reads();
@@ -118,7 +118,7 @@ public sealed class AcceptJournalTests
     {
         var bench = MindBench.AtRest();
         bench.Journal.Add(bench.Journal.Entry(W, new MaintenanceEnded("x")) with { Lineage = 2 });
-        Assert.Contains("is of line 2, where it should be of line 1", bench.Reads().Mind.ReadOnly, StringComparison.Ordinal);
+        Assert.Contains("belongs to generation 2 instead of 1", bench.Reads().Mind.ReadOnly, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -149,10 +149,10 @@ public sealed class AcceptJournalTests
         bench.Hear(shorter).Quorate();
         Assert.Contains("witness has read more than the journal holds: restart its agent first", Answer(bench.Hear(Accepts())).Because, StringComparison.Ordinal);
         for (var i = 0; i < 60; i++) bench.Hear(i % 10 == 0 ? shorter : new MindTick(), 0.1).Quorate();
-        Assert.DoesNotContain(bench.Refusals, r => r.Contains("was put back", StringComparison.Ordinal));
+        Assert.DoesNotContain(bench.Refusals, r => r.Contains("was restored from a backup", StringComparison.Ordinal));
         bench.Hear(new MindTick(), 0.1);
         Assert.Contains(bench.Mind.Refusals, r => r.Alarm && r.Because.StartsWith($"the journal as witness reads it ends before entry {end}, which it has seen", StringComparison.Ordinal));
         bench.Reads();
-        Assert.DoesNotContain(bench.Refusals, r => r.Contains("was put back", StringComparison.Ordinal));
+        Assert.DoesNotContain(bench.Refusals, r => r.Contains("was restored from a backup", StringComparison.Ordinal));
     }
 }

@@ -26,7 +26,7 @@ public sealed class AdoptionTests
     {
         var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
         c.Decides()
-            .ThenBecause("applejack reports what it runs: wiki")
+            .ThenBecause("applejack reports its running VMs: wiki")
             .ThenRecords<HostReported>(r => r.Running.Single() is { Adopted: true, Pid: 7 })
             .ThenRecordsNo<VmStrayFound>();
         c.Settle();
@@ -191,7 +191,7 @@ public sealed class AdoptionTests
         var c = Configured().And(new HostReported(A, I(1), [new ReportedVm(Wiki, E(9), 7) { Adopted = true }]));
         c.As(A).Sees(B, Verdict.Silent).Decides()
             .ThenRecordsNo<FenceRequested>()
-            .ThenSays("rainbowdash is silent; it owns nothing that may move: left alone");
+            .ThenSays("rainbowdash is silent; it has no VMs to fail over, so it is not fenced");
         // Lost there, it waits for this host as well.
         c.And(new VmReleased(Wiki, E(9), false)).Decides().ThenRecords<FenceRequested>(r => r.Host == B);
     }
@@ -210,7 +210,7 @@ public sealed class AdoptionTests
         Assert.DoesNotContain(c.Settle(), e => e is VmAssigned a && a.Vm == Wiki);
         Assert.Contains("waits until its memory is known", c.State.Vm(Wiki).Waiting);
         Tells(c, new VmDescription(Wiki, 7, A, ""));
-        c.Decides().ThenBecause("wiki takes 7 MiB and is configured on applejack, as its hypervisor says");
+        c.Decides().ThenBecause("wiki takes 7 MiB and is configured on applejack, according to its hypervisor");
         c.Settle();
         Assert.Equal(7, c.State.Config.Vms[Wiki].MemoryMb);
         Assert.True(c.State.IsOwned(Wiki));
@@ -247,7 +247,7 @@ public sealed class AdoptionTests
     {
         var c = Configured("proxmox").And(new HostReported(A, I(1), []), new HostReported(B, I(1), [])).Runs(Wiki, A, 9).As(A);
         Tells(c, new VmDescription(Wiki, 0, null, "Proxmox's own HA manages it, too"));
-        c.Decides().ThenSays("wiki, as its hypervisor says: Proxmox's own HA manages it, too", alarm: true);
+        c.Decides().ThenSays("the hypervisor reports a problem with wiki: Proxmox's own HA manages it, too", alarm: true);
     }
 
     [Fact]
@@ -257,7 +257,7 @@ public sealed class AdoptionTests
         Tells(c, new VmDescription(Wiki, 0, null, "libvirt does not answer"));
         c.Decides().ThenSaysNo("libvirt does not answer");
         Tells(c, new VmDescription(Wiki, 0, null, "libvirt does not answer") { IsOfThisHost = true });
-        c.Decides().ThenSays("wiki, as its hypervisor says: libvirt does not answer", alarm: true);
+        c.Decides().ThenSays("the hypervisor reports a problem with wiki: libvirt does not answer", alarm: true);
     }
 
     /// <summary>While its driver changes both hypervisors may have it.</summary>

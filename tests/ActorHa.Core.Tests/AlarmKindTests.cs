@@ -25,13 +25,13 @@ public sealed class AlarmKindTests
     public void What_the_hypervisor_has_said_makes_no_other_page()
     {
         var sick = TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: read-only file system" });
-        Says(sick, AlarmKind.Degraded, "rainbowdash is not well: /proc: read-only file system: it takes no VM");
-        Says(sick.And(Asks(B, A)), AlarmKind.Degraded, "rainbowdash is challenged and not well: it does not refute");
+        Says(sick, AlarmKind.Degraded, "rainbowdash is unhealthy: /proc: read-only file system: it takes no VM");
+        Says(sick.And(Asks(B, A)), AlarmKind.Degraded, "rainbowdash is unhealthy, so it does not contest the fence request against it");
     }
 
     [Fact]
     public void A_witness_without_its_agent_still_votes() =>
-        Says(TheSite().Sees(W, Verdict.AgentSilent, 60), AlarmKind.AgentSilent, "the agent of witness is silent, its etcd member answers");
+        Says(TheSite().Sees(W, Verdict.AgentSilent, 60), AlarmKind.AgentSilent, "the agent of witness is silent, but its etcd member responds");
 
     [Fact]
     public void A_member_of_another_kind_than_configured_does_not_join() =>

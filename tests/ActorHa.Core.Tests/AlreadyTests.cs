@@ -33,5 +33,5 @@ public sealed class AlreadyTests
     [Fact]
     public void A_host_that_is_off_is_not_drilled() =>
         Case.TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Fenced(A)).Sees(A, Verdict.PoweredOff)
-            .Commands(new DrillHost(A, "operator")).ThenNothing("applejack is off already, proven");
+            .Commands(new DrillHost(A, "operator")).ThenNothing("applejack is already proven off");
 }

@@ -26,7 +26,7 @@ public sealed class ArmingTests
     {
         Looks(Disarmed(), ready: false).Decides().ThenNothing("applejack is not protected: as the device says", alarm: true);
         Looks(Disarmed(), ready: false, wrong: true).Decides().ThenRecordsNo<FencingDisarmed>().ThenNothing("applejack is not protected: as the device says");
-        Disarmed().Decides().ThenNothing("applejack is not protected: its slot is not proven to be its own", alarm: true);
+        Disarmed().Decides().ThenNothing("applejack is not protected: its slot or plug has not been verified yet", alarm: true);
     }
 
     [Fact]
@@ -40,14 +40,14 @@ public sealed class ArmingTests
     public void A_device_that_is_well_does_not_make_up_for_a_host_that_could_sleep()
     {
         var c = TheSite().And(Joins(A, 2, canSleep: "suspend is not masked"), Admits(A, 2)).Later(1);
-        Looks(c, ready: true).Decides().ThenSays("applejack is not protected: it could come back from sleep with its VMs running: suspend is not masked", alarm: true);
+        Looks(c, ready: true).Decides().ThenSays("applejack is not protected: it could resume from sleep with its VMs running: suspend is not masked", alarm: true);
     }
 
     [Fact]
     public void Armed_is_only_what_was_proven_of_these_plugs_and_addresses()
     {
         Assert.Equal("", Arming.WhyNot(TheSite().State, A));
-        Assert.Equal("its slot is not proven to be its own", Arming.WhyNot(TheSite().And(new FencingArmed(A, "other addresses at other plugs", "")).State, A));
+        Assert.Equal("its slot or plug has not been verified yet", Arming.WhyNot(TheSite().And(new FencingArmed(A, "other addresses at other plugs", "")).State, A));
         Assert.Equal("no fence device is configured", Arming.WhyNot(TheSite(b => b.Hosts[A] = new HostConfig(512, [])).State, A));
         // No address is known: nothing can be proven, and nothing equals nothing.
         var nameless = TheSite().And(new HostJoined(A, I(2), BootOf(A, 2), [], "")).And(new FencingArmed(A, "", ""));

@@ -62,7 +62,7 @@ public sealed class BehindTests
         var bench = MindBench.AtRest().Reads().Quorate();
         var before = bench.Now;
         Assert.False(bench.Hear(new PulseSettled(before + Sec(0.1), true, "", Later), 0.2).Mind.View.Quorate);
-        Assert.Contains(bench.Refusals, r => r.Contains("a majority takes its writes, but what it reads of the journal is older", StringComparison.Ordinal));
+        Assert.Contains(bench.Refusals, r => r.Contains("a majority accepts its writes, but its reads of the journal are stale", StringComparison.Ordinal));
         // An answer that was late is of before, too. It was put back once more: the majority holds our line.
         Assert.False(bench.Hear(new PulseSettled(before, true, "", bench.Mind.Head)).Mind.View.Quorate);
         Assert.True(bench.Hear(new PulseSettled(bench.Now, true, "", bench.Mind.Head)).Mind.View.Quorate);

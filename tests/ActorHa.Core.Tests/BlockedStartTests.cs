@@ -49,7 +49,7 @@ public sealed class BlockedStartTests
     [Fact]
     public void A_missing_quorum_that_no_start_waits_for_fences_nobody() => TheSite()
         .As(A).Sees(B, Verdict.PoweredOff).Sees(new VmDescription(Mail, 0, null, "") { NeedsOthersOff = true })
-        .Decides().ThenNothing("it owns nothing that may move");
+        .Decides().ThenNothing("it has no VMs to fail over");
 
     [Fact]
     public void Memory_is_kept_for_a_more_important_vm_that_failed_until_an_operator_stops_it()

@@ -26,7 +26,7 @@ public sealed class CommandTests
     {
         TheSite().Commands(new WantVm(NoVm, true, Op)).ThenNothing("there is no VM nothing");
         Maintained().Commands(new WantVm(Mail, false, Op)).ThenNothing("maintenance, set by twilight");
-        TheSite().Commands(new WantVm(Mail, true, Op)).ThenNothing("mail is wanted running already");
+        TheSite().Commands(new WantVm(Mail, true, Op)).ThenNothing("mail is set to run already");
         TheSite().And(new VmWanted(Mail, false, Op)).Commands(new WantVm(Mail, false, Op)).ThenNothing("mail is stopped by an operator already");
         TheSite().Commands(new WantVm(Mail, false, Op)).ThenRecords<VmWanted>(w => !w.Running);
         TheSite().And(new VmFailed(Mail, E(1), "killed")).Commands(new WantVm(Mail, true, Op)).ThenRecords<VmWanted>(w => w.Running);
@@ -37,12 +37,12 @@ public sealed class CommandTests
     {
         TheSite().Commands(new MoveVm(NoVm, B, Op)).ThenNothing("there is no VM nothing");
         Maintained().Commands(new MoveVm(Mail, B, Op)).ThenNothing("maintenance, set by twilight");
-        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail runs nowhere");
+        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail is not running");
         TheSite().Commands(new MoveVm(MonitorVm, B, Op)).ThenNothing("monitor is not marked for failover");
         TheSite().Commands(new MoveVm(Mail, NoHost, Op)).ThenNothing("there is no host nobody");
         TheSite().Commands(new MoveVm(Mail, A, Op)).ThenNothing("mail is on applejack already");
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { Hosts = [A] }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail may not run on rainbowdash");
-        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("rainbowdash may not take VMs now");
+        TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, B, Op)).ThenNothing("rainbowdash cannot take VMs now");
         TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = 300 }).Commands(new MoveVm(Mail, B, Op)).ThenNothing("mail needs 300 MiB, rainbowdash has 256");
         TheSite().And(Asks(B, A)).Commands(new MoveVm(Mail, null, Op)).ThenNothing("no other host can take mail now");
         TheSite().Commands(new MoveVm(Mail, null, Op)).ThenRecords<VmMoveOrdered>(m => m.Target == B);
@@ -89,7 +89,7 @@ public sealed class CommandTests
     [Fact]
     public void Maintenance()
     {
-        TheSite().Commands(new SetMaintenance(false, null, Op)).ThenNothing("there is no maintenance");
+        TheSite().Commands(new SetMaintenance(false, null, Op)).ThenNothing("maintenance is already off");
         Closed().Commands(new SetMaintenance(true, null, Op)).ThenNothing("applejack is being fenced: wait");
         TheSite().Commands(new SetMaintenance(true, Sec(60), Op)).ThenRecords<MaintenanceBegan>();
         Maintained().Commands(new SetMaintenance(false, null, Op)).ThenRecords<MaintenanceEnded>();
@@ -101,8 +101,8 @@ public sealed class CommandTests
         static PowerHost Off(MemberName host, bool force = true) => new(host, false, force, Op);
         TheSite().Commands(Off(NoHost)).ThenNothing("there is no host nobody");
         Maintained().Commands(Off(A)).ThenNothing("maintenance, set by twilight");
-        TheSite().Commands(Off(B)).ThenNothing("rainbowdash cannot switch itself off");
-        Closed().And(Fenced(A)).Commands(Off(A)).ThenNothing("applejack is off already, proven");
+        TheSite().Commands(Off(B)).ThenNothing("rainbowdash cannot fence itself");
+        Closed().And(Fenced(A)).Commands(Off(A)).ThenNothing("applejack is already proven off");
         Closed().Commands(Off(A)).ThenNothing("applejack is being fenced already");
         TheSite().And(Asks(B, A)).As(W).Commands(Off(A)).ThenNothing("applejack may not be fenced");
         TheSite().And(new FencingDisarmed(A, "")).Commands(Off(A)).ThenNothing("applejack is not protected");
@@ -123,10 +123,10 @@ public sealed class CommandTests
     {
         static PowerHost On(MemberName host) => new(host, true, false, Op);
         TheSite().Commands(On(NoHost)).ThenNothing("there is no host nobody");
-        Closed().Commands(On(A)).ThenNothing("it is not switched on before that is over");
+        Closed().Commands(On(A)).ThenNothing("it cannot be powered on until that has finished");
         TheSite().Commands(On(A)).ThenNothing("applejack is alive");
-        TheSite(b => b.Hosts[A] = new HostConfig(512, [])).Sees(A, Verdict.Silent).Commands(On(A)).ThenNothing("no fence device that could switch it on");
-        Closed().And(Fenced(A)).Commands(On(A)).ThenNothing("the recovery of lists is not recorded yet");
+        TheSite(b => b.Hosts[A] = new HostConfig(512, [])).Sees(A, Verdict.Silent).Commands(On(A)).ThenNothing("no fence device that could power it on");
+        Closed().And(Fenced(A)).Commands(On(A)).ThenNothing("the failover of lists is not recorded yet");
         var recovered = Closed().And(Fenced(A)).And(new VmWaiting(Lists, ""), new VmWaiting(Mail, ""), new VmWaiting(Tickets, ""), new VmWaiting(MonitorVm, ""));
         recovered.Commands(On(A)).ThenRecords<PowerOnOrdered>(o => o.Run == RunOf(B));
         Assert.True(recovered.AndMine(new PowerOnOrdered(A, B, RunOf(B), Op)).Later(13).Orders().Fences[A].SwitchOn);
@@ -139,7 +139,7 @@ public sealed class CommandTests
         static ConfirmFence Confirms(MemberName host, string typed = "applejack") => new(host, typed, Op);
         TheSite().Commands(Confirms(NoHost)).ThenNothing("there is no host nobody");
         TheSite().Commands(Confirms(A)).ThenNothing("there is no open fence request");
-        Closed().Commands(Confirms(A, "rainbowdash")).ThenNothing("the name typed is \"rainbowdash\"");
+        Closed().Commands(Confirms(A, "rainbowdash")).ThenNothing("you typed \"rainbowdash\"");
         Closed().Sees(A, Verdict.Silent, 100, Power.On).Commands(Confirms(A)).ThenNothing("the device reads applejack on");
         Closed().Sees(A, Verdict.Silent, 59).Commands(Confirms(A)).ThenNothing("applejack was heard 59 s ago");
         foreach (var lives in new[] { Verdict.Alive, Verdict.Degraded, Verdict.AgentSilent, Verdict.Contradiction })
@@ -163,7 +163,7 @@ public sealed class CommandTests
     [Fact]
     public void A_host_is_not_confirmed_dead_at_itself_nor_by_one_who_has_just_begun_to_listen()
     {
-        Closed().As(A).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("applejack is this very host");
+        Closed().As(A).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("applejack is this host");
         Closed().Sees(v => v with { Started = v.Now - Sec(30) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("has listened for 30 s only");
         Closed().Sees(v => v with { Started = v.Now - Sec(61) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenRecords<HostFenced>();
     }
@@ -181,10 +181,10 @@ public sealed class CommandTests
     public void Applying_a_configuration()
     {
         static ApplyConfig Applies(string sha = "sha2", long? expected = 1, Action<World.Site.Builder>? change = null) => new("text 2", sha, World.Site.Config(change), expected, Op);
-        TheSite().Commands(Applies(expected: 0)).ThenNothing("configuration 0 was to be replaced, but 1 is applied now");
-        TheSite().Commands(Applies("sha1")).ThenNothing("configuration 1 is the same already");
+        TheSite().Commands(Applies(expected: 0)).ThenNothing("configuration 0 was to be replaced, but 1 has been applied since");
+        TheSite().Commands(Applies("sha1")).ThenNothing("configuration 1 is already applied");
         TheSite().Commands(Applies() with { Config = World.Site.Config() with { Name = "other" } }).ThenNothing("this is cluster ppnrw, not other");
-        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(Applies(change: b => b.Hosts.Remove(A))).ThenNothing("applejack is missing in it and still owns VMs");
+        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(Applies(change: b => b.Hosts.Remove(A))).ThenNothing("applejack is missing from the file but still owns VMs");
         Closed().Commands(Applies()).ThenNothing("applejack is being fenced: wait");
         TheSite().Commands(Applies()).ThenRecords<ConfigurationApplied>(c => c.Number == 2);
         Given().Commands(Applies(expected: 0)).ThenRecords<ConfigurationApplied>(c => c.Number == 1);

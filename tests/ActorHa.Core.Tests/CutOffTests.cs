@@ -6,7 +6,7 @@ namespace ActorHa.Core.Tests;
 /// <summary>A switch restarts, and one port is up later than the others: its host is given time (decision 0037).</summary>
 public sealed class CutOffTests
 {
-    private const string Waits = "applejack was last heard before rainbowdash was cut off from everybody: "
+    private const string Waits = "applejack was last heard before rainbowdash lost contact with all members: "
         + "it may have been cut off, too, and has 45 s to come back";
 
     /// <summary>rainbowdash hears the witness again since so many seconds; applejack was last heard a minute ago.</summary>

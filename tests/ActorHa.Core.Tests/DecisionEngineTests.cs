@@ -177,7 +177,7 @@ public sealed class DecisionEngineTests
         var bench = MindBench.AtRest();
         ApplyConfig Apply(int size) => new(new string('x', size), "sha", bench.Mind.State.Config, null, "operator");
         Assert.Null(bench.Hear(new Commanded(1, Apply(1 << 20))).Sent);
-        Assert.Matches(@"^this makes an entry of \d+ bytes: the journal takes 1048576 at most$", Answer(bench)!.Because);
+        Assert.Matches(@"^this makes an entry of \d+ bytes: the journal's limit is 1048576$", Answer(bench)!.Because);
         Assert.False(Answer(bench)!.Accepted);
         Assert.NotNull(bench.Hear(Wants(2, false)).Commits());
         Assert.NotNull(bench.Hear(new Commanded(3, Apply(900_000))).Sent);
@@ -208,7 +208,7 @@ public sealed class DecisionEngineTests
         bench.Hear(new PulseSettled(sent, true, "", bench.Journal.Head), 0.1);
         Assert.Contains(bench.Effects, e => e is ReadTail);
         Assert.Equal((false, null), (bench.Mind.View.Quorate, bench.Mind.View.NotQuorateSince));
-        Assert.Contains(bench.Refusals, r => r.Contains("a majority takes its writes, but what it reads of the journal is older", StringComparison.Ordinal));
+        Assert.Contains(bench.Refusals, r => r.Contains("a majority accepts its writes, but its reads of the journal are stale", StringComparison.Ordinal));
         Assert.True(bench.Reads().Mind.View.Quorate);
         Assert.True(bench.Passes(5.8).Mind.View.Quorate);
         Assert.False(bench.Passes(0.2).Mind.View.Quorate);
@@ -297,7 +297,7 @@ public sealed class DecisionEngineTests
     public void A_broken_chain_makes_it_read_only() => IsReadOnly(ReadsInstead(e => e with { Previous = new string('0', 64) }), "entry 3 does not follow entry 2");
 
     [Fact]
-    public void Another_state_than_its_author_had_makes_it_read_only() => IsReadOnly(ReadsInstead(e => e with { StateAfter = new string('0', 64) }), "another version of the rules");
+    public void Another_state_than_its_author_had_makes_it_read_only() => IsReadOnly(ReadsInstead(e => e with { StateAfter = new string('0', 64) }), "different versions of the rules");
 
     [Fact]
     public void What_is_not_believed_is_not_taken_in()
@@ -375,7 +375,7 @@ public sealed class DecisionEngineTests
     public void A_journal_with_another_entry_than_the_one_seen_makes_it_read_only()
     {
         var line = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
-        IsReadOnly(new MindBench(line, seen: new JournalHead(1, 1, "abc")).Quorate().Reads(), "entry 1 is another than the one this member has seen");
+        IsReadOnly(new MindBench(line, seen: new JournalHead(1, 1, "abc")).Quorate().Reads(), "entry 1 differs from the one this member has seen");
     }
 
     [Fact]

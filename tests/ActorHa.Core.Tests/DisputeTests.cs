@@ -19,8 +19,8 @@ public sealed class DisputeTests
     public void Who_may_not_refute_yet_says_that_it_lives_once_to_each_who_asks()
     {
         var woke = Switched().As(A);
-        woke.Decides().ThenBecause("applejack lives: request e5 of rainbowdash stays open while a SET may still take effect; nobody sends another unasked").ThenRecords<FenceDisputed>(d => d.Host == A && d.Request == E(5));
-        woke.And(Lives).Later(100).Decides().ThenNothing("a SET against it may still take effect: request e5 stays open");
+        woke.Decides().ThenBecause("applejack is alive: request e5 of rainbowdash stays open while a power-off command may still take effect; no other is sent without a new challenge").ThenRecords<FenceDisputed>(d => d.Host == A && d.Request == E(5));
+        woke.And(Lives).Later(100).Decides().ThenNothing("a power-off command may still take effect: request e5 stays open");
         woke.And(Again).Decides().ThenRecords<FenceDisputed>();
         woke.And(Lives).Decides().ThenRecordsNo<FenceDisputed>();
         woke.And(Switches(A, W)).Decides().ThenRecords<FenceDisputed>();
@@ -31,8 +31,8 @@ public sealed class DisputeTests
     [Fact]
     public void Who_is_not_well_or_is_switched_off_by_a_person_says_nothing()
     {
-        Switched().As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("applejack is challenged and not well");
-        Switched("operator").As(A).Decides().ThenNothing("is being powered off by order of operator");
+        Switched().As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("applejack is unhealthy, so it does not contest");
+        Switched("operator").As(A).Decides().ThenNothing("is being powered off at the request of operator");
     }
 
     [Fact]
@@ -53,9 +53,9 @@ public sealed class DisputeTests
     {
         // Heard since, and silent again: it is asked at once.
         var c = Switched().And(Lives).Later(5).Sees(A, Verdict.Silent, 2);
-        c.Decides().ThenBecause("applejack said that it lives, and is silent again: challenged anew (request e5)").ThenRecords<FenceChallenged>(f => f.Host == A && f.Request == E(5)).ThenRecordsNo<FenceSwitching>();
-        c.And(Again).Later(0.3).Sees(A, Verdict.Silent, 2.3).Decides().ThenNothing("applejack is challenged anew (request e5): not switched yet");
-        c.Later(0.2).Decides().ThenBecause("applejack did not answer the new challenge of request e5: rainbowdash switches it off").ThenRecords<FenceSwitching>();
+        c.Decides().ThenBecause("applejack reported that it is alive, but is silent again: challenged again (request e5)").ThenRecords<FenceChallenged>(f => f.Host == A && f.Request == E(5)).ThenRecordsNo<FenceSwitching>();
+        c.And(Again).Later(0.3).Sees(A, Verdict.Silent, 2.3).Decides().ThenNothing("applejack is challenged again (request e5): not powered off yet");
+        c.Later(0.2).Decides().ThenBecause("applejack did not answer the new challenge of request e5: rainbowdash powers it off").ThenRecords<FenceSwitching>();
         // The next take-over asks no more, but after another answer.
         var taken = c.And(Switches(A, B, run: 2)).Later(60).Sees(A, Verdict.Silent, 62);
         taken.Decides().ThenRecords<FenceSwitching>();
@@ -65,17 +65,17 @@ public sealed class DisputeTests
     [Fact]
     public void Who_has_said_that_it_lives_and_reads_off_is_switched_at_once_and_the_entry_says_why() =>
         Switched().And(Lives).Later(5).Sees(A, Verdict.PoweredOff, 2).Decides()
-            .ThenBecause("applejack said that it lives, but is silent and reads off: rainbowdash switches it off").ThenRecords<FenceSwitching>();
+            .ThenBecause("applejack reported that it is alive, but is silent and reports power off: rainbowdash powers it off").ThenRecords<FenceSwitching>();
 
     [Fact]
     public void Who_has_not_heard_it_since_waits_before_it_asks_again()
     {
         var deaf = Switched().And(Lives).Later(14.9).Sees(A, Verdict.Silent, 60);
-        deaf.Decides().ThenNothing("rainbowdash is deaf to applejack, which says that it lives: not asked again yet");
+        deaf.Decides().ThenNothing("rainbowdash receives no heartbeats from applejack, which reports that it is alive: not challenged again yet");
         deaf.Later(0.2).Decides().ThenRecords<FenceChallenged>();
         // Nobody is asked twice for one answer; the witness waits for its turn, and does the same.
         deaf.And(Again).Decides().ThenRecordsNo<FenceChallenged>();
-        Switched().And(Lives).As(W).Later(14.9).Sees(A, Verdict.Silent, 60).Decides().ThenNothing("witness is deaf to applejack");
+        Switched().And(Lives).As(W).Later(14.9).Sees(A, Verdict.Silent, 60).Decides().ThenNothing("witness receives no heartbeats from applejack");
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class DisputeTests
     public void Nobody_is_sent_to_confirm_the_death_of_one_that_says_that_it_lives()
     {
         var c = Switched().And(Lives).Later(20).Sees(A, Verdict.Alive, 0);
-        c.Decides().ThenSays("applejack says in the journal that it lives; it stays closed while a SET may still take effect", alarm: true).ThenSaysNo("fence confirm");
+        c.Decides().ThenSays("applejack reports in the journal that it is alive; its fence stays pending while a power-off command may still take effect", alarm: true).ThenSaysNo("fence confirm");
         c.And(Again).Later(1).Sees(A, Verdict.Silent, 60).Decides().ThenRecords<FenceSwitching>();
         c.AndMine(Switches(A, B)).Decides().ThenSays("applejack is still not proven off", alarm: true);
     }
@@ -110,7 +110,7 @@ public sealed class DisputeTests
     public void A_person_does_not_confirm_what_the_host_itself_has_denied()
     {
         var c = Switched().And(Lives).Later(179).Sees(A, Verdict.Silent, 200);
-        c.Commands(new ConfirmFence(A, "applejack", "operator")).ThenNothing("applejack said in the journal 179 s ago that it lives: refused within 180 s of that, until it is asked again and does not answer");
+        c.Commands(new ConfirmFence(A, "applejack", "operator")).ThenNothing("applejack reported in the journal 179 s ago that it is alive: refused within 180 s of that, unless it is challenged again and does not answer");
         // Dead since: a living one would have taken its request back.
         c.Later(2).Sees(A, Verdict.Silent, 200).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>();
         Switched().And(Lives).And(Again).Later(60).Sees(A, Verdict.Silent, 200).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>();

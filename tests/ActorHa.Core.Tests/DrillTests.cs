@@ -29,12 +29,12 @@ public sealed class DrillTests
         Assert.False(c.Orders().Fences[B].StandDown);
         c.Decides().ThenNothing("rainbowdash is being drilled: not proven off yet");
         c.Later(0.5).AndMine(
-            new FenceEnded(asked.Request, B, c.Index, true, "every SET was answered"),
+            new FenceEnded(asked.Request, B, c.Index, true, "every power-off command was acknowledged"),
             new HostFenced(asked.Request, B, I(1), Seen));
-        c.Later(5).Decides().ThenBecause("proven off in its drill: witness switches it on").ThenRecords<PowerOnOrdered>();
+        c.Later(5).Decides().ThenBecause("proven off in its drill: witness powers it on").ThenRecords<PowerOnOrdered>();
         c.AndMine(new PowerOnOrdered(B, W, RunOf(W), Op));
         Assert.True(c.Orders().Fences[B].SwitchOn);
-        c.AndMine(new PowerOnEnded(B, true, "reads on")).Decides().ThenNothing("it is off, and is to boot");
+        c.AndMine(new PowerOnEnded(B, true, "reads on")).Decides().ThenNothing("waiting for it to boot");
         c.Later(25).And(Joins(B, 2)).Decides().ThenNothing("joined, not admitted yet");
         c.Later(1).And(Admits(B, 2));
         var told = c.Decides().ThenBecause("drill of rainbowdash: good: proven off after 0.50 s").ThenBecause("joined at 30.50 s, admitted at 31.50 s")
@@ -80,8 +80,8 @@ public sealed class DrillTests
         Site().And(new FencingDisarmed(B, "wrong slot")).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is not protected");
         Site().And(new MaintenanceBegan(Op, null)).Commands(new DrillHost(B, Op)).ThenNothing("maintenance");
         Site().And(Joins(A, 2)).Commands(new DrillHost(B, Op)).ThenNothing("may not be fenced");
-        Site().And(new DrillBegan(B, E(4), W, Op)).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is being drilled already");
-        TheSite().As(B).Commands(new DrillHost(B, Op)).ThenNothing("cannot switch itself off");
+        Site().And(new DrillBegan(B, E(4), W, Op)).Commands(new DrillHost(B, Op)).ThenNothing("rainbowdash is already in a drill");
+        TheSite().As(B).Commands(new DrillHost(B, Op)).ThenNothing("cannot fence itself");
         Site().Commands(new DrillHost(W, Op)).ThenNothing("there is no host witness");
     }
 

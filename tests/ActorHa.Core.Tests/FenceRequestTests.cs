@@ -12,13 +12,13 @@ public sealed class FenceRequestTests
 
     [Fact]
     public void Where_it_reads_off_both_entries_are_one() =>
-        TheSite().Sees(A, Verdict.PoweredOff).Decides().ThenBecause("silent and reads off").ThenRecords<FenceRequested>().ThenRecords<FenceSwitching>(f => f.Executor == B);
+        TheSite().Sees(A, Verdict.PoweredOff).Decides().ThenBecause("silent and reports power off").ThenRecords<FenceRequested>().ThenRecords<FenceSwitching>(f => f.Executor == B);
 
     [Fact]
     public void The_challenge_has_its_time()
     {
         var c = TheSite().AndMine(Asks(A, B)).Sees(A, Verdict.Silent);
-        c.Later(0.39).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
+        c.Later(0.39).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         c.Later(0.02).Decides().ThenBecause("applejack did not answer request e5").ThenRecords<FenceSwitching>(f => f.Run == RunOf(B));
     }
 
@@ -26,7 +26,7 @@ public sealed class FenceRequestTests
     public void The_witness_executes_only_after_a_stall()
     {
         var c = TheSite().And(Asks(A, B)).As(W).Sees(A, Verdict.Silent);
-        c.Later(5).Decides().ThenNothing("not switched yet");
+        c.Later(5).Decides().ThenNothing("not powered off yet");
         c.Later(0.5).Decides().ThenRecords<FenceSwitching>(f => f.Executor == W);
     }
 
@@ -55,17 +55,17 @@ public sealed class FenceRequestTests
     [Fact]
     public void A_lost_agent_is_fenced_only_where_the_policy_says_so()
     {
-        TheSite().Sees(A, Verdict.AgentSilent, 16).Decides().ThenNothing("its VMs are unwatched");
-        TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).Sees(A, Verdict.AgentSilent, 16).Decides().ThenBecause("without its agent");
+        TheSite().Sees(A, Verdict.AgentSilent, 16).Decides().ThenNothing("its VMs are not monitored");
+        TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).Sees(A, Verdict.AgentSilent, 16).Decides().ThenBecause("running without its agent");
     }
 
     [Fact]
     public void Maintenance_stops_requests_and_switching()
     {
-        TheSite().And(new MaintenanceBegan("operator", null)).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it would be fenced, but for maintenance");
+        TheSite().And(new MaintenanceBegan("operator", null)).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it is not fenced because maintenance is on");
         var c = TheSite().AndMine(Asks(A, B)).AndMine(Switches(A, B)).And(new MaintenanceBegan("operator", null)).Sees(A, Verdict.Silent);
         Assert.Empty(c.Orders().Fences);
-        c.As(W).Sees(A, Verdict.Silent).Later(60).Decides().ThenNothing("not switched off: maintenance", alarm: true);
+        c.As(W).Sees(A, Verdict.Silent).Later(60).Decides().ThenNothing("not powered off: maintenance", alarm: true);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class FenceRequestTests
     [Fact]
     public void Who_hears_nobody_waits_but_the_devices_off_needs_no_ears()
     {
-        TheSite().Sees(A, Verdict.Silent, 2).Sees(W, Verdict.Silent).Decides().ThenNothing("hears no member at all: it may be deaf");
+        TheSite().Sees(A, Verdict.Silent, 2).Sees(W, Verdict.Silent).Decides().ThenNothing("receives no heartbeats from any member: the fault may be its own");
         TheSite().Sees(A, Verdict.Silent, 16).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
         TheSite().Sees(A, Verdict.PoweredOff, 2).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
     }
@@ -88,20 +88,20 @@ public sealed class FenceRequestTests
     public void A_refuted_asker_asks_no_more_before_it_hears_its_target_again()
     {
         var c = TheSite().And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, A)).Later(100);
-        c.Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack lives, as was said when rainbowdash asked, which is deaf to it");
+        c.Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack was alive at the last fence request of rainbowdash, which receives no heartbeats from it");
         c.Sees(A, Verdict.PoweredOff, 200).Decides().ThenRecords<FenceRequested>();
         c.Sees(A, Verdict.Silent, 50).Decides().ThenRecords<FenceRequested>();
         // A new agent has not been deaf yet (found by the simulation: nobody asked for a host that had died since).
-        c.And(new AgentStarted(W, RunOf(W), "")).Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack lives, as was said when rainbowdash asked");
+        c.And(new AgentStarted(W, RunOf(W), "")).Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack was alive at the last fence request of rainbowdash");
         c.And(new AgentStarted(B, RunOf(B), "")).Sees(A, Verdict.Silent, 200).Decides().ThenRecords<FenceRequested>();
-        c.And(new AgentStarted(B, RunOf(B), "")).Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it may not fence what it has not seen alive", alarm: false);
+        c.And(new AgentStarted(B, RunOf(B), "")).Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
     }
 
     [Fact]
     public void What_was_never_seen_alive_is_not_fenced_in_the_startup_grace()
     {
         var c = TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false);
-        c.Decides().ThenNothing("it may not fence what it has not seen alive");
+        c.Decides().ThenNothing("it does not fence a host that it has never seen alive");
         c.Later(2).Decides().ThenRecords<FenceRequested>();
     }
 
@@ -119,7 +119,7 @@ public sealed class FenceRequestTests
     [Fact]
     public void What_owns_nothing_that_may_move_is_left_alone() =>
         Case.TheSite().And(new VmReleased(Mail, E(1), false), new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false))
-            .Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it owns nothing that may move");
+            .Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it has no VMs to fail over");
 
     [Fact]
     public void Not_quorate_asks_nothing() => TheSite().Sees(v => v with { Quorate = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("not quorate");
@@ -151,7 +151,7 @@ public sealed class FenceRequestTests
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Fenced(A)).As(A);
         Assert.True(c.Orders().KillAll);
         Assert.Empty(c.Orders().Vms);
-        c.Decides().ThenNothing("was declared over");
+        c.Decides().ThenNothing("is recorded as fenced");
     }
 
     [Fact]

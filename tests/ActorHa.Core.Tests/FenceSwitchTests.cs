@@ -17,7 +17,7 @@ public sealed class FenceSwitchTests
     public void A_request_is_taken_back_where_another_process_of_the_host_answers()
     {
         Case Asked(bool fenced = false) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = fenced }).And(Asks(A, B)).As(W).Later(1);
-        Answers(Asked(), Verdict.AgentSilent, 3, 0.5).Decides().ThenBecause("applejack answers witness, only its agent is away")
+        Answers(Asked(), Verdict.AgentSilent, 3, 0.5).Decides().ThenBecause("applejack responds to witness, only its agent is down")
             .ThenRecords<FenceWithdrawn>(f => f.ByAnswer == true && f.By == W && f.Request == E(5));
         // Asked at the very moment at which the request was learned, as each watcher does, counts; asked before it is no news.
         Answers(Asked(), Verdict.AgentSilent, 3, 1).Decides().ThenRecords<FenceWithdrawn>();
@@ -85,7 +85,7 @@ public sealed class FenceSwitchTests
         c.Later(0.1).Decides().ThenNothing("applejack is still not proven off by its fence device (level 1; power Unknown): its VMs wait for that", alarm: true);
         TheSite().And(Asks(A, B)).As(W).Sees(A, Verdict.Silent).Later(5.2).Decides().ThenSaysNo("still not proven off");
         // Nobody switches what answers: its VMs wait for nothing but its agent.
-        Stalled(out c).Later(5.1).Sees(A, Verdict.AgentSilent).Decides().ThenSaysNo("still not proven off").ThenSays("the agent of applejack is silent, the host answers: its VMs are unwatched", alarm: true);
+        Stalled(out c).Later(5.1).Sees(A, Verdict.AgentSilent).Decides().ThenSaysNo("still not proven off").ThenSays("the agent of applejack is silent, but the host responds: its VMs are not monitored", alarm: true);
         Stalled(out c).Later(5.1).Sees(A, Verdict.Alive).Decides().ThenSaysNo("the agent of applejack is silent");
         TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).AndMine(Switches(A, B)).Later(5.1).Sees(A, Verdict.AgentSilent, 20)
             .Decides().ThenSays("still not proven off", alarm: true).ThenSaysNo("the agent of applejack is silent");
@@ -102,7 +102,7 @@ public sealed class FenceSwitchTests
         }
         foreach (var (switches, pause) in new[] { (1, 1.0), (2, 2.0), (4, 8.0), (9, 30.0) })
         {
-            Tried(switches).Later(pause - 0.01).Sees(A, Verdict.Silent).Decides().ThenNothing("applejack: the last try ended; the next one follows");
+            Tried(switches).Later(pause - 0.01).Sees(A, Verdict.Silent).Decides().ThenNothing("applejack: the last fencing attempt failed and will be retried");
             Tried(switches).Later(pause).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>(f => f.Executor == B);
         }
     }
@@ -117,27 +117,27 @@ public sealed class FenceSwitchTests
     [Fact]
     public void The_witness_and_hosts_that_did_not_ask_come_in_only_on_a_stall()
     {
-        TheSite().AndMine(Asks(A, W)).As(W).Sees(A, Verdict.Silent).Later(1).Decides().ThenNothing("not switched yet");
+        TheSite().AndMine(Asks(A, W)).As(W).Sees(A, Verdict.Silent).Later(1).Decides().ThenNothing("not powered off yet");
         Case Three() => TheSite(b => b.Hosts[C] = new HostConfig(64, [])).And(Joins(C), Admits(C)).And(Asks(A, C)).Sees(C, Verdict.Alive).Sees(A, Verdict.Silent);
-        Three().Later(5.3).Decides().ThenNothing("not switched yet");
+        Three().Later(5.3).Decides().ThenNothing("not powered off yet");
         Three().Later(5.5).Decides().ThenRecords<FenceSwitching>();
     }
 
     [Fact]
     public void Who_is_not_admitted_does_not_execute_and_says_so() =>
-        TheSite().And(Asks(A, W), Joins(B, 2)).As(B, life: 2).Sees(A, Verdict.Silent, 100).Later(60).Decides().ThenNothing("rainbowdash does not execute: it is not admitted, or closed");
+        TheSite().And(Asks(A, W), Joins(B, 2)).As(B, life: 2).Sees(A, Verdict.Silent, 100).Later(60).Decides().ThenNothing("rainbowdash cannot fence: it is not admitted, or has a fence pending");
 
     [Fact]
     public void What_is_not_armed_waits_and_is_an_alarm() =>
         TheSite().And(new FencingDisarmed(A, "")).And(Asks(A, B)).Sees(A, Verdict.PoweredOff).Decides()
-            .ThenNothing("its slot is not proven to be its own; its VMs wait for it, or for a person", alarm: true);
+            .ThenNothing("its slot or plug has not been verified yet; its VMs wait for it, or for an operator", alarm: true);
 
     [Fact]
     public void A_witness_switches_a_host_off_whose_agent_is_lost_only_for_another_host_or_a_person()
     {
         Case Asked(string? person) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B, person: person)).As(W).Later(100).Sees(A, Verdict.AgentSilent, 100);
         Asked(null).Decides().ThenRecords<FenceSwitching>();
-        Asked(null).Sees(B, Verdict.Silent, 100).Decides().ThenNothing("no other host is alive to take its VMs, or witness is deaf: not switched");
+        Asked(null).Sees(B, Verdict.Silent, 100).Decides().ThenNothing("no other host is alive to take its VMs, or witness receives no heartbeats");
         Asked("operator").Sees(B, Verdict.Silent, 100).Decides().ThenRecords<FenceSwitching>();
         // Alive alone is not enough: it must be able to own VMs.
         Asked(null).And(Joins(B, 2)).Decides().ThenNothing("no other host is alive to take its VMs");
@@ -147,30 +147,30 @@ public sealed class FenceSwitchTests
     public void Who_is_late_listens_before_it_switches_but_not_against_a_person_s_order()
     {
         Case Late(string? person) => TheSite().And(Asks(A, B, person: person)).Later(1).Sees(A, Verdict.Silent).Sees(v => v with { LateAt = v.Now - Sec(0.5) });
-        Late(null).Decides().ThenNothing("rainbowdash slept, or is behind: it listens before it switches applejack off");
+        Late(null).Decides().ThenNothing("rainbowdash was stalled or is behind: it waits for heartbeats before it powers applejack off");
         Late("operator").Decides().ThenRecords<FenceSwitching>();
-        TheSite().And(Asks(A, B)).Later(1).Sees(A, Verdict.AgentSilent).Decides().ThenNothing("applejack is asked for by rainbowdash, but here it is AgentSilent: not switched");
+        TheSite().And(Asks(A, B)).Later(1).Sees(A, Verdict.AgentSilent).Decides().ThenNothing("applejack is not powered off as rainbowdash requested: this member sees it as AgentSilent");
     }
 
     [Fact]
     public void Late_it_asks_for_nobody_either() =>
-        TheSite().Sees(A, Verdict.Silent).Sees(v => v with { LateAt = v.Now }).Decides().ThenNothing("it listens before it asks for applejack", alarm: false);
+        TheSite().Sees(A, Verdict.Silent).Sees(v => v with { LateAt = v.Now }).Decides().ThenNothing("it waits for heartbeats before it requests fencing of applejack", alarm: false);
 
     [Fact]
     public void What_is_odd_about_a_host_is_an_alarm()
     {
-        TheSite().Sees(A, Verdict.Contradiction).Decides().ThenNothing("applejack answers while its power reads off: the device is not believed", alarm: true);
-        TheSite().Sees(A, Verdict.AgentSilent, 16).Decides().ThenNothing("its VMs are unwatched", alarm: true);
-        TheSite().Sees(A, Verdict.Degraded).Decides().ThenNothing("applejack says that it is not well", alarm: true);
+        TheSite().Sees(A, Verdict.Contradiction).Decides().ThenNothing("applejack responds although its fence device reports power off: the device is not trusted", alarm: true);
+        TheSite().Sees(A, Verdict.AgentSilent, 16).Decides().ThenNothing("its VMs are not monitored", alarm: true);
+        TheSite().Sees(A, Verdict.Degraded).Decides().ThenNothing("applejack reports that it is unhealthy", alarm: true);
         TheSite().Sees(v => v with { Peers = v.Peers.SetItem(A, Hears(Verdict.Alive, v.Now, direct: false)) }).Decides().ThenNothing("the link between them is broken", alarm: true);
-        TheSite().And(Asks(A, B)).As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("challenged and not well", alarm: true);
+        TheSite().And(Asks(A, B)).As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("is unhealthy, so it does not contest", alarm: true);
     }
 
     [Fact]
     public void What_is_only_waited_for_is_no_alarm()
     {
         TheSite().And(new AgentStopAnnounced(A, Sec(30))).Sees(A, Verdict.Silent).Later(29).Decides().ThenNothing("announced that its agent stops", alarm: false);
-        TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it may not fence what it has not seen alive", alarm: false);
+        TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
     }
 
     [Fact]
@@ -191,7 +191,7 @@ public sealed class FenceSwitchTests
     [Fact]
     public void A_stray_elsewhere_is_no_reason_to_ask_for_a_host() =>
         TheSite().And(Joins(A, 2)).And(new VmStrayFound(Mail, B, I(1), RunOf(B), 3)).Sees(v => v with { Well = false }).Sees(A, Verdict.PoweredOff)
-            .Decides().ThenRecordsNo<FenceRequested>().ThenSays("applejack is silent and reads off; it owns nothing that may move: left alone");
+            .Decides().ThenRecordsNo<FenceRequested>().ThenSays("applejack is silent and reports power off; it has no VMs to fail over, so it is not fenced");
 
     [Fact]
     public void A_lost_agent_has_its_grace_from_its_last_beat() =>

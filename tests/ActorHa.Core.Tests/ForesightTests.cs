@@ -41,7 +41,7 @@ public sealed class ForesightTests
         var site = TheSite();
         foreach (var (vm, epoch) in new[] { (Mail, 1), (Lists, 2) })
             site.And(new VmReleased(vm, E(epoch), GaveUp: true)).Runs(vm, B, epoch + 10);
-        site.As(B).Decides().ThenSays("lists, mail failed one after the other on applejack: look for what they share there", alarm: true);
+        site.As(B).Decides().ThenSays("lists, mail failed one after the other on applejack: check what they share there", alarm: true);
         site.And(new VmSteady(Mail, E(11))).Decides().ThenSaysNo("one after the other");
     }
 }

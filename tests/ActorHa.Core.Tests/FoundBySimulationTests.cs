@@ -71,7 +71,7 @@ public sealed class FoundBySimulationTests
         var site = TheSite().And(new VmStrayFound(MonitorVm, B, I(1), RunOf(B), 3));
         site.As(A).Sees(B, Verdict.PoweredOff).Decides().ThenRecords<FenceRequested>(r => r.Host == B);
         var home = TheSite().And(new VmReleased(Mail, E(1), false), new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false)).And(new VmStrayFound(MonitorVm, A, I(1), RunOf(A), 3));
-        home.Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it owns nothing that may move");
+        home.Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it has no VMs to fail over");
     }
 
     /// <summary>Seed 10145: a stop that its own process knew only by reading was carried out by nobody; wanted again, the VM ran unrecorded for ever.</summary>

@@ -45,8 +45,8 @@ public sealed class InvariantTests
         var asked = TheSite().And(Asks(A, B)).State;
         Assert.Equal("", Breach(asked, Switches(A, B)));
         Assert.Equal("", Breach(asked, Fenced(A)));
-        Assert.Contains("I3: applejack is switched without", Breach(asked, Switches(A, B, request: 4)), StringComparison.Ordinal);
-        Assert.Contains("I3: applejack is switched without", Breach(TheSite().State, Switches(A, B)), StringComparison.Ordinal);
+        Assert.Contains("I3: applejack is powered off without", Breach(asked, Switches(A, B, request: 4)), StringComparison.Ordinal);
+        Assert.Contains("I3: applejack is powered off without", Breach(TheSite().State, Switches(A, B)), StringComparison.Ordinal);
         Assert.Contains("I3: applejack is proven off for no open request", Breach(asked, Fenced(A, request: 4)), StringComparison.Ordinal);
         Assert.Contains("I3: applejack is proven off for no open request", Breach(TheSite().State, Fenced(A)), StringComparison.Ordinal);
     }

@@ -269,14 +269,14 @@ public sealed partial class KernelRules
         foreach (var h in more) c.And(Joins(h), Admits(h));
         c.And(Asks(B, more[0])).As(B).Sees(A, Verdict.PoweredOff).Sees(v => v with { Well = false });
         Assert.Null(FenceRules.Brake(c.State, A));
-        c.Decides().ThenNothing("rainbowdash is not admitted, or closed: it asks nothing");
+        c.Decides().ThenNothing("rainbowdash is not admitted, or has a fence pending, so it cannot request fencing");
     }
 
     [Fact]
     public void Rule_8_one_closed_host_nobody_asks_for_the_second_one()
     {
         var c = TheSite().And(Asks(B, A)).And(Switches(B, A)).As(W).Sees(A, Verdict.PoweredOff, 30).Sees(B, Verdict.Silent);
-        c.Decides().ThenNothing("applejack may not be fenced: only 0 other host(s) admitted and open, 1 needed");
+        c.Decides().ThenNothing("applejack may not be fenced: only 0 other host(s) eligible to take over, 1 needed");
     }
 
     [Fact]
@@ -317,7 +317,7 @@ public sealed partial class KernelRules
         var c = TheSite().AndMine(Asks(A, B)).And(Switches(A, B));
         Assert.Empty(c.Orders().Fences);
         // A new entry is made, and that one orders it.
-        c.Sees(A, Verdict.Silent).Later(1).Decides().ThenBecause("the last switching entry is not this agent's own").ThenRecords<FenceSwitching>();
+        c.Sees(A, Verdict.Silent).Later(1).Decides().ThenBecause("the last power-off entry is not from this agent").ThenRecords<FenceSwitching>();
         Assert.Single(c.AndMine(Switches(A, B)).Orders().Fences);
     }
 
@@ -359,7 +359,7 @@ public sealed partial class KernelRules
     public void Rule_10_joined_is_not_admitted_before_somebody_hears_it()
     {
         var c = TheSite().And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
-        c.Sees(B, Verdict.Silent, 60).Sees(W, Verdict.Silent, 60).Decides().ThenNothing("nobody says that it hears it: not admitted yet");
+        c.Sees(B, Verdict.Silent, 60).Sees(W, Verdict.Silent, 60).Decides().ThenNothing("not admitted yet: no member has confirmed its heartbeats");
         c.Sees(W, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
     }
 
@@ -383,8 +383,8 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_11_withdrawal_not_when_the_host_is_unwell_nor_against_an_operator()
     {
-        TheSite().And(Asks(A, B)).As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("challenged and not well");
-        TheSite().And(Asks(A, B, person: "operator")).As(A).Decides().ThenNothing("by order of operator");
+        TheSite().And(Asks(A, B)).As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("is unhealthy, so it does not contest");
+        TheSite().And(Asks(A, B, person: "operator")).As(A).Decides().ThenNothing("at the request of operator");
         TheSite().And(Asks(A, B, person: "operator")).As(W).Later(0.1).Sees(A, Verdict.Alive).Decides().ThenRecordsNo<FenceWithdrawn>();
     }
 
@@ -394,7 +394,7 @@ public sealed partial class KernelRules
     public void Rule_12_no_admission_under_a_set_before_it_is_older_than_it_can_live()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
-        c.Decides().ThenNothing("a SET against it may still take effect: not admitted yet");
+        c.Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect");
         c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("not admitted yet");
         c.Later(2).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>(a => a.Incarnation == I(2));
     }
@@ -406,7 +406,7 @@ public sealed partial class KernelRules
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).As(A).Later(179);
         c.Decides().ThenRecords<FenceDisputed>();
-        c.And(new FenceDisputed(E(5), A)).Decides().ThenNothing("a SET against it may still take effect: request e5 stays open");
+        c.And(new FenceDisputed(E(5), A)).Decides().ThenNothing("a power-off command may still take effect: request e5 stays open");
         c.Later(2).Decides().ThenRecords<FenceWithdrawn>();
         var answered = TheSite().And(Asks(A, B)).And(Switches(A, B));
         answered.And(new FenceEnded(E(5), A, answered.Index, true, "stood down")).As(A).Later(5.1).Decides().ThenRecords<FenceWithdrawn>();

@@ -18,7 +18,7 @@ public sealed partial class KernelRules
     {
         var c = Looked(TheSite().And(PutBack).As(A)).And(Tells(A)).Later(200).Sees(B, Verdict.Alive);
         c.Decides().ThenRecords<HostAdmitted>();
-        c.And(Admits(A)).Decides().ThenNothing("nothing starts before rainbowdash has reported what it runs, or is proven off", alarm: true);
+        c.And(Admits(A)).Decides().ThenNothing("no VM starts until rainbowdash has reported its VMs or is proven off", alarm: true);
         // The journal says that mail is on applejack; rainbowdash runs it by an entry that was lost.
         var reported = c.And(Tells(B, new ReportedVm(Mail, E(9), 7)));
         Assert.True(reported.State.Owns(B, Mail));
@@ -58,7 +58,7 @@ public sealed partial class KernelRules
     {
         var without = new ApplyConfig("text 2", "sha2", World.Site.Config(b => b.Hosts.Remove(A)), 1, "operator");
         var c = TheSite().And(PutBack).And(Tells(B));
-        c.Commands(without).ThenNothing("applejack is missing in it, and has not reported what it runs since the journal was put back");
+        c.Commands(without).ThenNothing("applejack is missing from the file and has not reported its VMs since the journal was restored");
         c.And(Tells(A)).Commands(without).ThenRecords<ConfigurationApplied>();
     }
 
@@ -79,7 +79,7 @@ public sealed partial class KernelRules
         var wiki = new VmName("wiki");
         ConfigurationApplied added = Configures(b => b.Vms[wiki] = b.Vms[Lists] with { MemoryMb = 1 }, 2);
         var c = Looked(TheSite().And(PutBack).And(Tells(A), Tells(B), Admits(A), Admits(B)).And(added).As(A)).Sees(B, Verdict.Alive);
-        c.Decides().ThenBecause("applejack reports what it runs");
+        c.Decides().ThenBecause("applejack reports its running VMs");
         c.And(Tells(A)).Decides().ThenRecords<VmWaiting>(w => w.Vm == wiki && w.Reason.StartsWith("waits for rainbowdash to look for it", StringComparison.Ordinal)).ThenRecordsNoAssignment(wiki);
         Assert.Contains("rainbowdash has not looked for it", Invariants.Breach(c.State, new JournalLine().Entry(A, new VmAssigned(wiki, A, I(1), E(2_000_000))), c.State));
         // Who is proven off has nothing to look for.
@@ -97,7 +97,7 @@ public sealed partial class KernelRules
         var wiki = new VmName("wiki");
         var c = TheSite().And(PutBack).And(Tells(A, new ReportedVm(Mail, E(1), 7)), Tells(B), Admits(A), Admits(B)).And(new VmAssigned(Lists, A, I(1), E(2_000_000))).As(A)
             .AndMine(new VmStarting(Lists, E(2_000_000), I(1), RunOf(A))).And(Configures(b => b.Vms[wiki] = b.Vms[Lists] with { MemoryMb = 1 }, 2)).Sees(wiki, VmCondition.Absent).Sees(Lists, VmCondition.Absent);
-        c.Decides().ThenBecause("applejack reports what it runs: nothing").ThenRecords<HostReported>(r => r.Running.IsEmpty);
+        c.Decides().ThenBecause("applejack reports its running VMs: nothing").ThenRecords<HostReported>(r => r.Running.IsEmpty);
         c.And(Tells(A));
         Assert.True(c.State.Owns(A, Mail) && c.State.Owns(A, Lists));
         Assert.Equal(VmMode.Start, c.Orders().Vms[Lists].Mode);
@@ -132,7 +132,7 @@ public sealed partial class KernelRules
         c.Decides().ThenRecords<FenceRequested>(r => r.Host == A && r.Incarnation == Incarnation.None);
         c.And(new FenceRequested(E(2_000_000), A, Incarnation.None, B, null));
         // No device may be switched whose plug was never proven to be its own.
-        c.Later(30).Sees(A, Verdict.PoweredOff, ever: false).Decides().ThenSays("it never joined; its VMs wait for it, or for a person (actorha fence confirm applejack)", alarm: true).ThenRecordsNo<FenceSwitching>();
+        c.Later(30).Sees(A, Verdict.PoweredOff, ever: false).Decides().ThenSays("it never joined; its VMs wait for it, or for an operator (actorha fence confirm applejack)", alarm: true).ThenRecordsNo<FenceSwitching>();
         c.Later(60).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>(f => f.Host == A && f.Proof.Method == Proof.Person);
         Assert.Null(RestoreRules.Awaited(c.And(new HostFenced(E(2_000_000), A, Incarnation.None, new Proof(Proof.Person, []))).State));
         // It comes up after all: what was asked is void.
@@ -146,7 +146,7 @@ public sealed partial class KernelRules
     {
         var c = TheSite().And(PutBack).And(Tells(A)).And(Joins(B, 2));
         Assert.Equal(B, RestoreRules.Awaited(c.State));
-        Looked(c.As(B, life: 2)).And(new AgentStarted(B, RunOf(B), "1")).Decides().ThenBecause("rainbowdash reports what it runs: nothing").ThenRecords<HostReported>(r => r.Incarnation == I(2));
+        Looked(c.As(B, life: 2)).And(new AgentStarted(B, RunOf(B), "1")).Decides().ThenBecause("rainbowdash reports its running VMs: nothing").ThenRecords<HostReported>(r => r.Incarnation == I(2));
         // What a life says is not said of the next one.
         Assert.Equal(B, RestoreRules.Awaited(c.And(Tells(B)).State));
     }
@@ -208,7 +208,7 @@ public sealed partial class KernelRules
     public void Rule_19_no_admission_under_a_lost_set()
     {
         var c = TheSite().And(PutBack).And(Tells(A), Tells(B)).As(A);
-        c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("a SET against it may still take effect: not admitted yet", alarm: true);
+        c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
         c.Later(2).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>(h => h.Host == A);
     }
 

@@ -89,7 +89,7 @@ public sealed partial class KernelRules
     {
         Vanished().Sees(B, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => r.Host == B);
         Vanished().And(new HostLeaving(B, I(1))).Sees(B, Verdict.Silent).Decides().ThenNothing("may be rebooting", alarm: true);
-        TheSite().And(SearchForMail, Finds(A)).As(A).Sees(B, Verdict.Silent).Decides().ThenNothing("it owns nothing that may move");
+        TheSite().And(SearchForMail, Finds(A)).As(A).Sees(B, Verdict.Silent).Decides().ThenNothing("it has no VMs to fail over");
     }
 
     [Fact]

@@ -17,11 +17,11 @@ public sealed class LateAndDeafTests
     [Fact]
     public void Who_was_late_listens_before_it_asks_or_switches()
     {
-        Late(TheSite().Sees(A, Verdict.Silent), 1.9).Decides().ThenNothing("rainbowdash slept, or is behind: it listens before it asks for applejack");
+        Late(TheSite().Sees(A, Verdict.Silent), 1.9).Decides().ThenNothing("rainbowdash was stalled or is behind: it waits for heartbeats before it requests fencing of applejack");
         Late(TheSite().Sees(A, Verdict.PoweredOff), 1.9).Decides().ThenRecordsNo<FenceRequested>();
         Late(TheSite().Sees(A, Verdict.Silent), 2.1).Decides().ThenRecords<FenceRequested>();
         var asked = TheSite().AndMine(Asks(A, B)).Later(10).Sees(A, Verdict.Silent);
-        Late(asked, 1.9).Decides().ThenNothing("it listens before it switches applejack off");
+        Late(asked, 1.9).Decides().ThenNothing("it waits for heartbeats before it powers applejack off");
         Late(asked, 2.1).Decides().ThenRecords<FenceSwitching>();
     }
 
@@ -140,7 +140,7 @@ public sealed class LateAndDeafTests
     public void Whom_a_process_answers_withdraws_the_request_where_only_the_agent_is_away()
     {
         var asked = TheSite().And(Asks(A, B)).Later(1).As(W);
-        Answering(asked, A, 0.5).Decides().ThenBecause("applejack answers witness, only its agent is away").ThenRecords<FenceWithdrawn>(f => f.By == W && f.ByAnswer == true);
+        Answering(asked, A, 0.5).Decides().ThenBecause("applejack responds to witness, only its agent is down").ThenRecords<FenceWithdrawn>(f => f.By == W && f.ByAnswer == true);
         // An answer to a question from before the request may be of a host that has died since.
         Answering(asked, A, 1.5).Decides().ThenRecordsNo<FenceWithdrawn>();
         var switched = TheSite().And(Asks(A, B)).And(Switches(A, B)).Later(1).As(W);
@@ -165,7 +165,7 @@ public sealed class LateAndDeafTests
     public void Where_the_agent_was_away_before_others_are_given_the_time_to_learn_of_it()
     {
         var asked = TheSite().AndMine(Asks(A, B));
-        Answering(asked.Later(3.3), A, 5, Verdict.Silent).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
+        Answering(asked.Later(3.3), A, 5, Verdict.Silent).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         Answering(asked.Later(0.2), A, 5, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
         TheSite().AndMine(Asks(A, B)).Later(0.5).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
     }
@@ -175,8 +175,8 @@ public sealed class LateAndDeafTests
     public void Who_has_been_deaf_since_it_last_heard_a_host_gives_others_that_time_as_well()
     {
         var asked = TheSite().AndMine(Asks(A, B)).Later(3.3).Sees(A, Verdict.Silent, 20);
-        asked.Sees(v => v with { HearsSince = null }).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
-        asked.Sees(v => v with { HearsSince = v.Now - Sec(19) }).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
+        asked.Sees(v => v with { HearsSince = null }).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
+        asked.Sees(v => v with { HearsSince = v.Now - Sec(19) }).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         // That host was the first that it heard, and somebody is heard since.
         asked.Sees(v => v with { HearsSince = v.Now - Sec(20) }).Decides().ThenRecords<FenceSwitching>();
         asked.Later(0.2).Sees(v => v with { HearsSince = null }).Decides().ThenRecords<FenceSwitching>();
@@ -195,7 +195,7 @@ public sealed class LateAndDeafTests
     public void Who_asked_and_heard_no_answer_itself_asks_no_more_before_it_does()
     {
         var withdrawn = TheSite().And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, W, ByAnswer: true)).Later(10);
-        withdrawn.Sees(A, Verdict.Silent, 60).Decides().ThenNothing("which is deaf to it: no request before it hears it again");
+        withdrawn.Sees(A, Verdict.Silent, 60).Decides().ThenNothing("which receives no heartbeats from it: no new request until it does");
         Answering(withdrawn, A, 5, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
         withdrawn.As(W).Sees(A, Verdict.Silent, 60).Decides().ThenRecords<FenceRequested>();
         withdrawn.As(B).Sees(A, Verdict.PoweredOff, 60).Decides().ThenRecords<FenceRequested>();
@@ -217,7 +217,7 @@ public sealed class LateAndDeafTests
     public void Who_hears_nobody_gives_a_lost_agent_its_grace_from_the_question()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Sees(v => v with { HearsSince = null });
-        Answering(asked.Later(14).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
+        Answering(asked.Later(14).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         Answering(asked.Later(1.1).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenRecords<FenceSwitching>();
         // Who hears another is not deaf: the grace was over before it asked.
         var heard = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(0.5);
@@ -229,7 +229,7 @@ public sealed class LateAndDeafTests
     public void Who_was_deaf_a_moment_ago_gives_a_lost_agent_its_grace_from_the_question_as_well()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(10);
-        Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(14.9) }), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not switched yet");
+        Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(14.9) }), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(15.1) }), A, 0.1).Decides().ThenRecords<FenceSwitching>();
         // Silence of all its processes is no matter of grace.
         asked.Sees(v => v with { HearsSince = v.Now }).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
@@ -258,7 +258,7 @@ public sealed class LateAndDeafTests
             .Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(verdict, null, ever: false) with { LifeLearned = v.Now - Sec(ago) }) });
         Joined(B, Verdict.AgentSilent, 14.9).Decides().ThenRecordsNo<FenceRequested>();
         Joined(B, Verdict.AgentSilent, 15.1).Decides().ThenRecords<FenceRequested>();
-        Joined(B, Verdict.Silent, 14.9).Sees(W, Verdict.Silent).Decides().ThenNothing("rainbowdash hears no member at all: it may be deaf, and waits");
+        Joined(B, Verdict.Silent, 14.9).Sees(W, Verdict.Silent).Decides().ThenNothing("rainbowdash receives no heartbeats from any member: the fault may be its own, so it waits");
         Joined(B, Verdict.Silent, 15.1).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
         Joined(W, Verdict.Silent, 6).Decides().ThenNothing("the surviving host comes first");
         Joined(W, Verdict.Silent, 8).Decides().ThenRecords<FenceRequested>();
@@ -290,7 +290,7 @@ public sealed class LateAndDeafTests
         Answering(refuted.Later(2), A, 0.1).Decides().ThenRecords<FenceRequested>();
         // What another withdrew says nothing of the agent.
         var withdrawn = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, W, ByAnswer: true));
-        Answering(withdrawn.Later(1.9), A, 0.1).Decides().ThenNothing("rainbowdash's last request was taken back just now", alarm: false);
+        Answering(withdrawn.Later(1.9), A, 0.1).Decides().ThenNothing("rainbowdash's last fence request was just withdrawn", alarm: false);
         Answering(withdrawn.Later(0.2), A, 0.1).Decides().ThenRecords<FenceRequested>();
         // A new life has refuted nothing.
         Assert.Equal(0, refuted.And(new HostJoined(A, new(2), new("boot-2"), [], "")).State.Host(A).Spoke);
@@ -311,7 +311,7 @@ public sealed class LateAndDeafTests
         var stalled = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true })
             .And(Asks(A, B)).And(Switches(A, B)).Later(60).As(W).Sees(A, Verdict.AgentSilent, 60);
         stalled.Decides().ThenRecords<FenceSwitching>(f => f.Executor == W);
-        stalled.Sees(B, Verdict.AgentSilent, 60).Decides().ThenNothing("no other host is alive to take its VMs, or witness is deaf: not switched");
+        stalled.Sees(B, Verdict.AgentSilent, 60).Decides().ThenNothing("no other host is alive to take its VMs, or witness receives no heartbeats");
         // A host that does not even answer is gone, whoever hears it: switched off, it waits for the other host's agent no longer than that does.
         stalled.Sees(A, Verdict.Silent, 60).Decides().ThenRecords<FenceSwitching>(f => f.Executor == W);
     }

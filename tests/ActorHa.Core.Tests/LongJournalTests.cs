@@ -57,7 +57,7 @@ public sealed class LongJournalTests
             bench.Journal.Add(entry.Index < other ? entry : entry with { StateAfter = Elsewhere });
         }
         bench.Reads();
-        Assert.Equal($"entry {other} leads here to another state than at {B}: another version of the rules", bench.Mind.ReadOnly);
+        Assert.Equal($"entry {other} leads to a different state here than on {B}: the members run different versions of the rules", bench.Mind.ReadOnly);
         Assert.Equal(other - 1, bench.Mind.State.Index);
     }
 

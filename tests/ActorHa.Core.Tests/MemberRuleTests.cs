@@ -33,15 +33,15 @@ public sealed class MemberRuleTests
     {
         Joined().Sees(v => Hears(v, 1.9)).Decides().ThenRecords<HostAdmitted>(h => h.Host == A && h.Incarnation == I(2));
         Joined().Sees(v => Hears(v, 1.9, Verdict.Degraded, direct: false)).Decides().ThenRecords<HostAdmitted>();
-        Joined().Sees(v => Hears(v, 2)).Decides().ThenNothing("nobody says that it hears it: not admitted yet");
+        Joined().Sees(v => Hears(v, 2)).Decides().ThenNothing("not admitted yet: no member has confirmed its heartbeats");
     }
 
     [Fact]
     public void What_keeps_a_life_from_being_admitted_is_an_alarm()
     {
-        TheSite().And(Asks(A, B), Fenced(A)).As(A).Decides().ThenNothing("this life of applejack was declared over", alarm: true);
-        TheSite().And(Asks(A, B), Switches(A, B), Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2).Decides().ThenNothing("a SET against it may still take effect: not admitted yet", alarm: true);
-        Joined().And(new FenceRequested(E(9), A, I(2), B, "operator")).Decides().ThenNothing("applejack is closed by request e9");
+        TheSite().And(Asks(A, B), Fenced(A)).As(A).Decides().ThenNothing("applejack is recorded as fenced but is still running", alarm: true);
+        TheSite().And(Asks(A, B), Switches(A, B), Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2).Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
+        Joined().And(new FenceRequested(E(9), A, I(2), B, "operator")).Decides().ThenNothing("applejack has a fence pending: request e9");
         TheSite(b => b.Policies = b.Policies with { MaxFences = 1 }).And(Asks(A, B), Fenced(A), Joins(A, 2), new AgentStarted(A, RunOf(A), "1")).As(A, life: 2)
             .Decides().ThenNothing("applejack was fenced 1 times: not admitted until released", alarm: true);
     }
@@ -71,11 +71,11 @@ public sealed class MemberRuleTests
     [Fact]
     public void A_silent_witness_leaves_no_tolerance()
     {
-        TheSite().Sees(W, Verdict.Silent, 30).Decides().ThenNothing("witness is silent: no tolerance left", alarm: true);
-        TheSite().Sees(W, Verdict.AgentSilent, 30).Decides().ThenNothing("the agent of witness is silent, its etcd member answers", alarm: true);
+        TheSite().Sees(W, Verdict.Silent, 30).Decides().ThenNothing("witness is silent: no fault tolerance left", alarm: true);
+        TheSite().Sees(W, Verdict.AgentSilent, 30).Decides().ThenNothing("the agent of witness is silent, but its etcd member responds", alarm: true);
         TheSite().Sees(W, Verdict.AgentSilent, 14).Decides().ThenSaysNo("witness");
         TheSite().Decides().ThenQuiet();
-        TheSite().As(W).Sees(v => v with { Peers = v.Peers.SetItem(W, Cast.Hears(Verdict.Silent, v.Now)) }).Decides().ThenSaysNo("no tolerance left");
+        TheSite().As(W).Sees(v => v with { Peers = v.Peers.SetItem(W, Cast.Hears(Verdict.Silent, v.Now)) }).Decides().ThenSaysNo("no fault tolerance left");
     }
 
     /// <summary>Its etcd member comes and goes: one alarm stands, and does not give way to the other every second.</summary>
@@ -85,9 +85,9 @@ public sealed class MemberRuleTests
         static Case Answered(double ago) => TheSite().Sees(W, Verdict.Silent, 60)
             .Sees(v => v with { Peers = v.Peers.SetItem(W, v.Peer(W) with { AnsweredAt = v.Now - Sec(ago) }) });
         Answered(14).Decides()
-            .ThenNothing("the agent of witness is silent, its etcd member answers", alarm: true)
-            .ThenSaysNo("no tolerance left");
-        Answered(16).Decides().ThenNothing("witness is silent: no tolerance left", alarm: true);
+            .ThenNothing("the agent of witness is silent, but its etcd member responds", alarm: true)
+            .ThenSaysNo("no fault tolerance left");
+        Answered(16).Decides().ThenNothing("witness is silent: no fault tolerance left", alarm: true);
     }
 
     /// <summary>Minutes in which its VMs do not come back: everybody says why, not only the host itself.</summary>
@@ -98,7 +98,7 @@ public sealed class MemberRuleTests
         foreach (var member in new[] { B, W })
         {
             back.As(member).Settle();
-            back.Decides().ThenSays("applejack joined; a SET against it may still take effect: not admitted yet", alarm: true);
+            back.Decides().ThenSays("applejack has rejoined but gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
         }
         back.And(Admits(A, 2)).Decides().ThenSaysNo("not admitted yet");
     }

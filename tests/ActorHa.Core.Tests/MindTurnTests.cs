@@ -113,7 +113,7 @@ public sealed class MindTurnTests
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
         var unread = Assert.Single(Assert.Single(bench.Hear(new MindTick()).Effects.OfType<RefusalsChanged>()).Refusals);
-        Assert.Equal((false, "the journal is not read yet"), (unread.Alarm, unread.Because));
+        Assert.Equal((false, "the journal has not been read yet"), (unread.Alarm, unread.Because));
         Assert.Equal(0, Count<RefusalsChanged>(bench.Hear(new MindTick(), 0.1)));
     }
 

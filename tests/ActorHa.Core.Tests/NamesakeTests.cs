@@ -19,7 +19,7 @@ public sealed class NamesakeTests
     public void Who_reads_a_newer_run_of_its_own_name_records_nothing_more()
     {
         var bench = Twinned(W, new AgentStarted(W, RunOf(W, 2), "1"));
-        Assert.Equal("another machine is called witness: its agent has started while this one lives", bench.Mind.ReadOnly);
+        Assert.Equal("another machine is called witness: its agent has started while this one is running", bench.Mind.ReadOnly);
         Assert.Contains(
             bench.Mind.Refusals,
             r => r.Alarm && r.Because.Contains("another machine is called witness", StringComparison.Ordinal));

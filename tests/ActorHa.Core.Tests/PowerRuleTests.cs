@@ -13,7 +13,7 @@ public sealed class PowerRuleTests
     {
         var c = TheSite(b => b.Policies = b.Policies with { PowerOnAfterFence = policy }).Sees(A, Verdict.PoweredOff)
             .And(Asks(A, B, person: person), Switches(A, B));
-        c.AndMine(new FenceEnded(E(5), A, c.Index, true, "every SET was answered"), new HostFenced(E(5), A, I(1), Off)).Later(5);
+        c.AndMine(new FenceEnded(E(5), A, c.Index, true, "every power-off command was acknowledged"), new HostFenced(E(5), A, I(1), Off)).Later(5);
         foreach (var (vm, epoch) in new[] { (Mail, 6), (Lists, 7) }) c.Runs(vm, B, epoch).Sees(vm, VmCondition.Running, epoch);
         return c.And(new VmWaiting(Tickets, "waits for memory: needs 128 MiB, rainbowdash has 64"), new VmWaiting(MonitorVm, "waits for its host applejack: not marked for failover"));
     }
@@ -24,7 +24,7 @@ public sealed class PowerRuleTests
     public void By_policy_a_fenced_host_gets_its_power_back_when_its_recovery_is_recorded()
     {
         var c = Recovered();
-        c.Decides().ThenBecause("its recovery is recorded: rainbowdash switches it on (policy)").ThenRecords<PowerOnOrdered>(o => o.Operator == "policy");
+        c.Decides().ThenBecause("its failover is recorded: rainbowdash powers it on (policy)").ThenRecords<PowerOnOrdered>(o => o.Operator == "policy");
         c.AndMine(new PowerOnOrdered(A, B, RunOf(B), "policy"));
         Assert.True(c.Orders().Fences[A].SwitchOn);
         c.Decides().ThenRecordsNo<PowerOnOrdered>();
@@ -68,7 +68,7 @@ public sealed class PowerRuleTests
     public void A_try_that_failed_is_repeated_ever_more_slowly()
     {
         var c = Recovered();
-        c.And(new PowerOnEnded(A, false, "no answer")).Later(0.5).Decides().ThenNothing("applejack is switched on by policy: waiting");
+        c.And(new PowerOnEnded(A, false, "no answer")).Later(0.5).Decides().ThenNothing("applejack will be powered on by policy: waiting");
         c.Later(0.6).Decides().ThenRecords<PowerOnOrdered>();
         c.And(new PowerOnEnded(A, false, "no answer")).Later(1.9).Decides().ThenRecordsNo<PowerOnOrdered>();
         c.Later(0.2).Decides().ThenRecords<PowerOnOrdered>();
@@ -94,8 +94,8 @@ public sealed class PowerRuleTests
     [Fact]
     public void Without_quorum_a_host_that_we_switched_off_is_named_as_the_way_out() =>
         Alone(Recovered(PowerOnPolicy.StayOff)).Decides().ThenNothing(
-            "not quorate: asks for nothing, starts nothing, leaves what runs; "
-            + "actorha status says what each voter answers, or actorha power on applejack");
+            "not quorate: no fencing and no VM starts, running VMs keep running; "
+            + "actorha status shows the state of each etcd member, or actorha power on applejack");
 
     [Fact]
     public void Without_quorum_nothing_is_ever_switched_off()
@@ -132,10 +132,10 @@ public sealed class PowerRuleTests
     public void Without_quorum_a_persons_command_is_carried_out_after_a_minute_and_recorded_later()
     {
         var bench = Lonely().Passes(30).Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
-        Assert.Contains("may be switched on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
+        Assert.Contains("may be powered on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.False(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         bench.Passes(40).Hear(new Commanded(2, new PowerHost(B, true, false, "operator")));
-        Assert.Contains("was not switched off by us", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
+        Assert.Contains("was not powered off by ActorHa", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         bench.Hear(new Commanded(3, new PowerHost(A, true, false, "operator")));
         Assert.True(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         Assert.True(Ordered(bench) is { SwitchOn: true, Switch: -1 });
@@ -158,7 +158,7 @@ public sealed class PowerRuleTests
         Assert.False(bench.Mind.View.Quorate);
         bench.Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
         // It counted for quorum-timeout.
-        Assert.Contains("not quorate for 39 s: applejack may be switched on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
+        Assert.Contains("not quorate for 39 s: applejack may be powered on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Null(Ordered(bench));
         // An older answer, or one that says no, changes nothing; the minute passes.
         bench.Passes(30).Hear(new PulseSettled(bench.Now, false, "")).Hear(new PulseSettled(bench.Now - Sec(80), true, ""));
@@ -187,7 +187,7 @@ public sealed class PowerRuleTests
         var bench = Lonely(PowerOnPolicy.On).Hear(new MindTick(), 70);
         Assert.Null(Ordered(bench));
         bench.Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
-        Assert.Contains("witness slept, or is behind: it listens", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
+        Assert.Contains("witness was stalled or is behind: it waits for heartbeats", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Equal(-1, Ordered(bench.Passes(3))!.Switch);
     }
 
@@ -230,7 +230,7 @@ public sealed class PowerRuleTests
     public void What_was_done_without_quorum_is_recorded_when_there_is_one() =>
         Recovered(PowerOnPolicy.StayOff).Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, new UnrecordedOn("operator", -1)) })
             .Sees(A, new FencerReport(-1, 0, FencerOutcome.Proven, 1, true, null, "reads on"))
-            .Decides().ThenBecause("applejack was switched on without quorum by operator: reads on").ThenRecords<PowerOnEnded>();
+            .Decides().ThenBecause("applejack was powered on without quorum by operator: reads on").ThenRecords<PowerOnEnded>();
 
     [Fact]
     public void An_order_ends_by_the_report_of_the_very_agent_that_has_it()
@@ -256,7 +256,7 @@ public sealed class PowerRuleTests
     [Fact]
     public void Why_it_stays_off_is_said()
     {
-        Recovered().And(new MaintenanceBegan("operator", null)).Decides().ThenNothing("applejack is not switched on: maintenance");
+        Recovered().And(new MaintenanceBegan("operator", null)).Decides().ThenNothing("applejack is not powered on: maintenance is on");
         var c = Recovered();
         for (var i = 0; i < 2; i++) c.And(Joins(A, 2 + i), Asks(A, B, 20 + i, 2 + i), new HostFenced(E(20 + i), A, I(2 + i), Off));
         c.Decides().ThenNothing("applejack was fenced 3 times: it stays off until released", alarm: true);
@@ -269,7 +269,7 @@ public sealed class PowerRuleTests
     {
         Recovered().Decides().ThenRecords<PowerOnOrdered>(o => o.Executor == B);
         var witness = Recovered().As(W).Sees(A, Verdict.PoweredOff);
-        witness.Later(4.9).Decides().ThenNothing("applejack is switched on by policy: waiting");
+        witness.Later(4.9).Decides().ThenNothing("applejack will be powered on by policy: waiting");
         witness.Later(0.2).Decides().ThenRecords<PowerOnOrdered>(o => o.Executor == W);
     }
 

@@ -69,7 +69,7 @@ public sealed class RetryRuleTests
         late.Decides().ThenRecordsNo<VmTriedAgain>().ThenSays("mail lacks on applejack: /dev/mapper/mail");
         Looked(late.Later(5), "").Decides()
             .ThenRecords<VmTriedAgain>(e => e.Vm == Mail)
-            .ThenBecause("what it lacked on applejack is there again");
+            .ThenBecause("what was missing on applejack is available again");
         // It was there all the time, and the VM fails for another reason.
         Looked(Looked(GivenUp(tries: 9).Later(1), "").Later(5), "").Decides().ThenRecordsNo<VmTriedAgain>();
     }

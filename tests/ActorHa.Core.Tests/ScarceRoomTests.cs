@@ -8,12 +8,12 @@ public sealed class ScarceRoomTests
 {
     private const string Op = "operator";
 
-    private static Case NearlyFull() => TheSite().Sees(v => v with { NearlyFull = "etcd's database of witness has 83 % of its quota" });
+    private static Case NearlyFull() => TheSite().Sees(v => v with { NearlyFull = "etcd's database on witness uses 83 % of its quota" });
 
     [Fact]
     public void What_can_wait_is_refused_with_the_reason()
     {
-        const string why = "etcd's database of witness has 83 % of its quota: "
+        const string why = "etcd's database on witness uses 83 % of its quota: "
             + "until there is room only fences, assignments, starts and stops are recorded";
         NearlyFull().Commands(new SetMaintenance(true, null, Op)).ThenNothing(why);
         NearlyFull().Commands(new SetStandby(A, true, Op)).ThenNothing(why);
@@ -35,7 +35,7 @@ public sealed class ScarceRoomTests
     {
         var full = TheSite().Sees(v => v with { Quorate = false, NotQuorateSince = v.Now, Full = true });
         full.Decides().ThenNothing(
-            "not quorate: asks for nothing, starts nothing, leaves what runs; "
-            + "etcd is full, and takes no writes: compact, defragment, disarm its alarm");
+            "not quorate: no fencing and no VM starts, running VMs keep running; "
+            + "etcd is full and rejects writes: compact it, defragment it and disarm its alarm");
     }
 }

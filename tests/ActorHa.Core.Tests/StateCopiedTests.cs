@@ -49,9 +49,9 @@ public sealed class StateCopiedTests
     }
 
     [Theory]
-    [InlineData("another state", "leads to another state")]
-    [InlineData("another entry", "is another one")]
-    [InlineData("another line", "is of line 1")]
+    [InlineData("another state", "leads to a different state")]
+    [InlineData("another entry", "is different")]
+    [InlineData("another line", "belongs to generation 1")]
     [InlineData("after the end", "does not hold entry 30")]
     [InlineData("after what was seen", "this member has seen 25")]
     public void A_wrong_copy_is_never_believed(string wrong, string because)

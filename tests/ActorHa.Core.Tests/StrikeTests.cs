@@ -12,10 +12,10 @@ public sealed class StrikeTests
     public void An_order_to_switch_on_is_taken_at_once_and_says_what_it_waits_for()
     {
         var site = Recovered(ProvenOff()).Later(1);
-        site.Commands(On).ThenBecause("operator switches applejack on in 4 s, when no order to switch it off can take effect any more");
-        Ordered(site).Decides().ThenSays("its power comes back when none can", alarm: false);
-        site.Later(4.1).Decides().ThenSaysNo("its power comes back when none can");
-        Assert.Equal("operator switches applejack on", site.Commands(On).Findings.Next!.Because);
+        site.Commands(On).ThenBecause("operator powers applejack on in 4 s, when no earlier power-off command can still take effect");
+        Ordered(site).Decides().ThenSays("it can be powered on after that", alarm: false);
+        site.Later(4.1).Decides().ThenSaysNo("it can be powered on after that");
+        Assert.Equal("operator powers applejack on", site.Commands(On).Findings.Next!.Because);
     }
 
     /// <summary>The host may have been dark before, or have gone dark by itself.</summary>
@@ -104,7 +104,7 @@ public sealed class StrikeTests
         Assert.Empty(site.Orders().Fences);
         Recovered(site.And(Switches(A, B), FencedBy(Proof.Device))).Later(100);
         Assert.Empty(site.Orders().Fences);
-        site.Decides().ThenBecause("the order of operator to switch applejack on is dropped: a fence has overtaken it");
+        site.Decides().ThenBecause("the request of operator to power applejack on is dropped: a fence has superseded it");
         Assert.Contains(site.Settle(), e => e is PowerOnEnded { Done: false });
         Assert.True(Ordered(site).Orders().Fences[A].SwitchOn);
     }
@@ -113,7 +113,7 @@ public sealed class StrikeTests
     public void That_fails_no_drill()
     {
         var site = Ordered(TheSite().Sees(A, Verdict.Silent)).And(Asks(A, B), new DrillBegan(A, E(5), B, "operator"), Switches(A, B));
-        Recovered(site.And(Ended(site), FencedBy(Proof.Device))).Decides().ThenNothing("switched on when no order can strike any more");
+        Recovered(site.And(Ended(site), FencedBy(Proof.Device))).Decides().ThenNothing("powered on when no power-off command can still take effect");
         site.Later(5.1).Decides().ThenRecords<PowerOnOrdered>();
     }
 
@@ -122,26 +122,26 @@ public sealed class StrikeTests
     {
         var site = Ordered(Recovered(ProvenOff())).And(new AgentStarted(B, RunOf(B, 2), "1"));
         site.As(W).Decides().ThenRecordsNo<PowerOnEnded>();
-        site.As(B, run: 2).Decides().ThenBecause("is dropped: the agent of rainbowdash has started anew");
+        site.As(B, run: 2).Decides().ThenBecause("is dropped: the agent of rainbowdash has restarted");
     }
 
     [Fact]
     public void Power_off_takes_an_order_back_that_waits()
     {
         var site = Ordered(Recovered(ProvenOff()));
-        var taken = site.Commands(On with { On = false }).ThenBecause("is dropped: operator wants it off");
+        var taken = site.Commands(On with { On = false }).ThenBecause("is dropped: operator requested a power-off");
         Assert.Empty(site.AndMine([.. taken.Findings.Next!.Events]).Later(100).Orders().Fences);
     }
 
     [Fact]
     public void A_host_that_was_switched_on_and_boots_is_not_called_off() =>
         Ordered(Recovered(ProvenOff())).Later(6).AndMine(new PowerOnEnded(A, true, "on"))
-            .Commands(On with { On = false }).ThenNothing("applejack has got power since it was proven off");
+            .Commands(On with { On = false }).ThenNothing("applejack has been powered on since it was proven off");
 
     [Theory]
-    [InlineData(0.3, Power.On, "applejack is off already, proven")]
-    [InlineData(60, Power.Off, "applejack is off already, proven")]
-    [InlineData(60, Power.On, "applejack has got power since it was proven off")]
+    [InlineData(0.3, Power.On, "applejack is already proven off")]
+    [InlineData(60, Power.Off, "applejack is already proven off")]
+    [InlineData(60, Power.On, "applejack has been powered on since it was proven off")]
     public void Nor_is_one_that_the_device_reads_on_after_the_proof(double later, Power read, string answer) =>
         ProvenOff().Later(later).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false }).ThenNothing(answer);
 
@@ -151,7 +151,7 @@ public sealed class StrikeTests
     public void Who_has_no_reading_says_that_the_proof_is_all_it_knows(Power read, bool doubts)
     {
         var asked = ProvenOff().Later(60).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false });
-        Assert.Equal(doubts, asked.Findings.Refusals[0].Because.Contains("unless it was switched on by hand", StringComparison.Ordinal));
+        Assert.Equal(doubts, asked.Findings.Refusals[0].Because.Contains("unless it was powered on manually", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class StrikeTests
         return site.AndMine(Ended(site), FencedBy(Proof.Device));
     }
 
-    private static FenceEnded Ended(Case site) => new(E(5), A, site.Index, true, "every SET was answered");
+    private static FenceEnded Ended(Case site) => new(E(5), A, site.Index, true, "every power-off command was acknowledged");
 
     private static HostFenced FencedBy(string method) => new(E(5), A, I(1), new Proof(method, []));
 

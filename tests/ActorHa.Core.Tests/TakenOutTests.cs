@@ -13,8 +13,8 @@ public sealed class TakenOutTests
     {
         var c = Applies(TheSite());
         Assert.Equal((VmMode.Stop, Sec(30)), Stops(c));
-        c.Sees(Mail, VmCondition.Stopping, 1, c.Index).Later(39).Decides().ThenSaysNo("mail does not end on applejack");
-        c.Later(2).Decides().ThenSays("mail does not end on applejack", alarm: true);
+        c.Sees(Mail, VmCondition.Stopping, 1, c.Index).Later(39).Decides().ThenSaysNo("mail was killed on applejack, but its process is still there");
+        c.Later(2).Decides().ThenSays("mail was killed on applejack, but its process is still there", alarm: true);
     }
 
     /// <summary>A member of 0.1.0 would turn read-only at a word that it does not know.</summary>
@@ -52,7 +52,7 @@ public sealed class TakenOutTests
         static Case Silent(Action<World.Site.Builder>? more) => Applies(TheSite(), more)
             .And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false), new VmReleased(MonitorVm, E(4), false))
             .As(B).Sees(A, Verdict.Silent);
-        Silent(null).Decides().ThenRecordsNo<FenceRequested>().ThenSays("applejack is silent; it owns nothing that may move: left alone");
+        Silent(null).Decides().ThenRecordsNo<FenceRequested>().ThenSays("applejack is silent; it has no VMs to fail over, so it is not fenced");
         Silent(b => b.Vms[Post] = b.Vms[Mail]).Decides().ThenRecords<FenceRequested>(r => r.Host == A);
     }
 

@@ -63,7 +63,7 @@ public sealed class VmRuleTests
 
     [Fact]
     public void A_process_of_an_older_ownership_confirms_nothing_also_where_it_is_left_alone() =>
-        Assigned().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running, 1).Decides().ThenNothing("mail runs on rainbowdash without permission: left alone, maintenance");
+        Assigned().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running, 1).Decides().ThenNothing("mail runs on rainbowdash without permission: it keeps running because maintenance is on");
 
     [Fact]
     public void A_preemptible_vm_makes_room_and_then_waits_for_room_itself()
@@ -130,7 +130,7 @@ public sealed class VmRuleTests
         // The next copy, found after that one was stopped (seed 880011590).
         c.Sees(Mail, VmCondition.Running, null, c.Index).Decides().ThenRecords<VmStrayFound>();
         c.Sees(Mail, VmCondition.Absent, null, c.Index).Decides().ThenRecords<VmStrayStopped>();
-        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides().ThenNothing("left alone, maintenance");
+        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides().ThenNothing("it keeps running because maintenance is on");
     }
 
     [Fact]
@@ -156,11 +156,11 @@ public sealed class VmRuleTests
 
     [Fact]
     public void An_unwell_host_says_so_and_why() =>
-        TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: too many open files" }).Decides().ThenNothing("rainbowdash is not well: /proc: too many open files: it takes no VM", alarm: true);
+        TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: too many open files" }).Decides().ThenNothing("rainbowdash is unhealthy: /proc: too many open files: it takes no VM", alarm: true);
 
     [Theory]
     [InlineData(39, "mail is being stopped on applejack", false)]
-    [InlineData(41, "mail does not end on applejack, though it was killed: it starts nowhere before it has", true)]
+    [InlineData(41, "mail was killed on applejack, but its process is still there: it cannot start anywhere until that has exited", true)]
     public void A_killed_process_that_stays_is_an_alarm_ten_seconds_after_its_grace(int seconds, string says, bool alarm)
     {
         var c = TheSite().As(A).And(new VmWanted(Mail, false, "operator")).AndMine(new VmStopping(Mail, E(1), RunOf(A), "operator"));
@@ -194,7 +194,7 @@ public sealed class VmRuleTests
     public void Without_a_configuration_nothing_is_decided() => Given().Decides().ThenNothing("no configuration is applied yet", alarm: true);
 
     [Fact]
-    public void Without_quorum_nothing_is_decided() => TheSite().Sees(v => v with { Quorate = false }).Decides().ThenNothing("not quorate: asks for nothing", alarm: true);
+    public void Without_quorum_nothing_is_decided() => TheSite().Sees(v => v with { Quorate = false }).Decides().ThenNothing("not quorate: no fencing", alarm: true);
 
     [Fact]
     public void What_was_learned_is_dated_when_it_was_learned_and_what_is_not_known_counts_as_new()

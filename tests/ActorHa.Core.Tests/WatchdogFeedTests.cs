@@ -176,7 +176,7 @@ public sealed class WatchdogFeedTests
         bench.Journal.Add(A, Switches(B, A), new HostFenced(E(5), B, I(1), AProof));
         Note(bench.Conflicts());
         Note(bench.Reads());
-        Assert.Equal((WatchdogMode.Starve, "this life was declared over"), (Order(bench).Mode, Order(bench).Because));
+        Assert.Equal((WatchdogMode.Starve, "this boot is recorded as fenced"), (Order(bench).Mode, Order(bench).Because));
     }
 
     [Fact]

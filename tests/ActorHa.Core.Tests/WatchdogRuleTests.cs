@@ -141,7 +141,7 @@ public sealed class WatchdogRuleTests
     [InlineData(Verdict.AgentSilent)]
     [InlineData(Verdict.Contradiction)]
     public void A_host_that_still_gives_a_sign_is_no_proof_of_its_watchdog(Verdict verdict) =>
-        ThatSeesAgain(Silent().Later(1000), verdict).Decides().ThenRecordsNo<HostFenced>().ThenNothing("its watchdog is not believed");
+        ThatSeesAgain(Silent().Later(1000), verdict).Decides().ThenRecordsNo<HostFenced>().ThenNothing("its watchdog is not trusted");
 
     [Fact]
     public void Under_maintenance_and_from_a_closed_host_it_proves_nothing()
@@ -211,9 +211,9 @@ public sealed class WatchdogRuleTests
     public void A_promise_stands_with_its_old_values_and_says_so()
     {
         var c = WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live });
-        c.Decides().ThenSaysNo("goes by what it was armed with");
+        c.Decides().ThenSaysNo("keeps the values that it was armed with");
         c.And(new ConfigurationApplied(2, "sha2", "", c.State.Config with { Timers = c.State.Config.Timers with { QuorumTimeout = Sec(7) } }, "operator"))
-            .Decides().ThenSays("the watchdog of applejack goes by what it was armed with (10 s, quorum-timeout 6 s)");
+            .Decides().ThenSays("the watchdog of applejack keeps the values that it was armed with (10 s, quorum-timeout 6 s)");
     }
 
     /// <summary>A timer whose time must run out twice promises twice of it, and the others wait for that.</summary>
@@ -222,9 +222,9 @@ public sealed class WatchdogRuleTests
     {
         var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "")).As(A)
             .Sees(v => v with { Watchdog = new(WatchdogCondition.Live, Sec(20), "iTCO_wdt") { Set = Sec(10), StopsAtReboot = true } });
-        twice.Decides().ThenSays("its VMs are taken over after 67 s, later than takeover-within = 60 s", alarm: true)
+        twice.Decides().ThenSays("its VMs fail over after 67 s, later than takeover-within = 60 s", alarm: true)
             .ThenSays("put watchdog.stop_on_reboot=0 on its command line", alarm: true)
-            .ThenSaysNo("goes by what it was armed with");
+            .ThenSaysNo("keeps the values that it was armed with");
         WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live }).Decides()
             .ThenSaysNo("takeover-within")
             .ThenSaysNo("stop_on_reboot");
@@ -274,7 +274,7 @@ public sealed class WatchdogRuleTests
         var c = Silent();
         ThatSeesAgain(c.Later(1)).Decides().ThenSays("applejack is reset by its watchdog within 36.4 s of request e5: waiting", alarm: false);
         ThatSeesAgain(Silent(two: true).Later(1000)).Decides().ThenSays("the device has not proven it off", alarm: true);
-        ThatSeesAgain(Silent().And(Joins(B, 2)).As(B, life: 2).Later(1000)).Decides().ThenSays("rainbowdash is not admitted, or closed: it proves nothing about applejack", alarm: false);
+        ThatSeesAgain(Silent().And(Joins(B, 2)).As(B, life: 2).Later(1000)).Decides().ThenSays("rainbowdash is not admitted, or has a fence pending, so it cannot declare applejack fenced", alarm: false);
     }
 
     private static string? Breach(ClusterState s, Event e) =>

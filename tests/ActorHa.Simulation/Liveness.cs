@@ -148,7 +148,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
     }
 
     private bool AsksForAPerson(MemberName host) =>
-        _core.Mind?.Refusals.Any(r => r.Subject == host.Value && r.Because.Contains($"for a person (actorha fence confirm {host})", StringComparison.Ordinal)) == true;
+        _core.Mind?.Refusals.Any(r => r.Subject == host.Value && r.Because.Contains($"for an operator (actorha fence confirm {host})", StringComparison.Ordinal)) == true;
 
     /// <summary>The other host was reset by its watchdog since, or switched on by an order that came late: it is back whatever its fate was.</summary>
     private bool IsBack => _other.Machine.Boot != _boot && _other.Machine.Runs && world.Journal.State.Host(_other.Name) is { IsFit: true } h && h.Boot == _other.Machine.Boot;

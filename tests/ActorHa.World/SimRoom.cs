@@ -31,7 +31,7 @@ public sealed class SimRoom(WorldModel world)
         var (most, who) = _used.Select((used, number) => (used, number)).Max();
         IsFull = most >= 1;
         var name = world.Members[who].Name;
-        WhyScarce = most < Scarce ? "" : FormattableString.Invariant($"etcd's database of {name} has {most * 100:0} % of its quota");
+        WhyScarce = most < Scarce ? "" : FormattableString.Invariant($"etcd's database on {name} uses {most * 100:0} % of its quota");
     }
 
     /// <summary>There is room everywhere.</summary>

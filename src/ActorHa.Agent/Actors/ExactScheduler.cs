@@ -129,7 +129,7 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
             }
             catch (Exception e) // on a thread of the pool it would end the process
             {
-                owner.Log.Error(e, "a timer's work failed");
+                owner.Log.Error(e, "a timer callback failed");
             }
         }
     }

@@ -9,10 +9,11 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// The actor system <i>mind</i>: Quorum and the trades that sense and act. It is local: no peer, no handshake and no certificate can
-/// end it. What Akka lacks and the rules need stands in this folder: a message knows how long it waited (<see cref="StateMachineActor{TMessage}"/>),
-/// a mailbox has an end and counts what it drops (<see cref="TimestampingMailbox"/>), timers follow a <see cref="TimeProvider"/> and are never
-/// early (<see cref="ExactScheduler"/>), and whoever fails ends the agent (<see cref="EscalatingStrategy"/>).
+/// The actor system named <i>mind</i>: the decision loop and its worker actors. It is local: no peer, handshake or certificate can
+/// end it. This folder adds what the rules need and Akka lacks: a message knows how long it waited
+/// (<see cref="StateMachineActor{TMessage}"/>), a mailbox is bounded and counts what it drops (<see cref="TimestampingMailbox"/>),
+/// timers follow a <see cref="TimeProvider"/> and are never early (<see cref="ExactScheduler"/>), and an actor that fails ends the
+/// agent (<see cref="EscalatingStrategy"/>).
 /// </summary>
 public sealed class LocalActorSystem : IAsyncDisposable
 {
@@ -112,7 +113,7 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Setup
     public static ActorRuntime Of(ActorSystem system) =>
         system.Settings.Setup.Get<ActorRuntime>() is { HasValue: true, Value: var room }
             ? room
-            : throw new InvalidOperationException($"{system.Name} is no mind");
+            : throw new InvalidOperationException($"{system.Name} is not the local actor system");
 
     public void Begin() => Interlocked.Increment(ref _unfinished);
 
@@ -141,6 +142,6 @@ internal static partial class ActorLog
     [LoggerMessage(109, LogLevel.Error, "the actors did not stop within {Seconds} s and are abandoned")]
     public static partial void Abandoned(ILogger log, double seconds);
 
-    [LoggerMessage(110, LogLevel.Error, "a timer's work failed")]
+    [LoggerMessage(110, LogLevel.Error, "a timer callback failed")]
     public static partial void TimerFailed(ILogger log, Exception failure);
 }

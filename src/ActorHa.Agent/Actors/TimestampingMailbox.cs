@@ -9,7 +9,8 @@ namespace ActorHa.Agent.Actors;
 /// <summary>
 /// Makes the mailboxes of the trades. Akka's bounded one blocks whoever tells, for seconds, and drops the actor's own timers as well.
 /// </summary>
-public sealed class TimestampingMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<TimestampingQueue>
+public sealed class TimestampingMailbox(Settings settings, Config config)
+    : MailboxType(settings, config), IProducesMessageQueue<TimestampingQueue>
 {
     private readonly int _capacity = config.GetInt("mailbox-capacity");
 

@@ -63,7 +63,7 @@ public sealed class ApiServer : IAsyncDisposable
         HistoryRoute.Map(_app, history, readModel);
         _app.MapGet(ApiContract.Config, () => readModel.Now is { } now
             ? Json(new ConfigDto(now.State.ConfigNumber, now.State.ConfigSha256, now.State.ConfigText))
-            : Problem(StatusCodes.Status503ServiceUnavailable, "the journal is not read yet"));
+            : Problem(StatusCodes.Status503ServiceUnavailable, "the journal has not been read yet"));
         _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationStatusMapper.Of(host, readModel) is { } dto
             ? Json(dto)
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
@@ -123,7 +123,7 @@ public sealed class ApiServer : IAsyncDisposable
         {
             ApiLog.Failed(log, e, context.Request.Path);
             context.Response.StatusCode = StatusCodes.Status500InternalServerError;
-            await context.Response.WriteAsJsonAsync(new ApiProblem($"a fault of the agent: {e.Message}"), ApiContract.Json);
+            await context.Response.WriteAsJsonAsync(new ApiProblem($"internal error in the agent: {e.Message}"), ApiContract.Json);
         }
     }
 }

@@ -61,7 +61,7 @@ public sealed class CommandParser
     internal Command Convert(string path, object body) =>
         _routes[path].Convert(body) is var command && !string.IsNullOrWhiteSpace(command.Operator)
             ? command
-            : throw new BadCommandException("operator: found nothing, expected who orders it");
+            : throw new BadCommandException("operator: found nothing, expected the name of the operator");
 
     private void Add<TBody>(string path, Func<TBody, Command> convert) => _routes[path] = (typeof(TBody), body => convert((TBody)body));
 

@@ -34,13 +34,14 @@ internal static class FenceRequestStatusMapper
     private static (string State, string Detail) Say(FenceRequest request, FencePhase phase) => phase switch
     {
         // A person has looked: no answer is waited for.
-        FencePhase.Challenged when request.Operator is { } person => ("challenged", $"to be switched off by order of {person}"),
-        FencePhase.Challenged => ("challenged", $"challenged by {request.Asker}, may still say that it lives"),
-        FencePhase.Switching when request.Executor is { } executor => ("switching", $"being switched off by {executor}"),
-        FencePhase.Switching => ("switching", "not proven off by the last try, the next one follows"),
-        FencePhase.Disputed => ("disputed", "says that it lives, and stays closed while an order to switch it off may still take effect"),
-        FencePhase.ChallengedAnew => ("challenged-anew", "said that it lives, seems gone again, and is challenged anew"),
+        FencePhase.Challenged when request.Operator is { } person => ("challenged", $"to be powered off at the request of {person}"),
+        FencePhase.Challenged => ("challenged", $"challenged by {request.Asker}, may still report that it is alive"),
+        FencePhase.Switching when request.Executor is { } executor => ("switching", $"being powered off by {executor}"),
+        FencePhase.Switching => ("switching", "not proven off by the last attempt; retrying"),
+        FencePhase.Disputed =>
+            ("disputed", "reports that it is alive; its fence stays pending while a power-off command may still take effect"),
+        FencePhase.ChallengedAnew => ("challenged-anew", "reported that it is alive, seems gone again, and is challenged again"),
         FencePhase.HalfProven => ("half-proven", "proven off by its fence device, the second proof is awaited"),
-        _ => throw new UnreachableException($"no words for {phase}"),
+        _ => throw new UnreachableException($"no text for {phase}"),
     };
 }

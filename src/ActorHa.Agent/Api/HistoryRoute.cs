@@ -48,7 +48,9 @@ internal static class HistoryRoute
         return new(
             e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
         {
-            Drill = e.Events.OfType<DrillEnded>().Select(d => new DrillResultDto(d.Host.Value, $"{d.Grade}".ToLowerInvariant())).FirstOrDefault(),
+            Drill = e.Events.OfType<DrillEnded>()
+                .Select(d => new DrillResultDto(d.Host.Value, $"{d.Grade}".ToLowerInvariant()))
+                .FirstOrDefault(),
         };
     }
 

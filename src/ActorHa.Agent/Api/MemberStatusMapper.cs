@@ -11,7 +11,8 @@ namespace ActorHa.Agent.Api;
 /// <param name="v">What this member hears and sees.</param>
 /// <param name="readModel">Knows when something was, and why.</param>
 /// <param name="stores">How each member's part of the journal's store does.</param>
-internal sealed class MemberStatusMapper(ClusterState s, View v, ClusterReadModel readModel, IReadOnlyDictionary<MemberName, StoreFigures> stores)
+internal sealed class MemberStatusMapper(
+    ClusterState s, View v, ClusterReadModel readModel, IReadOnlyDictionary<MemberName, StoreFigures> stores)
 {
     /// <summary>Hosts and witnesses, by name.</summary>
     public IEnumerable<MemberDto> All => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Order().Select(Of);
@@ -57,7 +58,7 @@ internal sealed class MemberStatusMapper(ClusterState s, View v, ClusterReadMode
     {
         var check = v.Protections.GetValueOrDefault(host);
         var unarmed = Arming.WhyNot(s, host);
-        var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be switched off: {failure}" : "";
+        var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : "";
         var found = check is { Ready: false } ? check.Detail : failed;
         var fault = unarmed.Length > 0 ? unarmed : found;
         var detail = fault.Length > 0 ? fault : check?.Detail ?? "armed";

@@ -16,7 +16,11 @@ namespace ActorHa.Agent.Api;
 /// <param name="alarms">What needs a person.</param>
 /// <param name="copy">What there is to say of the copy of the journal.</param>
 public sealed class StatusPage(
-    MemberIdentity who, ClusterReadModel readModel, Func<HeartbeatCounters> beats, Func<Snapshot, IEnumerable<AlarmDto>> alarms, HistoryStatusMapper? copy = null)
+    MemberIdentity who,
+    ClusterReadModel readModel,
+    Func<HeartbeatCounters> beats,
+    Func<Snapshot, IEnumerable<AlarmDto>> alarms,
+    HistoryStatusMapper? copy = null)
 {
     /// <summary>What of this member's, or of others', keeps the journal from answering; null = that is not known.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
@@ -59,15 +63,16 @@ public sealed class StatusPage(
     }
 
     private StatusDto Unread() =>
-        new(who.Cluster, who.Name.Value, Role, false, "the journal is not read yet", 0, 0, 0, new MaintenanceDto(false), [], [], [], []);
+        new(who.Cluster, who.Name.Value, Role, false, "the journal has not been read yet",
+            0, 0, 0, new MaintenanceDto(false), [], [], [], []);
 
     private string WhyQuorate(View v)
     {
         if (v.Quorate) return "a majority accepts our writes";
-        if (v.NotQuorateSince is null) return "a majority accepts our writes, but what we read of the journal is older";
-        if (v.Full) return "etcd is full, and takes no writes";
+        if (v.NotQuorateSince is null) return "a majority accepts our writes, but our reads of the journal are stale";
+        if (v.Full) return "etcd is full and rejects writes";
         var why = WhyNobodyAnswers() ?? v.VotersSay;
-        return "no write of ours was accepted lately" + (why.Length > 0 ? $": {why}" : "");
+        return "no recent write was accepted" + (why.Length > 0 ? $": {why}" : "");
     }
 
     private static BeatsDto Beats(HeartbeatCounters c) => new(c.Sent, c.Late, c.Heard, c.Refused.ToDictionary(r => r.Key.ToString(), r => r.Value));

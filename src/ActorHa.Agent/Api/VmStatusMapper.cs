@@ -64,7 +64,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     private string WayOut(VmName name, MemberName host)
     {
         if (!s.MayMove(name)) return "it waits for that host";
-        return s.Maintenance is not null ? "maintenance" : $"it starts elsewhere when {host} is proven off";
+        return s.Maintenance is not null ? "maintenance" : $"it fails over when {host} is proven off";
     }
 
     private string Running(VmState vm, MemberName host, string? ifLost)
@@ -72,7 +72,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         if (host != v.Self && !v.Peer(host).IsHeard) return $"not confirmed: {host} is {Heard(host)}";
         string[] parts =
         [
-            vm.StartedWith is null ? "" : "runs with an older definition: the new one counts from its next start",
+            vm.StartedWith is null ? "" : "runs with an older definition: the new one applies at its next start",
             vm.StartedByHand ? "was started outside ActorHa while stopped: not restarted or failed over before actorha vm start" : "",
             vm.File is null ? "" : "has other disks than the applied file names",
             ifLost is null ? "" : $"if {host} is lost it {ifLost}",

@@ -15,7 +15,8 @@ internal sealed class ClusterCertificates : IDisposable
     private readonly string _stamp;
     private long _looked = Stopwatch.GetTimestamp();
 
-    private ClusterCertificates(ClusterSystemSettings site, ClusterTrust trust, string stamp) => (_site, Trust, _stamp) = (site, trust, stamp);
+    private ClusterCertificates(ClusterSystemSettings site, ClusterTrust trust, string stamp) =>
+        (_site, Trust, _stamp) = (site, trust, stamp);
 
     /// <summary>The certificate, and whom it believes.</summary>
     public ClusterTrust Trust { get; }
@@ -40,7 +41,7 @@ internal sealed class ClusterCertificates : IDisposable
     /// <summary>Why the life with these has to end; null while it may go on.</summary>
     public string? WhyOver()
     {
-        if (Trust.Own.NotAfter < DateTime.Now) return "this member's certificate has ended";
+        if (Trust.Own.NotAfter < DateTime.Now) return "this member's certificate has expired";
         if (Stopwatch.GetElapsedTime(_looked) < LookAgain) return null;
         _looked = Stopwatch.GetTimestamp();
         if (_site.Tls is not { } files || Stamp(files) == _stamp) return null;

@@ -7,7 +7,8 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>How a life gets into the cluster: it is let in by the others of its line, or learns that nobody is left there.</summary>
-internal sealed class ClusterJoiner(ClusterSystemSettings site, ClusterSession life, ClusterTrust trust, GenerationRegistry claims, ClusterStateReporter voice)
+internal sealed class ClusterJoiner(
+    ClusterSystemSettings site, ClusterSession life, ClusterTrust trust, GenerationRegistry claims, ClusterStateReporter voice)
 {
     private const int Eager = 20;
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(500);
@@ -27,9 +28,10 @@ internal sealed class ClusterJoiner(ClusterSystemSettings site, ClusterSession l
             {
                 var reached = await AskAsync(place.Line, stop);
                 var step = await LookAsync(place.Line, pulse, reached, stop);
-                if (step == GenerationStep.Follow) return ("another site was begun meanwhile", null);
+                if (step == GenerationStep.Follow) return ("a new management cluster was formed in the meantime", null);
                 if (step == GenerationStep.Begin)
-                    return ($"nobody is left in site {place.Line}", await claims.BeginAsync(place.Line, place.Line + 1, stop));
+                    return (
+                        $"no member is left in management cluster {place.Line}", await claims.BeginAsync(place.Line, place.Line + 1, stop));
             }
             await Task.WhenAny(life.Ended, Task.Delay(tries < Eager ? Soon : Later, stop));
             stop.ThrowIfCancellationRequested();
@@ -44,7 +46,7 @@ internal sealed class ClusterJoiner(ClusterSystemSettings site, ClusterSession l
         var sound = tried.Where(t => t.Value.Length == 0).Select(t => t.Key).ToHashSet();
         if (sound.Count > 0 && !sound.SetEquals(_asked)) life.Ask(sound);
         _asked = sound;
-        var why = sound.Count > 0 ? $"not let in yet by {string.Join(", ", sound.Order())}" : "nobody is reached";
+        var why = sound.Count > 0 ? $"not accepted yet by {string.Join(", ", sound.Order())}" : "no member is reachable";
         if (!life.IsIn) voice.Say(new ClusterSystemState(line, why, tried.ToImmutableSortedDictionary()));
         return sound;
     }

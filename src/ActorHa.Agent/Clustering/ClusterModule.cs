@@ -12,7 +12,8 @@ public sealed class ClusterModule
     {
         var (who, tls, model) = (agent.Who, agent.Settings.Etcd.Tls, agent.ReadModel);
         var settings = ClusterSystemSettings.Of(agent.Settings, who.Run);
-        Host = new ClusterSystemHost(settings, agent.Parts.Register, () => model.Now, agent.ClusterServices, agent.Logs.CreateLogger("site"));
+        Host = new ClusterSystemHost(
+            settings, agent.Parts.Register, () => model.Now, agent.ClusterServices, agent.Logs.CreateLogger("site"));
         LocalStatus = new LocalStatusProvider(who.Version, () => model.Now, agent.Parts.Figures, tls?.CertificateFile);
         Members = new MemberStatusCollector(who.Name, LocalStatus, () => model.Now, () => Host.Now, tls is not null);
         Forwarder = new CommandForwarder(agent.Commands, new CommandParser(who.Cluster).Parse, () => Host.Now, IsHost);

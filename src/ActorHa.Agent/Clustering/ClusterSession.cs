@@ -24,7 +24,13 @@ internal sealed class ClusterSession : IAsyncDisposable
     private readonly TaskCompletionSource<Done> _mayEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Starts it: it listens, and is in no cluster yet.</summary>
-    public ClusterSession(ClusterSystemSettings site, ClusterTrust trust, long line, Incarnation life, IReadOnlyCollection<IClusterService> services, ILogger log)
+    public ClusterSession(
+        ClusterSystemSettings site,
+        ClusterTrust trust,
+        long line,
+        Incarnation life,
+        IReadOnlyCollection<IClusterService> services,
+        ILogger log)
     {
         (_site, Line) = (site, line);
         CertificateValidationCallback isOne = (shown, _, _, _, _) => trust.WhyNot(shown, site.Members) is null;

@@ -31,7 +31,11 @@ public sealed class ClusterSystemHost : IAsyncDisposable
     /// <param name="services">What lives in it.</param>
     /// <param name="log">The log.</param>
     public ClusterSystemHost(
-        ClusterSystemSettings site, ISiteRegister register, Func<Snapshot?> known, IReadOnlyCollection<IClusterService> services, ILogger log)
+        ClusterSystemSettings site,
+        ISiteRegister register,
+        Func<Snapshot?> known,
+        IReadOnlyCollection<IClusterService> services,
+        ILogger log)
     {
         (_site, _known, _services) = (site, known, services);
         _claims = new GenerationRegistry(site.Self, register);
@@ -45,7 +49,7 @@ public sealed class ClusterSystemHost : IAsyncDisposable
     public void Start()
     {
         if (_site.Tls is { } files) _lives = Task.Run(() => RunAsync(files));
-        else _voice.Say(ClusterSystemState.Out("the members would know each other by the certificates of member.etcd, and there are none"));
+        else _voice.Say(ClusterSystemState.Out("members authenticate with the certificates in member.etcd, and none are configured"));
     }
 
     /// <summary>Takes leave of the others, within a few seconds, and begins no other life.</summary>
@@ -93,10 +97,10 @@ public sealed class ClusterSystemHost : IAsyncDisposable
         var (certificates, bad) = ClusterCertificates.Read(_site, files);
         if (certificates is null) return Wait(bad);
         using var held = certificates;
-        if (_known() is not { } known) return Wait("it waits for the journal");
-        if (DowningPolicy.LifeOf(known.State, known.View) is not { } boot) return Wait("it waits for the journal to know this agent");
+        if (_known() is not { } known) return Wait("waiting for the journal");
+        if (DowningPolicy.LifeOf(known.State, known.View) is not { } boot) return Wait("waiting for this agent's start to be recorded");
         var place = begun ?? await _claims.FindAsync(_stop.Token);
-        if (place is null) return Wait("it waits for etcd, where the members find each other");
+        if (place is null) return Wait("waiting for etcd, where the members find each other");
         if (WhyNotListen() is { } taken) return Wait(taken);
         ClusterGeneration? next = null;
         try

@@ -26,7 +26,7 @@ public sealed record ClusterSystemState(long Line, string WhyNot, ImmutableSorte
         var there = Peers.Where(p => p.Value.Length == 0).Select(p => p.Key).ToList();
         var away = Peers.Where(p => p.Value.Length > 0).Select(p => $"; {p.Key}: {p.Value}");
         var with = there.Count > 0 ? $"with {string.Join(", ", there)}" : "alone";
-        return (IsIn ? $"site {Line} {with}" : $"no site: {WhyNot}") + string.Concat(away);
+        return (IsIn ? $"management cluster {Line} {with}" : $"no management cluster: {WhyNot}") + string.Concat(away);
     }
 }
 
@@ -56,6 +56,6 @@ internal static partial class ClusterLog
     [LoggerMessage(600, LogLevel.Information, "{State}")]
     public static partial void Said(ILogger log, ClusterSystemState state);
 
-    [LoggerMessage(601, LogLevel.Information, "{Member} is taken out of the site: {Why}")]
+    [LoggerMessage(601, LogLevel.Information, "{Member} is removed from the management cluster: {Why}")]
     public static partial void Downed(ILogger log, MemberName member, string why);
 }

@@ -41,9 +41,10 @@ public sealed class ClusterTrust : IDisposable
         if (!members.Any(m => Names(shown, m))) return $"a certificate of {shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}";
         using var chain = new X509Chain { ChainPolicy = AuthorityFile.Trust(_authorities) };
         if (chain.Build(shown)) return null;
-        if (DateTime.Now > shown.NotAfter) return $"a certificate that ended on {shown.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
-        if (DateTime.Now < shown.NotBefore) return $"a certificate that begins on {shown.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
-        return "a certificate of another authority";
+        if (DateTime.Now > shown.NotAfter) return $"a certificate that expired on {shown.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
+        if (DateTime.Now < shown.NotBefore)
+            return $"a certificate that is not valid before {shown.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm}Z";
+        return "a certificate from another CA";
     }
 
     /// <inheritdoc/>

@@ -36,7 +36,10 @@ public sealed record CommandDecided(bool Accepted, string Because, long? Index, 
 /// <param name="site">How the site system stands.</param>
 /// <param name="isHost">Whether a member is a host: of two that could take an order the host does, which reads the fence devices.</param>
 public sealed class CommandForwarder(
-    CommandGateway gateway, Func<string, string, Command> read, Func<ClusterSystemState> site, Func<MemberName, bool> isHost) : IClusterService
+    CommandGateway gateway,
+    Func<string, string, Command> read,
+    Func<ClusterSystemState> site,
+    Func<MemberName, bool> isHost) : IClusterService
 {
     private const string Name = "orders";
 
@@ -79,7 +82,8 @@ public sealed class CommandForwarder(
         var own = CommandGateway.ResultOf(here);
         if (!here.Elsewhere || !Handed.Contains(path) || json.Length > MostChars) return own;
         var now = site();
-        if (!now.IsIn) return own with { Because = $"{own.Because} (this one is not in the site's cluster, and hands nothing over)" };
+        if (!now.IsIn)
+            return own with { Because = $"{own.Because} (this member is not in the management cluster, so it cannot forward the command)" };
         var why = new List<string>();
         var turns = await Task.WhenAll(now.Peers.Select(p => TurnAsync(p.Key, p.Value)));
         foreach (var turn in turns.OrderByDescending(t => isHost(t.Member)))
@@ -114,7 +118,7 @@ public sealed class CommandForwarder(
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
-            throw new TimeoutException($"{member} was handed the order and has not said what became of it");
+            throw new TimeoutException($"{member} received the forwarded command but has not reported the outcome");
         }
     }
 
@@ -149,7 +153,7 @@ public sealed class CommandForwarder(
             {
                 var isInTime = _turns.Remove(order.Ticket, out var given) && Stopwatch.GetElapsedTime(given) < Soon;
                 if (!isInTime) Refuse("it came too late", elsewhere: true);
-                else if (!Handed.Contains(order.Path)) Refuse($"{order.Path} is given in person", elsewhere: false);
+                else if (!Handed.Contains(order.Path)) Refuse($"{order.Path} cannot be forwarded", elsewhere: false);
                 else _ = orders.AnswerAsync(order, Sender);
             });
         }

@@ -46,10 +46,11 @@ public static class DowningPolicy
     /// <param name="silent">For how long not.</param>
     public static string? WhyOver(ClusterState s, View v, ClusterPeer mate, TimeSpan silent)
     {
-        if (mate.Life > Incarnation.None && s.IsOver(mate.Member, mate.Life)) return $"its boot {mate.Life} is over, by the journal";
+        if (mate.Life > Incarnation.None && s.IsOver(mate.Member, mate.Life))
+            return $"the journal shows that its boot {mate.Life} has ended";
         // Who is cut off itself knows nothing of the others.
         if (!v.Quorate) return null;
-        if (silent >= HasRead && s.Agents.TryGetValue(mate.Member, out var run) && run != mate.Run) return "its agent was started anew";
+        if (silent >= HasRead && s.Agents.TryGetValue(mate.Member, out var run) && run != mate.Run) return "its agent was restarted";
         if (s.Config.Hosts.ContainsKey(mate.Member)) return null;
         var heard = v.Now - v.HeardOf(v.Peer(mate.Member));
         return silent >= Silence && heard >= Silence ? $"it has been silent for {heard.TotalSeconds:0} s, and no proof can come" : null;

@@ -22,7 +22,8 @@ internal sealed class GenerationRegistry(MemberName self, ISiteRegister register
         {
             if (await ReadAsync(cancel) is not { } now) return null;
             var step = GenerationRules.Next(self, now.Line, now, now, watched: false, FrozenSet<MemberName>.Empty);
-            if (step != GenerationStep.Begin) return await SayAsync(SiteClaim.None, cancel) ? new ClusterGeneration(now.Line, Founder: false) : null;
+            if (step != GenerationStep.Begin)
+                return await SayAsync(SiteClaim.None, cancel) ? new ClusterGeneration(now.Line, Founder: false) : null;
             if (await BeginAsync(now.Line, now.Line + 1, cancel) is { } begun) return begun;
             // Another was first: it is in the newest line now.
         }

@@ -15,7 +15,8 @@ public sealed record StatusRequested;
 /// <param name="known">What the mind knows.</param>
 /// <param name="site">How the site system stands.</param>
 /// <param name="hasCertificate">Without one it is in no cluster, and that is no fault.</param>
-public sealed class MemberStatusCollector(MemberName self, LocalStatusProvider own, Func<Snapshot?> known, Func<ClusterSystemState> site, bool hasCertificate) : IClusterService
+public sealed class MemberStatusCollector(
+    MemberName self, LocalStatusProvider own, Func<Snapshot?> known, Func<ClusterSystemState> site, bool hasCertificate) : IClusterService
 {
     private const string Name = "word";
 
@@ -26,7 +27,8 @@ public sealed class MemberStatusCollector(MemberName self, LocalStatusProvider o
     private volatile ClusterContext? _room;
 
     /// <inheritdoc/>
-    public IEnumerable<ClusterMessageType> Messages => [ClusterMessageType.Of<StatusRequested>("word-asked/1"), ClusterMessageType.Of<OwnWordDto>("word/1")];
+    public IEnumerable<ClusterMessageType> Messages =>
+        [ClusterMessageType.Of<StatusRequested>("word-asked/1"), ClusterMessageType.Of<OwnWordDto>("word/1")];
 
     /// <inheritdoc/>
     public void MoveIn(ClusterContext room)
@@ -57,7 +59,8 @@ public sealed class MemberStatusCollector(MemberName self, LocalStatusProvider o
             var isLiving = member == self || engine.View.Peer(member).IsHeard;
             if (time < Long || !isLiving || IsOld(engine.State, member)) continue;
             var why = member == self ? now.WhyNot : now.Peers[member];
-            yield return AlarmKind.NotInSite.Raise($"{member} lives and is not in the site's cluster for {time.TotalSeconds:0} s: {why}");
+            yield return AlarmKind.NotInSite.Raise(
+                $"{member} is running but has been outside the management cluster for {time.TotalSeconds:0} s: {why}");
         }
     }
 
@@ -69,10 +72,10 @@ public sealed class MemberStatusCollector(MemberName self, LocalStatusProvider o
         if (member == self) return Said(member, own.Say());
         var version = state.Agents.TryGetValue(member, out var run) ? $"{run.Version}" : "";
         MemberWordDto None(string why) => new(member.Value, version, why);
-        if (IsOld(state, member)) return None($"version {version} has no word for others");
+        if (IsOld(state, member)) return None($"version {version} does not send status reports");
         var away = now.Peers.GetValueOrDefault(member, now.IsIn ? "it is not in this member's file" : "");
         if (away.Length > 0) return None(away);
-        if (!now.IsIn) return None("this member is not in the site's cluster");
+        if (!now.IsIn) return None("this member is not in the management cluster");
         try
         {
             return Said(member, await _room!.Find(member, Name)!.Ask<OwnWordDto>(new StatusRequested(), TimeLimit));

@@ -9,7 +9,12 @@ namespace ActorHa.Agent.Clustering;
 
 /// <summary>What a member does while it is in the cluster: it says so, downs who is proven gone, and goes where a newer line is.</summary>
 internal sealed class MembershipMonitor(
-    ClusterSystemSettings site, ClusterSession life, ClusterCertificates certificates, GenerationRegistry claims, Func<Snapshot?> known, ClusterStateReporter voice)
+    ClusterSystemSettings site,
+    ClusterSession life,
+    ClusterCertificates certificates,
+    GenerationRegistry claims,
+    Func<Snapshot?> known,
+    ClusterStateReporter voice)
 {
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Compare = TimeSpan.FromSeconds(5);
@@ -34,7 +39,8 @@ internal sealed class MembershipMonitor(
                 var there = life.Reached;
                 DownTheDead([.. life.Unreachable]);
                 AskWhy(there, over.Token);
-                voice.Say(new ClusterSystemState(life.Line, "", site.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
+                voice.Say(
+                    new ClusterSystemState(life.Line, "", site.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
                 if (await CompareAsync(new SiteClaim(life.Line, there.Count), stop) is { } newer) return newer;
                 await Task.WhenAny(life.Ended, Task.Delay(Look, stop));
                 if (stop.IsCancellationRequested) return "the agent stops";
@@ -81,7 +87,7 @@ internal sealed class MembershipMonitor(
         {
             var tried = await TlsProbe.TryAllAsync(certificates.Trust, away, over);
             // Sound, and yet not in: it may be on its way.
-            _away = tried.ToImmutableSortedDictionary(t => t.Key, t => t.Value.Length > 0 ? t.Value : "not in yet");
+            _away = tried.ToImmutableSortedDictionary(t => t.Key, t => t.Value.Length > 0 ? t.Value : "not joined yet");
         }
     }
 
@@ -92,7 +98,7 @@ internal sealed class MembershipMonitor(
         if (_compared != 0 && Stopwatch.GetElapsedTime(_compared) < Compare) return null;
         _compared = Stopwatch.GetTimestamp();
         if (await claims.ReadAsync(stop) is not { } now) return null;
-        if (now.Line > life.Line) return $"site {now.Line} was begun meanwhile";
+        if (now.Line > life.Line) return $"management cluster {now.Line} was formed in the meantime";
         // etcd was put back to an older state: the members that are here are the cluster all the same.
         if (now.Line < life.Line && await claims.BeginAsync(now.Line, life.Line, stop) is not null) _said = null;
         return null;

@@ -49,7 +49,7 @@ public static class TlsProbe
                 },
             }, limit.Token);
             if (!await IsRefusedAsync(stream, cancel)) return "";
-            return $"who listens at {there} hangs up: it is just ending, or does not believe our certificate";
+            return $"the peer at {there} closed the connection: it is shutting down, or does not trust our certificate";
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -57,11 +57,11 @@ public static class TlsProbe
         }
         catch (SocketException e)
         {
-            return e.SocketErrorCode == SocketError.ConnectionRefused ? $"nobody listens at {there}" : $"{there}: {e.Message}";
+            return e.SocketErrorCode == SocketError.ConnectionRefused ? $"nothing listens at {there}" : $"{there}: {e.Message}";
         }
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            return stranger is null ? $"another program listens at {there}" : $"who listens at {there} shows {stranger}";
+            return stranger is null ? $"another program listens at {there}" : $"the peer at {there} presents {stranger}";
         }
     }
 

@@ -146,6 +146,6 @@ internal static partial class AgentLog
     [LoggerMessage(3, LogLevel.Information, "leaving: {Because}")]
     public static partial void Leaving(ILogger log, string because);
 
-    [LoggerMessage(4, LogLevel.Error, "nobody can ask this agent at {Socket}: {Reason}; start it anew when there is room")]
+    [LoggerMessage(4, LogLevel.Error, "the API socket {Socket} is unavailable: {Reason}; restart the agent when there is disk space")]
     public static partial void Unheard(ILogger log, string socket, string reason);
 }

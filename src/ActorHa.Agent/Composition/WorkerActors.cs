@@ -41,7 +41,7 @@ public sealed class WorkerActors(
     /// <summary>Guests of this host that stand still.</summary>
     public GuestStateMonitor Guests { get; init; } = new(who.Name);
 
-    private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("the crew has no mind yet");
+    private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
 
     /// <summary>Begins: Quorum is there, the peers are known from the member's own file.</summary>
     public void Begin(IActorRef quorum, IEnumerable<MemberName> peers, Func<WatchdogConfig, IWatchdogDevice>? makeWatchdog = null)

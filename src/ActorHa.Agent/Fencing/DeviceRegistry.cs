@@ -65,7 +65,8 @@ public sealed class DeviceRegistry(MemberSettings settings, ILogger? log = null)
     private IFenceDevice FenceAgent(string name, DeviceConfig device, string plug)
     {
         var options = FenceAgentOptions.Parse(device.Options);
-        if (PowerlessAgents.WhyNot(options.Agent) is { } why) return new NoDevice($"{name}: {options.Agent} is no fence device: {why}");
+        if (PowerlessAgents.WhyNot(options.Agent) is { } why)
+            return new NoDevice($"{name}: {options.Agent} cannot be used for fencing: {why}");
         if (Lacks(name, device) is { } lacks) return lacks;
         return Shared(name, device, () => new FenceAgentUnit(options, options.Secrets.ToDictionary(o => o, o => settings.SecretOf(name, o)!.RevealText()), AgentFolder)).Plug(plug);
     }

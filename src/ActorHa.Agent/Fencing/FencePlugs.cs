@@ -93,7 +93,8 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     /// <param name="timeout">With one answer of a device.</param>
     /// <param name="now">Goes into the result.</param>
     /// <param name="cancel">Ends it.</param>
-    public async Task<Protection> CheckAsync(MemberName host, string fingerprint, bool alive, TimeSpan timeout, Instant now, CancellationToken cancel)
+    public async Task<Protection> CheckAsync(
+        MemberName host, string fingerprint, bool alive, TimeSpan timeout, Instant now, CancellationToken cancel)
     {
         ImmutableArray<ImmutableArray<IFenceDevice>> levels;
         ImmutableArray<string> macs;
@@ -152,9 +153,17 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     /// </summary>
     internal static ProtectionCheck Weigh(ProtectionCheck check, bool alive, bool armed) => check switch
     {
-        { Ready: true, Shown: Power.On } when !alive && !armed => check with { Ready = false, Detail = $"{check.Detail}; not armed before the host is heard while the plug reads on" },
-        { Ready: false, Shown: Power.Off } when !alive && armed => check with { Ready = true, Detail = $"{check.Detail}, but it was, while the host lived" },
-        { Ready: false, Shown: Power.Off } when alive => check with { Detail = $"{check.Detail}, and the host is heard: the plug is another's, or the device lies" },
+        { Ready: true, Shown: Power.On } when !alive && !armed => check with
+        {
+            Ready = false,
+            Detail = $"{check.Detail}; not armed until the host sends heartbeats while the plug reports power on",
+        },
+        { Ready: false, Shown: Power.Off } when !alive && armed =>
+            check with { Ready = true, Detail = $"{check.Detail}, but it was verified while the host was running" },
+        { Ready: false, Shown: Power.Off } when alive => check with
+        {
+            Detail = $"{check.Detail}, but the host sends heartbeats: the plug belongs to another machine, or the device is wrong",
+        },
         _ => check,
     };
 

@@ -28,7 +28,7 @@ public sealed record ProtectionCame(Protection Protection) : FencerMessage;
 /// <summary>A moment has passed while an order stands.</summary>
 public sealed record StillAwake : FencerMessage;
 
-/// <summary>The hands of <see cref="FenceExecutor"/> for one host: talks to the plugs of its level, one question at a time per device.</summary>
+/// <summary>Executes the effects of <see cref="FenceExecutor"/> for one host, one request at a time per device.</summary>
 /// <param name="host">The host.</param>
 /// <param name="walk">Its logic.</param>
 /// <param name="bench">The plugs.</param>
@@ -193,9 +193,9 @@ public sealed class FencerActor(
 
 internal static partial class FencerLog
 {
-    [LoggerMessage(300, LogLevel.Warning, "{Host}: {Outcome} after {Sent} SET(s): {Detail}")]
+    [LoggerMessage(300, LogLevel.Warning, "{Host}: {Outcome} after {Sent} power command(s): {Detail}")]
     public static partial void Report(ILogger log, MemberName host, FencerOutcome outcome, int sent, string detail);
 
-    [LoggerMessage(301, LogLevel.Warning, "{Host}: forced off is sent (level {Level})")]
+    [LoggerMessage(301, LogLevel.Warning, "{Host}: sending power-off (level {Level})")]
     public static partial void Set(ILogger log, MemberName host, int level);
 }

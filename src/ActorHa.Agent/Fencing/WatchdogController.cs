@@ -8,7 +8,8 @@ namespace ActorHa.Agent.Fencing;
 /// the newest order and the clock: between that look and the act it may be paused, and the waiting of the others covers
 /// exactly one such pause (<see cref="WatchdogTiming.Wait"/>).
 /// </summary>
-public sealed class WatchdogController(Func<WatchdogConfig, IWatchdogDevice> make, Func<WatchdogOrder> order, Func<Instant> now) : IDisposable
+public sealed class WatchdogController(
+    Func<WatchdogConfig, IWatchdogDevice> make, Func<WatchdogOrder> order, Func<Instant> now) : IDisposable
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
@@ -97,7 +98,7 @@ public sealed class WatchdogController(Func<WatchdogConfig, IWatchdogDevice> mak
         [
             $"{_path} ({_facts!.Identity})",
             runs == 1 ? $"{set.TotalSeconds:0} s" : $"{set.TotalSeconds:0} s, which must run out {runs} times",
-            .. _facts.Nowayout ? Array.Empty<string>() : ["can be switched off"],
+            .. _facts.Nowayout ? Array.Empty<string>() : ["can be disabled"],
         ];
         _live = new WatchdogReport(WatchdogCondition.Live, set * runs, string.Join(", ", parts))
         {
@@ -159,7 +160,9 @@ public sealed class WatchdogController(Func<WatchdogConfig, IWatchdogDevice> mak
         }
         var taken = device.ReadTimeout();
         if (taken == time) _set = true;
-        else Fault($"the device took {taken.TotalSeconds:0} s for a time-out of {time.TotalSeconds:0} s: configure one that it can keep");
+        else Fault(
+            $"the device set {taken.TotalSeconds:0} s instead of a timeout of {time.TotalSeconds:0} s: "
+            + "configure a timeout that it supports");
     }
 
     /// <summary>
@@ -178,7 +181,8 @@ public sealed class WatchdogController(Func<WatchdogConfig, IWatchdogDevice> mak
     private static string? Refusal(WatchdogConfig config, WatchdogFacts facts) => facts switch
     {
         { Identity: "Software Watchdog" } when !config.ForceSoftdog => $"{config.Device} is the kernel's software timer, which dies with the kernel that it should reset: load a hardware driver, or force-softdog = yes",
-        { Nowayout: false } when config.NeedsNowayout => $"{config.Device} ({facts.Identity}) can be switched off by anybody: load its driver with nowayout=1, or nowayout = no",
+        { Nowayout: false } when config.NeedsNowayout =>
+            $"{config.Device} ({facts.Identity}) can be disabled by any process: load its driver with nowayout=1, or nowayout = no",
         { Nowayout: false, MagicClose: false } => $"{config.Device} ({facts.Identity}) stops when its device is closed: an agent that dies would disarm it; load its driver with nowayout=1",
         _ => null,
     };

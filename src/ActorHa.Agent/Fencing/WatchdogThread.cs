@@ -88,7 +88,7 @@ internal static partial class WatchdogLog
     [LoggerMessage(321, LogLevel.Warning, "watchdog: {Condition}: {Detail}")]
     public static partial void Stands(ILogger log, WatchdogCondition condition, string detail);
 
-    [LoggerMessage(322, LogLevel.Critical, "the watchdog's thread failed: nothing feeds any more")]
+    [LoggerMessage(322, LogLevel.Critical, "the watchdog's thread failed: the watchdog is no longer fed")]
     public static partial void Failed(ILogger log, Exception cause);
 
     [LoggerMessage(323, LogLevel.Error, "the watchdog's thread did not end in time")]

@@ -12,10 +12,11 @@ public static class HeartbeatAlarms
     /// One alarm for each peer whose beats are signed with another key than ours. That looks like a member that is lost: it is named as
     /// what it is.
     /// </summary>
-    public static IEnumerable<AlarmDto> OfKeys(MemberName self, IEnumerable<MemberName> others) => others.Select(peer => AlarmKind.HeartbeatKey.Raise(
-        $"beats of {peer} are signed with another key than that of {self}: heartbeat.key-file must be the same on every member"));
+    public static IEnumerable<AlarmDto> OfKeys(MemberName self, IEnumerable<MemberName> others) =>
+        others.Select(peer => AlarmKind.HeartbeatKey.Raise(
+        $"heartbeats of {peer} are signed with a different key from that of {self}: heartbeat.key-file must be the same on every member"));
 
     /// <summary>That this machine has no time for its beats.</summary>
     public static IEnumerable<AlarmDto> OfLate(HeartbeatCounters beats) =>
-        beats.Late > Few ? [AlarmKind.LateBeats.Raise($"{beats.Late} beats were sent late: the processors are starved")] : [];
+        beats.Late > Few ? [AlarmKind.LateBeats.Raise($"{beats.Late} heartbeats were sent late: the CPUs are overloaded")] : [];
 }

@@ -7,13 +7,13 @@ namespace ActorHa.Agent.Heartbeats;
 /// <summary>What the heartbeat says. Numbers 120 to 129.</summary>
 internal static partial class HeartbeatLog
 {
-    [LoggerMessage(120, LogLevel.Information, "beating from {Address}, priority: {Priority}")]
+    [LoggerMessage(120, LogLevel.Information, "sending heartbeats from {Address}, priority: {Priority}")]
     public static partial void Started(ILogger log, IPEndPoint address, HeartbeatPriority priority);
 
-    [LoggerMessage(121, LogLevel.Warning, "beats to {Peer} at {Address} are not taken by the system: error {Error}")]
+    [LoggerMessage(121, LogLevel.Warning, "heartbeats to {Peer} at {Address} cannot be sent: error {Error}")]
     public static partial void CannotSend(ILogger log, MemberName peer, IPEndPoint address, int error);
 
-    [LoggerMessage(122, LogLevel.Information, "beats to {Peer} at {Address} are taken by the system again")]
+    [LoggerMessage(122, LogLevel.Information, "heartbeats to {Peer} at {Address} are being sent again")]
     public static partial void SendsAgain(ILogger log, MemberName peer, IPEndPoint address);
 
     [LoggerMessage(123, LogLevel.Critical, "the heartbeat's thread '{Thread}' failed: this member goes silent")]

@@ -14,7 +14,8 @@ public sealed class HeartbeatModule : IDisposable
     public HeartbeatModule(AgentContext agent)
     {
         var (who, own) = (agent.Who, agent.Settings.Heartbeat);
-        var options = new HeartbeatOptions(who.Name, who.Boot, who.Run, who.Cluster, own.Key.Reveal().ToArray(), own.Listen, new Timers().Beat);
+        var options = new HeartbeatOptions(
+            who.Name, who.Boot, who.Run, who.Cluster, own.Key.Reveal().ToArray(), own.Listen, new Timers().Beat);
         _peers = [.. agent.Settings.Peers.Select(peer => new HeartbeatPeer(peer.Key, peer.Value.Heartbeat))];
         Router = new HeartbeatRouter(who.Name, WireIds.Of(who.Boot), MonotonicClock.System, agent.ReadModel);
         Thread = new HeartbeatThread(options, Router, Router, agent.Logs.CreateLogger("heartbeat"), MonotonicClock.System);

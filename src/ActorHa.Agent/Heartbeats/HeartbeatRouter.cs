@@ -6,7 +6,8 @@ using Akka.Actor;
 namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>Between the beat's threads and the actors: what we say of ourselves, and to whom what is heard goes.</summary>
-public sealed class HeartbeatRouter(MemberName self, Guid boot, Os.MonotonicClock clock, ClusterReadModel readModel) : IHeartbeatSource, IHeartbeatSink
+public sealed class HeartbeatRouter(
+    MemberName self, Guid boot, Os.MonotonicClock clock, ClusterReadModel readModel) : IHeartbeatSource, IHeartbeatSink
 {
     private readonly WireName _self = WireName.Of(self);
     private readonly ulong _boot = WireIds.PrefixOf(boot);

@@ -38,10 +38,12 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Binds the socket; <see cref="Start"/> begins.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     /// <exception cref="ArgumentException">The interval, the key or our name will not do.</exception>
-    public HeartbeatThread(HeartbeatOptions options, IHeartbeatSource source, IHeartbeatSink sink, ILogger log, MonotonicClock? clock = null)
+    public HeartbeatThread(
+        HeartbeatOptions options, IHeartbeatSource source, IHeartbeatSink sink, ILogger log, MonotonicClock? clock = null)
     {
         // A sequence rises by one per beat and must not overtake the milliseconds since boot that the next run starts from.
-        if (options.Interval < ShortestInterval) throw new ArgumentException("the interval between beats is at least 10 ms", nameof(options));
+        if (options.Interval < ShortestInterval)
+            throw new ArgumentException("the interval between heartbeats is at least 10 ms", nameof(options));
         (_options, _source, _sink, _log, _clock) = (options, source, sink, log, clock ?? MonotonicClock.System);
         _interval = options.Interval.Ticks;
         _codec = new BeatCodec(options.Cluster, options.Key.Span);
@@ -74,7 +76,7 @@ public sealed class HeartbeatThread : IDisposable
     public void Start(IReadOnlyList<HeartbeatPeer> peers)
     {
         if (_threads.Length > 0) throw new InvalidOperationException("the heartbeat has been started already");
-        if (peers.Any(p => p.Name == _options.Self)) throw new ArgumentException("a member is no peer of its own", nameof(peers));
+        if (peers.Any(p => p.Name == _options.Self)) throw new ArgumentException("a member cannot be its own peer", nameof(peers));
         _peers = [.. peers];
         _slots = [.. peers.Select(p => new PeerSlot(WireName.Of(p.Name)))];
         var receiver = new BeatReceiver(_options.Self, [.. peers.Select(p => p.Name)]);
@@ -128,7 +130,9 @@ public sealed class HeartbeatThread : IDisposable
 
     private void SendAll(in Beat first, SocketAddress[] addresses)
     {
-        var priority = _options.RaisePriority ? ThreadPriority.Raise() : new HeartbeatPriority(HeartbeatScheduling.Plain, "plain, as configured");
+        var priority = _options.RaisePriority
+            ? ThreadPriority.Raise()
+            : new HeartbeatPriority(HeartbeatScheduling.Plain, "plain, as configured");
         _priority.TrySetResult(priority);
         HeartbeatLog.Started(_log, Local, priority);
         var buffer = new byte[BeatCodec.MaxLength];

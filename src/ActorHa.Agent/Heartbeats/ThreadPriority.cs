@@ -34,11 +34,14 @@ internal static partial class ThreadPriority
 
     public static HeartbeatPriority Raise()
     {
-        if (!OperatingSystem.IsLinux()) return new HeartbeatPriority(HeartbeatScheduling.Plain, "plain: no better is known on this system");
+        if (!OperatingSystem.IsLinux())
+            return new HeartbeatPriority(HeartbeatScheduling.Plain, "plain: no higher priority is supported on this system");
         var level = Level;
-        if (SetScheduler(0, RoundRobin | ResetOnFork, in level) == 0) return new HeartbeatPriority(HeartbeatScheduling.RealTime, $"real time (SCHED_RR, {Level})");
+        if (SetScheduler(0, RoundRobin | ResetOnFork, in level) == 0)
+            return new HeartbeatPriority(HeartbeatScheduling.RealTime, $"real time (SCHED_RR, {Level})");
         var noRealTime = $"SCHED_RR: {Marshal.GetLastPInvokeErrorMessage()}";
-        if (SetPriority(OfProcess, 0, Niceness) == 0) return new HeartbeatPriority(HeartbeatScheduling.Nice, $"nice {Niceness} ({noRealTime})");
+        if (SetPriority(OfProcess, 0, Niceness) == 0)
+            return new HeartbeatPriority(HeartbeatScheduling.Nice, $"nice {Niceness} ({noRealTime})");
         return new HeartbeatPriority(HeartbeatScheduling.Plain, $"plain ({noRealTime}; nice: {Marshal.GetLastPInvokeErrorMessage()})");
     }
 

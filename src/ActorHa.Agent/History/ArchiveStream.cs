@@ -12,7 +12,8 @@ internal sealed class ArchiveStream : IAsyncDisposable
     private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(5);
     private readonly IActorRef _writer;
 
-    private ArchiveStream(long line, IActorRef writer, long index, string hash) => (Line, _writer, Index, Hash) = (line, writer, index, hash);
+    private ArchiveStream(long line, IActorRef writer, long index, string hash) =>
+        (Line, _writer, Index, Hash) = (line, writer, index, hash);
 
     /// <summary>The journal's line.</summary>
     public long Line { get; }
@@ -32,7 +33,8 @@ internal sealed class ArchiveStream : IAsyncDisposable
         try
         {
             var index = await begun.Task.WaitAsync(TimeLimit, cancel);
-            return new ArchiveStream(line, writer, index, index == 0 ? "" : JournalCodec.Hash(HistorySchema.Entry(connection, line, index)));
+            return new ArchiveStream(
+                line, writer, index, index == 0 ? "" : JournalCodec.Hash(HistorySchema.Entry(connection, line, index)));
         }
         catch
         {

@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Stands between a <see cref="ArchiveWriter"/> and the mind, in whose system it lives: there whoever fails ends the agent. A copy that fails
-/// ends alone.
+/// Stands between a <see cref="ArchiveWriter"/> and the mind, in whose system it lives: there whoever fails ends the agent. A copy that
+/// fails ends alone.
 /// </summary>
 public sealed class ArchiveSupervisor(Props writer) : UntypedActor
 {

@@ -15,7 +15,8 @@ public sealed class HistoryModule : IDisposable
         var (settings, model, log) = (agent.Settings, agent.ReadModel, agent.Logs.CreateLogger("copy"));
         var database = Place(settings);
         var loader = new SnapshotLoader(database, model, log);
-        _archiver = new JournalArchiver(database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
+        _archiver = new JournalArchiver(
+            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
         Status = new HistoryStatusMapper(settings.Name, () => _archiver.Standing);
         Queries = new HistoryQueryService(model, database);
         agent.OnNewHead += _ => _archiver.Wake();

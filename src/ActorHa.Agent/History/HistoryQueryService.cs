@@ -31,12 +31,12 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
     {
         try
         {
-            if (database?.Exists != true) return ([], $"only the newest {recent} entries are at hand: the others are not copied yet");
+            if (database?.Exists != true) return ([], $"only the newest {recent} entries are available: the others are not archived yet");
             return (HistorySearch.Find(database, question, first, question.Most + 1), Gap(database, first));
         }
         catch (Exception e) when (e is DbException or TimeoutException or UnknownEntryException or IOException)
         {
-            return ([], $"only the newest {recent} entries are at hand: the copy of the others cannot be read: {e.Message}");
+            return ([], $"only the newest {recent} entries are available: the history database cannot be read: {e.Message}");
         }
     }
 
@@ -47,7 +47,7 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
         using var connection = copy.Open();
         var copied = HistoryTable.Filled(connection, now.Head.Lineage);
         var until = JournalHead.IndexOf(first) - 1;
-        return copied < until ? $"entries {copied + 1} to {until} are not copied yet" : null;
+        return copied < until ? $"entries {copied + 1} to {until} are not archived yet" : null;
     }
 }
 

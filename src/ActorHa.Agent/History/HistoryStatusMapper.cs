@@ -13,13 +13,14 @@ public sealed class HistoryStatusMapper(MemberName member, Func<ArchiveStatus> s
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms => standing() is { Fault: { } fault } s
-        ? [AlarmKind.HistoryNotKept.Raise($"the history is not kept on {member}{(s.Index > 0 ? $" since entry {s.Index}" : "")}: {fault}")]
+        ? [AlarmKind.HistoryNotKept.Raise(
+            $"the history cannot be written on {member}{(s.Index > 0 ? $" since entry {s.Index}" : "")}: {fault}")]
         : [];
 
     /// <summary>What is still to be copied.</summary>
     public IEnumerable<RefusalDto> Refusals(long newest)
     {
         if (standing() is { Fault: null, Index: > 0 } s && newest - s.Index > Behind)
-            yield return new(member.Value, $"the history is being copied: {s.Index} of {newest} entries are there");
+            yield return new(member.Value, $"the history is being archived: {s.Index} of {newest} entries done");
     }
 }

@@ -19,7 +19,13 @@ namespace ActorHa.Agent.History;
 /// <param name="pace">When it works.</param>
 /// <param name="log">Where it says what it does.</param>
 public sealed class JournalArchiver(
-    HistoryDatabase database, string cluster, ActorSystem actors, IJournalStore journal, ClusterReadModel readModel, ArchiveTiming pace, ILogger log)
+    HistoryDatabase database,
+    string cluster,
+    ActorSystem actors,
+    IJournalStore journal,
+    ClusterReadModel readModel,
+    ArchiveTiming pace,
+    ILogger log)
     : IDisposable
 {
     private const string ClusterNote = "cluster";
@@ -140,7 +146,8 @@ public sealed class JournalArchiver(
     private void Make(DbConnection connection)
     {
         HistorySchema.Make(database, connection);
-        if (HistorySchema.About(connection, ClusterNote) is { } other && other != cluster) ThrowAway(connection, $"it is of cluster {other}");
+        if (HistorySchema.About(connection, ClusterNote) is { } other && other != cluster)
+            ThrowAway(connection, $"it belongs to cluster {other}");
         HistorySchema.Note(connection, ClusterNote, cluster);
         _history.Make(connection);
     }
@@ -191,18 +198,18 @@ public sealed record ArchiveTiming
 
 internal static partial class HistoryLog
 {
-    [LoggerMessage(600, LogLevel.Warning, "the history is not kept in {Place}: {Why}; it is tried again")]
+    [LoggerMessage(600, LogLevel.Warning, "the history cannot be written to {Place}: {Why}; retrying")]
     public static partial void Fails(ILogger log, string place, string why);
 
-    [LoggerMessage(601, LogLevel.Information, "the history is kept again in {Place}")]
+    [LoggerMessage(601, LogLevel.Information, "the history is being written to {Place} again")]
     public static partial void Works(ILogger log, string place);
 
-    [LoggerMessage(603, LogLevel.Information, "no state to begin from is in {Place}: {Why}")]
+    [LoggerMessage(603, LogLevel.Information, "no usable snapshot in {Place}: {Why}")]
     public static partial void NoStart(ILogger log, string place, string why);
 
-    [LoggerMessage(604, LogLevel.Information, "the copy of the journal holds the state after entry {Index}")]
+    [LoggerMessage(604, LogLevel.Information, "the history database holds the state after entry {Index}")]
     public static partial void Holds(ILogger log, long index);
 
-    [LoggerMessage(602, LogLevel.Warning, "the copy of the journal in {Place} is thrown away and made anew: {Why}")]
+    [LoggerMessage(602, LogLevel.Warning, "the history database in {Place} is discarded and rebuilt: {Why}")]
     public static partial void ThrownAway(ILogger log, string place, string why);
 }

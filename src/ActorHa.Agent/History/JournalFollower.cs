@@ -9,7 +9,12 @@ namespace ActorHa.Agent.History;
 
 /// <summary>Copies one line of the journal: each entry is held against the one before, and the last against the mind's head.</summary>
 internal sealed class JournalFollower(
-    ArchiveStream copy, HistoryTable history, DbConnection connection, IJournalStore journal, ArchiveTiming pace, ILogger log) : IAsyncDisposable
+    ArchiveStream copy,
+    HistoryTable history,
+    DbConnection connection,
+    IJournalStore journal,
+    ArchiveTiming pace,
+    ILogger log) : IAsyncDisposable
 {
     /// <summary>Together in the database, or not at all; more would be held in memory several times over.</summary>
     private const int MostEntries = 100;
@@ -68,13 +73,13 @@ internal sealed class JournalFollower(
         var tail = await journal.ReadAsync(copy.Index - 1, pace.TimeLimit, cancel);
         if (tail.Entries is not [var same, ..]) throw FromThePast(copy.Index);
         if (JournalCodec.Hash(same.Bytes.Span) != copy.Hash)
-            throw new OtherJournalException($"its entry {copy.Index} is another than the journal's");
+            throw new OtherJournalException($"its entry {copy.Index} differs from the journal's");
         return _compared = true;
     }
 
     /// <summary>The mind has read that entry: whoever does not hold it is behind.</summary>
     private static JournalUnavailableException FromThePast(long index) =>
-        new($"entry {index} is not there: the journal is read from the past");
+        new($"entry {index} is not there: the journal read is stale");
 
     /// <summary>Keeps some entries, and says how many.</summary>
     private async Task<int> KeepAsync(List<StoredEntry> from, int first, JournalHead head, CancellationToken cancel)
@@ -89,7 +94,7 @@ internal sealed class JournalFollower(
             if (!follows || (stored.Index == head.Index && hash != head.Hash))
             {
                 // Somebody has put another journal in the place of the one that the mind has read.
-                throw new InvalidDataException($"entry {stored.Index} is another than the one that this member has read");
+                throw new InvalidDataException($"entry {stored.Index} differs from the one that this member has read");
             }
             raw.Add(stored.Bytes.ToArray());
             entries.Add(entry);

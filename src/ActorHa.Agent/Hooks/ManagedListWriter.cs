@@ -21,7 +21,8 @@ public sealed record HookFolders(string List, string Permits);
 /// <param name="folders">Where it is kept.</param>
 /// <param name="hooks">The hooks that this host may have.</param>
 /// <param name="retry">Pause before what could not be written is tried again.</param>
-public sealed class ManagedListWriter(MemberName self, ClusterReadModel readModel, HookFolders folders, IReadOnlyList<IHook> hooks, TimeSpan? retry = null)
+public sealed class ManagedListWriter(
+    MemberName self, ClusterReadModel readModel, HookFolders folders, IReadOnlyList<IHook> hooks, TimeSpan? retry = null)
 {
     /// <summary>A cluster's file system may hang; who asks for this member's word has no time.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(200);
@@ -55,7 +56,7 @@ public sealed class ManagedListWriter(MemberName self, ClusterReadModel readMode
         get
         {
             const string list = "the list of managed VMs, which the hypervisors' hooks read,";
-            if (Fault is { } why) yield return AlarmKind.StateNotKept.Raise($"{list} cannot be kept on this member's disk: {why}");
+            if (Fault is { } why) yield return AlarmKind.StateNotKept.Raise($"{list} cannot be written to this member's disk: {why}");
         }
     }
 

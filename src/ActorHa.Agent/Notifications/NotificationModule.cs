@@ -35,16 +35,16 @@ public sealed class NotificationModule : IDisposable
 
     /// <summary>That nobody can be notified is itself an alarm.</summary>
     private IEnumerable<AlarmDto> Alarms => _outbox.Refusing.Where(r => r.For > Long).Select(r => AlarmKind.NobodyIsTold.Raise(
-        $"{r.Target} takes no notices for {r.For.TotalMinutes:0} min, {_outbox.Waiting} wait: {r.Why}"));
+        $"notifications to {r.Target} have been failing for {r.For.TotalMinutes:0} min ({_outbox.Waiting} queued): {r.Why}"));
 
     /// <summary>Sends a notice by every way at once, beside what waits.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)
     {
         var ways = _readModel.Now?.State.Config.Notify;
-        if (ways is null) return new CommandResult(false, "the journal is not read yet");
-        if (ways.IsEmpty) return new CommandResult(false, "nobody is to be told: cluster.notify is empty");
+        if (ways is null) return new CommandResult(false, "the journal has not been read yet");
+        if (ways.IsEmpty) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
         var now = DateTimeOffset.UtcNow;
-        var text = $"{command.Operator} tries whether notices of {_who.Name} arrive";
+        var text = $"{command.Operator} is testing notifications from {_who.Name}";
         var notice = new Notice($"test@{now.ToUnixTimeSeconds()}", _who.Cluster, _who.Name.Value, NotificationKind.Test, "test", text, now);
         var said = await Task.WhenAll(ways.Select(way => TryAsync(way.Key, way.Value, notice)));
         return new CommandResult(said.All(s => s.Taken), string.Join("; ", said.Select(s => s.Says)));
@@ -59,12 +59,12 @@ public sealed class NotificationModule : IDisposable
         try
         {
             await _sender.SendAsync(target, way, notice, limit.Token);
-            return (true, $"{target} took it");
+            return (true, $"{target} accepted it");
         }
         catch (Exception refusal) // whatever it was, it stands between us and people
         {
             var why = limit.IsCancellationRequested ? $"no answer within {TestPatience.TotalSeconds:0} s" : refusal.Message;
-            return (false, $"{target} did not: {why}");
+            return (false, $"{target} failed: {why}");
         }
     }
 }

@@ -32,7 +32,7 @@ public sealed class NotificationSender(Func<string, Secret?> secretOf) : IDispos
         "mail" => MailAsync(target, way, notice, cancel),
         "webhook" => PostAsync(target, way, notice, cancel),
         "command" => RunAsync(way, notice, cancel),
-        _ => throw new NotSupportedException($"no way to people is called {way.By} here"),
+        _ => throw new NotSupportedException($"unknown notification channel {way.By}"),
     };
 
     /// <inheritdoc/>
@@ -110,7 +110,7 @@ public sealed class NotificationSender(Func<string, Secret?> secretOf) : IDispos
             await WriteAsync(program, notice);
             await program.WaitForExitAsync(cancel);
             if (program.ExitCode == 0) return;
-            throw new InvalidOperationException($"{words[0]} ended with {program.ExitCode}: {await said}");
+            throw new InvalidOperationException($"{words[0]} exited with code {program.ExitCode}: {await said}");
         }
         catch (OperationCanceledException)
         {

@@ -164,12 +164,12 @@ public sealed class Outbox
 
 internal static partial class OutboxLog
 {
-    [LoggerMessage(600, LogLevel.Information, "{Target} was told: {Title}")]
+    [LoggerMessage(600, LogLevel.Information, "{Target} was notified: {Title}")]
     public static partial void Sent(ILogger log, string target, string title);
 
-    [LoggerMessage(601, LogLevel.Warning, "{Target} takes no notice: {Why}")]
+    [LoggerMessage(601, LogLevel.Warning, "notification to {Target} failed: {Why}")]
     public static partial void Refused(ILogger log, string target, string why);
 
-    [LoggerMessage(602, LogLevel.Warning, "{Path}: notices that wait are not kept there: {Why}")]
+    [LoggerMessage(602, LogLevel.Warning, "{Path}: queued notifications cannot be saved: {Why}")]
     public static partial void Lost(ILogger log, string path, string why);
 }

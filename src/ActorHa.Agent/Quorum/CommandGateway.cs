@@ -16,7 +16,8 @@ public sealed class CommandGateway(TimeSpan? timeout = null)
     public IActorRef? Quorum { get; set; }
 
     /// <summary>Sends the decision loop a message that has no answer.</summary>
-    public void Tell(QuorumMessage message) => (Quorum ?? throw new InvalidOperationException("there is no decision loop yet")).Tell(message);
+    public void Tell(QuorumMessage message) =>
+        (Quorum ?? throw new InvalidOperationException("there is no decision loop yet")).Tell(message);
 
     /// <summary>Gives a command and waits for what becomes of it.</summary>
     /// <exception cref="TimeoutException">Nothing became of it in time: it may still be recorded, which is no refusal.</exception>

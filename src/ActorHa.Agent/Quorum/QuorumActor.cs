@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Quorum;
 
-/// <summary>The member's one mind: hears, has <see cref="DecisionEngine"/> decide, and carries its effects out. It thinks nothing itself.</summary>
+/// <summary>The decision loop: feeds messages to <see cref="DecisionEngine"/> and executes its effects.</summary>
 public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogger log) : StateMachineActor<QuorumMessage>
 {
     /// <summary>
@@ -95,7 +95,7 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
                 else QuorumLog.Entry(log, e.Entry.Index, e.Entry.Who, e.Entry.Because);
                 break;
             case CopyJudged c:
-                QuorumLog.Copy(log, c.Believed ? "begins" : "does not begin", c.Because);
+                QuorumLog.Copy(log, c.Believed ? "starts" : "does not start", c.Because);
                 if (!c.Believed) parts.ClusterReadModel.Recall([]);
                 break;
             case RefusalsChanged r:
@@ -181,12 +181,12 @@ internal static partial class QuorumLog
     [LoggerMessage(100, LogLevel.Information, "#{Index} {Who}: {Because}")]
     public static partial void Entry(ILogger log, long index, MemberName who, string because);
 
-    [LoggerMessage(103, LogLevel.Information, "{Count} entries of the journal are read, up to #{Index}: actorha history tells the newest")]
+    [LoggerMessage(103, LogLevel.Information, "{Count} journal entries read, up to #{Index}: actorha history shows the newest")]
     public static partial void HasRead(ILogger log, int count, long index);
 
     [LoggerMessage(101, LogLevel.Warning, "{Subject}: {Because}")]
     public static partial void Refusal(ILogger log, string subject, string because);
 
-    [LoggerMessage(102, LogLevel.Information, "the mind {Begins} where the copy of the journal has a state: {Because}")]
+    [LoggerMessage(102, LogLevel.Information, "the decision loop {Begins} from the snapshot in the history database: {Because}")]
     public static partial void Copy(ILogger log, string begins, string because);
 }

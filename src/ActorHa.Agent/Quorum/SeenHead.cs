@@ -23,7 +23,7 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms => Fault is { } why
-        ? [AlarmKind.StateNotKept.Raise($"what this member has seen of the journal cannot be kept on its disk: {why}")]
+        ? [AlarmKind.StateNotKept.Raise($"the last journal position that this member has seen cannot be written to its disk: {why}")]
         : [];
 
     /// <summary>What was seen before; null the first time.</summary>

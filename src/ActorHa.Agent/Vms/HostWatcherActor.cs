@@ -41,7 +41,8 @@ public sealed record Noticed(VmNotice Notice) : HostWatcherMessage;
 public sealed record KillEverything : HostWatcherMessage;
 
 /// <summary>Searches this host for VM processes, at the start and every few seconds, and hands out what the hypervisor notices.</summary>
-public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? troubles) : StateMachineActor<HostWatcherMessage>
+public sealed class HostWatcherActor(
+    IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? troubles) : StateMachineActor<HostWatcherMessage>
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
@@ -151,7 +152,8 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
             Pipe(async _ => Killed(await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None)), e => new NotFound(e.Message));
     }
 
-    private static HostWatcherMessage Killed(StopAnswer answer) => answer.Drained ? new LookNow() : new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
+    private static HostWatcherMessage Killed(StopAnswer answer) =>
+        answer.Drained ? new LookNow() : new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
 
     private void Look()
     {
@@ -186,5 +188,5 @@ public sealed class HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, I
     }
 
     private void Listen() =>
-        Pipe(async ct => new Noticed(await hypervisor.Notices.ReadAsync(ct)), e => new NotFound($"no more notices: {e.Message}"));
+        Pipe(async ct => new Noticed(await hypervisor.Notices.ReadAsync(ct)), e => new NotFound($"no more hypervisor events: {e.Message}"));
 }

@@ -15,7 +15,8 @@ namespace ActorHa.Agent.Vms;
 /// <param name="readModel">What the mind knows.</param>
 /// <param name="tell">Hears what each VM lacks, where there is any to look for.</param>
 /// <param name="time">The clock.</param>
-public sealed class VmPrerequisiteMonitor(MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, Action<LacksSaid> tell, TimeProvider time)
+public sealed class VmPrerequisiteMonitor(
+    MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, Action<LacksSaid> tell, TimeProvider time)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private bool _told;

@@ -13,14 +13,14 @@ namespace ActorHa.Agent.Watching;
 /// </summary>
 public sealed class CertificateMonitor
 {
-    private const string Authority = "the authority of all certificates";
+    private const string Authority = "the CA certificate";
 
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
 
     /// <summary>Connections that stand outlive their certificates: all seems well.</summary>
     private static readonly AlarmDto NoTolerance =
-        new("no-tolerance", "a certificate is not valid: no tolerance left, a connection that ends cannot be made again");
+        new("no-tolerance", "a certificate is not valid: no fault tolerance left, a dropped connection cannot be reopened");
 
     private readonly MemberName _self;
     private readonly TlsFiles? _files;
@@ -75,13 +75,14 @@ public sealed class CertificateMonitor
     /// <summary>What people should know of it now; null = nothing.</summary>
     private string? Say(string whose, CertificateTerm term, DateTimeOffset now)
     {
-        var wayOut = whose == Authority ? "actorha alarm certificate says how to replace it" : "ops/make-certificates makes another";
+        var wayOut = whose == Authority ? "actorha alarm certificate says how to replace it" : "renew it with ops/make-certificates";
         if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: {wayOut}";
-        if (now < term.From) return $"{whose} is not valid before {Day(term.From)}, and the clock of {_self} says {Day(now)}: timedatectl";
+        if (now < term.From)
+            return $"{whose} is not valid before {Day(term.From)}, and the clock of {_self} says {Day(now)}: check timedatectl";
         var life = term.Until - term.From;
         var soon = life / 3 < Soon ? life / 3 : Soon;
         if (term.Until - now >= soon) return null;
-        return $"{whose} expires on {Day(term.Until)}, then nobody answers it: {wayOut}";
+        return $"{whose} expires on {Day(term.Until)}, after which connections fail: {wayOut}";
     }
 
     private static string Day(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-dd HH:mm}Z";

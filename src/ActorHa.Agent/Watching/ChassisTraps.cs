@@ -84,9 +84,9 @@ public sealed class ChassisTraps(TimeProvider time, ILogger log)
 
 internal static partial class TrapLog
 {
-    [LoggerMessage(210, LogLevel.Debug, "a trap from {Chassis}: looking at its hosts")]
+    [LoggerMessage(210, LogLevel.Debug, "a trap from {Chassis}: checking its hosts")]
     public static partial void Look(ILogger log, IPAddress chassis);
 
-    [LoggerMessage(211, LogLevel.Warning, "traps are not heard, {Listen}: {Reason}")]
+    [LoggerMessage(211, LogLevel.Warning, "cannot receive traps at {Listen}: {Reason}")]
     public static partial void NotHeard(ILogger log, IPEndPoint listen, string reason);
 }

@@ -66,17 +66,19 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> f
     private AlarmDto? Judge(FileSystem disk, IReadOnlyList<NeededFolder> on)
     {
         var what = $"{disk.Mount} of {member} ({string.Join(", ", on.Select(f => f.Use).Distinct())})";
-        if (disk.ReadOnly) return AlarmKind.DiskReadOnly.Raise($"{what} is read-only: journalctl -k says why; mount -o remount,rw {disk.Mount}");
+        if (disk.ReadOnly)
+            return AlarmKind.DiskReadOnly.Raise($"{what} is read-only: journalctl -k says why; mount -o remount,rw {disk.Mount}");
         if (disk.Free < Needed(disk.Total))
             return AlarmKind.DiskFull.Raise($"{what} has {disk.Free / MiB} of {disk.Total / MiB} MiB left: {MakeRoom(disk)}");
         if (disk.Files > 0 && disk.FreeFiles < FewFiles)
-            return AlarmKind.DiskFull.Raise($"{what} has room for {disk.FreeFiles} more files: du --inodes -x {disk.Mount} | sort -n | tail");
+            return AlarmKind.DiskFull.Raise(
+                $"{what} has room for {disk.FreeFiles} more files: du --inodes -x {disk.Mount} | sort -n | tail");
         var refusal = on.Select(f => _refusals.GetValueOrDefault(f.Path)).FirstOrDefault(why => why is not null);
         return refusal is null ? null : AlarmKind.DiskReadOnly.Raise($"{what} cannot be written: {refusal}");
     }
 
     private static string MakeRoom(FileSystem disk) => disk.Kind == "tmpfs"
-        ? $"du -axm {disk.Mount} | sort -n | tail shows what takes it"
+        ? $"du -axm {disk.Mount} | sort -n | tail shows what uses the space"
         : "journalctl --vacuum-size=100M and apt-get clean make room";
 
     /// <summary>A disk that fails, or a quota, shows only when something is written: ext4 may stop and still say "rw".</summary>

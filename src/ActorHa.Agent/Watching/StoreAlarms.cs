@@ -41,23 +41,23 @@ public static class StoreAlarms
         var behind = lost.Count == voters && voters > 1 ? self.Value : string.Join(", ", lost);
         var between = $"{self} and {string.Join(", ", lost)}";
         return AlarmKind.LargePackets.Raise($"{behind} is behind a path that drops large packets, which are lost between {between}: "
-            + "all seems well until a host dies, and then nothing is recovered; look at MTU, VLAN and tunnels there");
+            + "everything looks healthy, but a failover would fail; check MTU, VLAN and tunnels there");
     }
 
     private static string SaySlow(MemberName member, StoreFigures store) =>
         $"the disk under etcd of {member} needs {store.Sync.TotalMilliseconds:0} ms for a sync: "
-            + "with another member lost every decision waits for it";
+            + "if another member fails, every decision will wait for it";
 
     private static string SayFull(MemberName member, StoreFigures store)
     {
         // What is not in use comes back.
         var way = store.Used < store.Quota * NearlyFull / 2 ? "etcdctl defrag there" : "a larger --quota-backend-bytes on every member";
         return $"{SayPart(member, store)}, {store.Bytes >> 20} of {store.Quota >> 20} MiB: "
-            + $"at 100 % it takes no writes, and no VM is recovered; {way} makes room";
+            + $"at 100 % it rejects writes and no VM can fail over; {way} makes room";
     }
 
     private static double Part(StoreFigures store) => store.Quota > 0 ? (double)store.Bytes / store.Quota : 0;
 
     private static string SayPart(MemberName member, StoreFigures store) =>
-        $"etcd's database of {member} has {Part(store) * 100:0} % of its quota";
+        $"etcd's database on {member} uses {Part(store) * 100:0} % of its quota";
 }

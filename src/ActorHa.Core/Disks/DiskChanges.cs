@@ -75,7 +75,9 @@ internal sealed class DiskChanges
         return new(vm, Before(vm).Union(state.Writes).Union(_v.Described.GetValueOrDefault(vm)?.Disks));
     }
 
-    /// <summary>Members of earlier versions cannot record a running VM's disks: no disk changes hands while it might be one of those.</summary>
+    /// <summary>
+    /// Members of earlier versions cannot record a running VM's disks: no disk changes hands while it might be one of those.
+    /// </summary>
     private string? WhyUnknown(List<VmDisksKept> unrecorded)
     {
         var losing = unrecorded.FindAll(kept => !kept.Disks.Except(After(kept.Vm)).IsEmpty).ConvertAll(kept => kept.Vm);
@@ -88,7 +90,8 @@ internal sealed class DiskChanges
             // One that never ran waits for all that were removed: see Placer.
             if (_s.Vm(vm).Epoch == Epoch.None || After(vm).Except(Before(vm)).IsEmpty) continue;
             foreach (var other in unknown)
-                if (other != vm) return $"the file gives {vm} a disk that {other} may still write to: stop {other} first, and wait for its end";
+                if (other != vm)
+                    return $"the file gives {vm} a disk that {other} may still write to: stop {other} first, and wait for its end";
         }
         return null;
     }

@@ -23,7 +23,8 @@ public sealed record VmPin(MemberName Host, string Reason);
 public sealed record VmDisksKept(VmName Vm, DiskSet Disks) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Writes = Disks }) : s;
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Writes = Disks }) : s;
 }
 
 /// <summary>The disks of a running VM were changed at its hypervisor. The definition in force follows; the file's text stays.</summary>
@@ -54,7 +55,9 @@ public sealed record VmDisksChanged(
     }
 }
 
-/// <summary>The file's definition of a VM, with these disks, is in force again: it has caught up, or a person goes back on purpose.</summary>
+/// <summary>
+/// The file's definition of a VM, with these disks, is in force again: it has caught up, or a person goes back on purpose.
+/// </summary>
 [Since("0.3.0")]
 public sealed record VmDisksConfigured(VmName Vm, DiskSet Disks) : Event
 {

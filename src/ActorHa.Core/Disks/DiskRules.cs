@@ -29,8 +29,11 @@ internal static class DiskRules
         return null;
     }
 
-    /// <summary>Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.</summary>
-    public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) => LiveOf(own) is { } live && Change(s, v, own, live) is not null;
+    /// <summary>
+    /// Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.
+    /// </summary>
+    public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) =>
+        LiveOf(own) is { } live && Change(s, v, own, live) is not null;
 
     /// <summary>Why a VM that does not run waits for a person; null where its disks are settled.</summary>
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
@@ -47,7 +50,8 @@ internal static class DiskRules
             var pin = local.Length > 0 && config.Failover && told.Home is { } home ? new VmPin(home, local) : null;
             if (pin == s.Vm(vm).Pin || !DescribeRules.IsMine(s, v, vm)) continue;
             var pinned = new VmPinned(vm, pin);
-            if (s.AllRead(pinned)) return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
+            if (s.AllRead(pinned))
+                return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
             no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin!));
         }
         return null;
@@ -59,10 +63,12 @@ internal static class DiskRules
         foreach (var alarm in s.Derived.Disks(v).Alarms) no.Add(alarm);
         foreach (var (vm, state) in s.Derived.Vms)
         {
-            if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm)) no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
+            if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm))
+                no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
             // One that was released has its alarm from placement.
             if (state is not { Wanted: true, Owner: not null } || s.PhaseOf(vm) is not (VmPhase.Waiting or VmPhase.Assigned)) continue;
-            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why) no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
+            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
+                no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
         }
         return null;
     }
@@ -89,11 +95,14 @@ internal static class DiskRules
         if (now.Equals(before)) return ReadOnlyChange(s, own, live, new(vm, state.Epoch, live.Definition, now, file, []));
         // A disk that was only detached is as new as it can be, and free for others.
         var left = now.Except(before).IsEmpty ? DiskSet.Empty : before.Except(now);
-        ImmutableArray<ReplacedDisk> replaced = [.. left.Names.Select(disk => new ReplacedDisk(disk, vm, state.File?.Disks.Has(disk) != false))];
+        ImmutableArray<ReplacedDisk> replaced =
+            [.. left.Names.Select(disk => new ReplacedDisk(disk, vm, state.File?.Disks.Has(disk) != false))];
         return new(vm, state.Epoch, live.Definition, now, file.Disks.Equals(now) ? null : file, replaced);
     }
 
-    /// <summary>The VM writes to the same disks, and reads others: its backing chain is shorter, or it has another read-only disk.</summary>
+    /// <summary>
+    /// The VM writes to the same disks, and reads others: its backing chain is shorter, or it has another read-only disk.
+    /// </summary>
     private static VmDisksChanged? ReadOnlyChange(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged change)
     {
         // Otherwise the difference may come from a newer file, which the process does not know yet.

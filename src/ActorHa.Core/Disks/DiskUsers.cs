@@ -12,7 +12,8 @@ public delegate DiskSet DiskReader(VmName vm, VmConfig config);
 internal sealed record DiskConflict(string Disk, VmName Other, MemberName? Host)
 {
     /// <summary>Why the VM that needs the disk waits.</summary>
-    public string Reason => $"waits for its disk {Disk}: {Other} may write to it{(Host is { } host ? $" on {host}" : "")} until it is stopped";
+    public string Reason =>
+        $"waits for its disk {Disk}: {Other} may write to it{(Host is { } host ? $" on {host}" : "")} until it is stopped";
 }
 
 /// <summary>Rule 21: which VMs may be writing to which disk, under whatever name and definition they were started.</summary>

@@ -9,6 +9,8 @@ public sealed record LiveDisks(int Pid, string BasedOn, string Definition)
     /// <summary>The hypervisor's records of snapshots and backup checkpoints, in the driver's own format; empty = there are none.</summary>
     public string Records { get; init; } = "";
 
-    /// <summary>Why a disk may be exchanged at any moment ("a block copy of vda to /new/mail.qcow2 is running"); empty = none may.</summary>
+    /// <summary>
+    /// Why a disk may be exchanged at any moment ("a block copy of vda to /new/mail.qcow2 is running"); empty = none may.
+    /// </summary>
     public string Unsettled { get; init; } = "";
 }

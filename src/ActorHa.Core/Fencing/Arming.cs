@@ -23,10 +23,10 @@ public static class Arming
         {
             Fingerprint = print,
             Unarmed = s.Config.Hosts[host].Fencing.IsEmpty ? NoDevice
-                : h.CanSleep.Length > 0 ? $"it could come back from sleep with its VMs running: {h.CanSleep}"
+                : h.CanSleep.Length > 0 ? $"it could resume from sleep with its VMs running: {h.CanSleep}"
                 : h.Joined == Incarnation.None ? "it never joined"
                 : h.Armed.Length > 0 && h.Armed == print ? ""
-                : "its slot is not proven to be its own",
+                : "its slot or plug has not been verified yet",
         };
     }
 

@@ -78,12 +78,14 @@ internal static class DrillRules
     public static Decision Begin(ClusterState s, View v, DrillHost c)
     {
         if (CommandDecider.RefuseOff(s, v, c.Host) is { } refusal) return refusal;
-        if (s.Hosts.FirstOrDefault(h => h.Value.Drill is not null) is { Value: not null } other) return Decision.Nothing("refused", $"{other.Key} is being drilled already");
+        if (s.Hosts.FirstOrDefault(h => h.Value.Drill is not null) is { Value: not null } other)
+            return Decision.Nothing("refused", $"{other.Key} is already in a drill");
         var there = s.Vms.Where(vm => s.Owns(c.Host, vm.Key) || vm.Value.Stray?.Host == c.Host).Select(vm => vm.Key).ToList();
         if (there.Count > 0) return Decision.Nothing("refused", $"{c.Host} owns {string.Join(", ", there)}: a drill is for a host without VMs; move or stop them first");
-        if (!s.Host(c.Host).IsFit || v.Peer(c.Host).Verdict != Verdict.Alive) return Decision.Nothing("refused", $"{c.Host} is not alive and admitted: a drill shows that a well host goes and comes back");
+        if (!s.Host(c.Host).IsFit || v.Peer(c.Host).Verdict != Verdict.Alive)
+            return Decision.Nothing("refused", $"{c.Host} is not alive and admitted: a drill needs a healthy host");
         var request = s.LastEpoch.Next();
-        return Decision.Record("drill", $"{c.Operator} drills {c.Host}: it is switched off ({request})",
+        return Decision.Record("drill", $"{c.Operator} drills {c.Host}: powering it off ({request})",
             new FenceRequested(request, c.Host, s.Host(c.Host).Joined, v.Self, $"{c.Operator} (drill)"),
             new DrillBegan(c.Host, request, v.Self, c.Operator),
             new FenceSwitching(request, c.Host, v.Self, v.Run));
@@ -108,12 +110,19 @@ internal static class DrillRules
             if (d.Executor != v.Self) continue;
             if (!h.IsLiving && d.On == 0 && PendingPowerOff.MayCome(s, v, host))
             {
-                no.Say(host.Value, $"{host} is being drilled: it is off, and switched on when no order can strike any more");
+                no.Say(
+                    host.Value,
+                    $"{host} is being drilled: it is off, and will be powered on when no power-off command can still take effect");
                 continue;
             }
             if (!h.IsLiving && (d.On == 0 || (h.PowerOn is { } order && order.Run != v.Run)))
-                return Decision.Record("drill-on", $"{host} is proven off in its drill: {v.Self} switches it on", new PowerOnOrdered(host, v.Self, v.Run, $"{d.Operator} (drill)"));
-            no.Say(host.Value, d.Joined > 0 ? $"{host} is being drilled: joined, not admitted yet" : $"{host} is being drilled: it is off, and is to boot");
+                return Decision.Record(
+                    "drill-on",
+                    $"{host} is proven off in its drill: {v.Self} powers it on",
+                    new PowerOnOrdered(host, v.Self, v.Run, $"{d.Operator} (drill)"));
+            no.Say(
+                host.Value,
+                d.Joined > 0 ? $"{host} is being drilled: joined, not admitted yet" : $"{host} is being drilled: waiting for it to boot");
         }
         return null;
     }
@@ -123,14 +132,18 @@ internal static class DrillRules
         string After(long index) => $"{(v.Learned.Of(index, v.Now) - v.Learned.Of(d.Index, v.Now)).TotalSeconds:0.00} s";
         var proven = v.Learned.Of(d.Off, v.Now) - v.Learned.Of(d.Index, v.Now);
         var settle = Proposal(d.Visible);
-        var device = d.Visible is not { } visible ? "" : $"; it was seen off {visible.TotalMilliseconds:0} ms after the order: settle = {s.Config.Timers.Settle.TotalMilliseconds:0}ms "
+        var device = d.Visible is not { } visible
+            ? ""
+            : $"; it was seen off {visible.TotalMilliseconds:0} ms after the power-off command: "
+                + $"settle = {s.Config.Timers.Settle.TotalMilliseconds:0}ms "
             + (settle > s.Config.Timers.Settle ? $"is too short, set it to {settle.Value.TotalMilliseconds:0}ms" : "is enough");
         // Another order may be on its way by then, and a host that boots is let in too soon.
         if (d.Visible > s.Config.Timers.DevicePatience)
             device += $"; its device cuts the power {d.Visible.Value.TotalSeconds:0.0} s after it has answered: "
-                + $"set device-patience longer than that, each recovery takes so much longer";
+                + $"set device-patience higher than that; each failover takes that much longer";
         return End(host, proven <= GoodWithin ? DrillGrade.Good : DrillGrade.Slow,
-            $"proven off after {After(d.Off)}, switched on at {After(d.On)}, joined at {After(d.Joined)}, admitted at {After(d.Admitted)}{device}", settle);
+            $"proven off after {After(d.Off)}, powered on at {After(d.On)}, joined at {After(d.Joined)}, "
+            + $"admitted at {After(d.Admitted)}{device}", settle);
     }
 
     /// <summary>Twice what the device needed, in steps of 50 ms, at least the default: two readings must not come from one refresh.</summary>

@@ -68,7 +68,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private const int Patiences = 10;
 
     private const int RoundsBeforeNextSet = 3;
-    private const string OnlyItsAgent = "it answers, only its agent is away";
+    private const string OnlyItsAgent = "it responds, only its agent is down";
 
     /// <summary>A power supply goes down within tenths of a second: so long after a SET it is asked again soon.</summary>
     private static readonly TimeSpan Eager = TimeSpan.FromSeconds(1);
@@ -200,7 +200,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         // What a SET on its way will do is not known before it has ended: the new order waits for that.
         if (_setOut) { (_next, _waits) = (order, true); return; }
         if (order == _order) return;
-        if (Working && order?.Switch != _order!.Switch) StandDown(todo, "it is ordered no more");
+        if (Working && order?.Switch != _order!.Switch) StandDown(todo, "the command no longer applies");
         // Given anew, not a next level of what it was doing.
         if (order is { Listen: true } && order.Switch != _order?.Switch) _lateAt = now;
         _order = order;
@@ -209,7 +209,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         // answered" would be known to nobody (rule 15). To go on takes a new entry.
         if (!order.SwitchOn && _told is { } told && (told.Switch, told.Level) == (order.Switch, order.Level)) { Tell(todo, told); return; }
         Begin(order, now);
-        if (_seen.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false }) StandDown(todo, "it is seen alive before the first SET");
+        if (_seen.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false })
+            StandDown(todo, "it is seen alive before the first power-off command");
         else if (Spares(now)) StandDown(todo, OnlyItsAgent);
         else if (Listens(now))
         {
@@ -307,7 +308,12 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _off is { } first && first.Reading.Source == r.Reading.Source ? first : (r.Asked, now, r.Reading);
 
     private Proof Proof(PowerReading first, PowerReading second, Instant firstAt, Instant now) => new(Core.Proof.Device,
-        [$"request {_order!.Request}, switching entry {_order.Switch}, {_sent} SET(s)", $"off: {first.Detail} [{first.Source}]", $"off again after {(now - firstAt).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]"], _visible);
+        [
+            $"request {_order!.Request}, power-off entry {_order.Switch}, {_sent} power command(s)",
+            $"off: {first.Detail} [{first.Source}]",
+            $"off again after {(now - firstAt).TotalMilliseconds:0} ms: {second.Detail} [{second.Source}]",
+        ],
+        _visible);
 
     private void Again(Instant now, List<FenceEffect> todo)
     {
@@ -316,14 +322,18 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         if (Listens(now)) { Later(_timers.Settle, now, todo); return; }
         if (now - _ordered > _timers.DevicePatience * Patiences * (1 + Math.Min(_order!.Level, 8)))
         {
-            Say(todo, FencerOutcome.LevelFailed, $"{_sent} SET(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
+            Say(todo, FencerOutcome.LevelFailed, $"{_sent} power command(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
             return;
         }
         // An order that was taken is given its time: another would strike after the proof.
         if (_rounds >= _untilSet && !(_isOnItsWay && !_order.SwitchOn && now - _setEnded < PendingPowerOff.Sluggish))
         {
             // Answered and without effect: what is heard so long afterwards lives on, and can speak for itself.
-            if (_order.StandDown && LivesSince(_setEnded + _timers.DevicePatience)) { StandDown(todo, "it is seen alive long after answered SETs"); return; }
+            if (_order.StandDown && LivesSince(_setEnded + _timers.DevicePatience))
+            {
+                StandDown(todo, "it is seen alive long after the device acknowledged the power-off");
+                return;
+            }
             // A blade that powers itself on, a SET that was lost: SET again, each time after twice as many rounds.
             (_rounds, _nextRound, _untilSet) = (0, now, _sent == 0 ? RoundsBeforeNextSet : _untilSet * 2);
             Set(todo);
@@ -346,13 +356,16 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             if (_seen.HearsUs > off.Ended) _off = null;
             if (_off is null && Working && !_order!.SwitchOn)
             {
-                Say(todo, FencerOutcome.LevelFailed, $"the device reads off, but the host heard us after that: it lies, or the slot is wrong ({_last})");
+                Say(
+                    todo,
+                    FencerOutcome.LevelFailed,
+                    $"the device reports power off, but the host responded after that: the device or the slot is wrong ({_last})");
                 return;
             }
             if (_seen.HeardAt >= off.Asked) _off = null;
         }
         if (Working && _order!.StandDown && LivesSince(_ordered) && (_sent == 0 || (_unanswered && !_setOut)))
-            StandDown(todo, "it is seen alive after unanswered SETs");
+            StandDown(todo, "it is seen alive after unacknowledged power-off commands");
         else if (Working && Spares(now)) StandDown(todo, OnlyItsAgent);
     }
 

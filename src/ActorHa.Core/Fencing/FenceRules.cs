@@ -12,20 +12,25 @@ internal static class FenceRules
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me || me.Boot != v.Boot || r.Incarnation != me.Joined) return null;
-        if (r.Operator is { } person) return no.Say(v.Self.Value, $"{v.Self} is being powered off by order of {person}");
-        if (!v.Well) return no.Alarm(AlarmKind.Degraded, v.Self.Value, $"{v.Self} is challenged and not well: it does not refute");
+        if (r.Operator is { } person) return no.Say(v.Self.Value, $"{v.Self} is being powered off at the request of {person}");
+        if (!v.Well)
+            return no.Alarm(
+                AlarmKind.Degraded, v.Self.Value, $"{v.Self} is unhealthy, so it does not contest the fence request against it");
         if (r.EverSwitched && !MemberRules.Quiet(s, v, v.Self))
         {
             // Said before anybody switches it once more, who may be deaf to it (found by the simulation).
             return r.Phase(me) == FencePhase.Disputed
-                ? no.Say(v.Self.Value, $"{v.Self} lives, but a SET against it may still take effect: request {r.Number} stays open")
+                ? no.Say(v.Self.Value, $"{v.Self} is alive, but a power-off command may still take effect: request {r.Number} stays open")
                 : Decision.Record(
                     "dispute",
-                    $"{v.Self} lives: request {r.Number} of {r.Asker} stays open while a SET may still take effect; "
-                    + "nobody sends another unasked",
+                    $"{v.Self} is alive: request {r.Number} of {r.Asker} stays open while a power-off command may still take effect; "
+                    + "no other is sent without a new challenge",
                     new FenceDisputed(r.Number, v.Self));
         }
-        return Decision.Record("withdraw-own", $"{v.Self} lives: request {r.Number} of {r.Asker} is refuted", new FenceWithdrawn(r.Number, v.Self, v.Self, ByAnswer: false));
+        return Decision.Record(
+            "withdraw-own",
+            $"{v.Self} is alive: request {r.Number} of {r.Asker} is rejected",
+            new FenceWithdrawn(r.Number, v.Self, v.Self, ByAnswer: false));
     }
 
     /// <summary>
@@ -43,7 +48,10 @@ internal static class FenceRules
                 return Decision.Record("withdraw-seen", $"{host} is seen alive by {v.Self}: request {r.Number} of {r.Asker} is withdrawn", new FenceWithdrawn(r.Number, host, v.Self))
                     .On(peer.Evidence);
             if (peer.Verdict == Verdict.AgentSilent && (!IsGone(s, v, h, peer) || CannotSay(s, v, h, r)) && peer.AnsweredAt >= asked)
-                return Decision.Record("withdraw-seen", $"{host} answers {v.Self}, only its agent is away: request {r.Number} of {r.Asker} is withdrawn", new FenceWithdrawn(r.Number, host, v.Self, ByAnswer: true))
+                return Decision.Record(
+                    "withdraw-seen",
+                    $"{host} responds to {v.Self}, only its agent is down: request {r.Number} of {r.Asker} is withdrawn",
+                    new FenceWithdrawn(r.Number, host, v.Self, ByAnswer: true))
                     .On(peer.Evidence);
         }
         return null;
@@ -67,7 +75,7 @@ internal static class FenceRules
                 return Decision.Record("level-failed", $"level {report.Level + 1} does not prove {host} off: {report.Detail}", new FenceLevelFailed(h.Request.Number, host, report.Level, report.Detail));
             if (report.Outcome != FencerOutcome.StoodDown || !h.OpenSwitches.Contains(report.Switch)) continue;
             if (current || report.AllAnswered)
-                return Decision.Record("stand-down", $"{v.Self} sends nothing more against {host}: {report.Detail}",
+                return Decision.Record("stand-down", $"{v.Self} stops sending power-off commands for {host}: {report.Detail}",
                     new FenceEnded(h.Request?.Number ?? Epoch.None, host, report.Switch, report.AllAnswered, report.Detail));
         }
         return null;
@@ -82,7 +90,9 @@ internal static class FenceRules
             if (v.Fencers.GetValueOrDefault(host) is not { Outcome: FencerOutcome.Proven, Proof: { } proof } report) continue;
             if (report.Switch != r.SwitchIndex)
             {
-                no.Say(host.Value, $"stale proof about {host} from entry {report.Switch}: request {r.Number} switched at {r.SwitchIndex}");
+                no.Say(
+                    host.Value,
+                    $"stale proof about {host} from entry {report.Switch}: the power-off entry of request {r.Number} is {r.SwitchIndex}");
                 continue;
             }
             if (WatchdogRules.NeedsTwo(s, host))
@@ -91,7 +101,8 @@ internal static class FenceRules
                 continue;
             }
             var events = ImmutableArray.CreateBuilder<Event>();
-            if (report.AllAnswered) events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every SET was answered"));
+            if (report.AllAnswered)
+                events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged"));
             events.Add(new HostFenced(r.Number, host, r.Incarnation, proof));
             var after = s.Evolve(events, s.Index + 1);
             var takes = VmRules.Takes(after, v);
@@ -126,7 +137,10 @@ internal static class FenceRules
             if (h.IsClosed || !(h.IsLiving || RestoreRules.IsAwaited(s, h) || RestoreRules.IsToLook(s, h))) continue;
             if (peer.Verdict == Verdict.Contradiction)
             {
-                no.Alarm(AlarmKind.DeviceNotBelieved, host.Value, $"{host} answers while its power reads off: the device is not believed");
+                no.Alarm(
+                    AlarmKind.DeviceNotBelieved,
+                    host.Value,
+                    $"{host} responds although its fence device reports power off: the device is not trusted");
                 continue;
             }
             if (peer.Verdict == Verdict.AgentSilent && peer.HeardAt is { } at && v.Now - at > s.Config.Timers.AgentGrace && !s.Config.Policies.FenceWhenAgentLost)
@@ -137,7 +151,7 @@ internal static class FenceRules
                     host.Value,
                     $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
             if (peer.Verdict == Verdict.Degraded)
-                no.Alarm(AlarmKind.Degraded, host.Value, $"{host} says that it is not well: its hypervisor does not answer");
+                no.Alarm(AlarmKind.Degraded, host.Value, $"{host} reports that it is unhealthy: its hypervisor does not answer");
             if (!IsGone(s, v, h, peer)) continue;
             if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is { } why) { no.Add(why); continue; }
 
@@ -145,7 +159,11 @@ internal static class FenceRules
             var asked = new FenceRequested(request, host, h.Joined, v.Self, null);
             // A host that is not protected is asked for, too: it may refute, join anew, or a person may confirm. Nobody switches it.
             return peer.Verdict == Verdict.PoweredOff && v.IsHost && Arming.WhyNot(s, host).Length == 0
-                ? Decision.Record("request", $"{host} is silent and reads off: fence requested ({request}), {v.Self} switches it off", asked, new FenceSwitching(request, host, v.Self, v.Run)).On(peer.Evidence)
+                ? Decision.Record(
+                    "request",
+                    $"{host} is silent and reports power off: fence requested ({request}), {v.Self} powers it off",
+                    asked,
+                    new FenceSwitching(request, host, v.Self, v.Run)).On(peer.Evidence)
                 : Decision.Record("request", $"{host} is {Say(peer.Verdict)} and we are quorate: fence requested ({request})", asked).On(peer.Evidence);
         }
         return null;
@@ -161,7 +179,7 @@ internal static class FenceRules
         var hosts = s.Config.Hosts.Count;
         var needed = hosts <= 2 ? 1 : (hosts / 2) + 1;
         var left = s.Config.Hosts.Keys.Count(h => h != host && s.Host(h).IsFit);
-        return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) admitted and open, {needed} needed";
+        return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) eligible to take over, {needed} needed";
     }
 
     /// <summary>The mapping host → plugs was proven, or is wrong: armed, or not.</summary>
@@ -204,13 +222,14 @@ internal static class FenceRules
         return h.Spoke > 0 && v.Learned.Of(h.Spoke, v.Now) is var spoke && spoke > heard ? spoke : heard;
     }
 
-    internal static string AgentIsAway(MemberName host) => $"the agent of {host} is silent, the host answers: its VMs are unwatched";
+    internal static string AgentIsAway(MemberName host) =>
+        $"the agent of {host} is silent, but the host responds: its VMs are not monitored";
 
     /// <summary>How a host seems that is gone.</summary>
     internal static string Say(Verdict verdict) => verdict switch
     {
-        Verdict.PoweredOff => "silent and reads off",
-        Verdict.AgentSilent => "without its agent",
+        Verdict.PoweredOff => "silent and reports power off",
+        Verdict.AgentSilent => "running without its agent",
         _ => "silent",
     };
 

@@ -16,7 +16,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (_phase == FencePhase.Disputed)
             return Alarm(
                 AlarmKind.SetMayStrike,
-                $"{host} says in the journal that it lives; it stays closed while a SET may still take effect");
+                $"{host} reports in the journal that it is alive; its fence stays pending while a power-off command may still take effect");
         if (!request.EverSwitched) return null;
         if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, FenceRules.AgentIsAway(host));
         if (v.SinceLearned(request.Index) <= _timers.TakeoverAfter) return null;
@@ -37,8 +37,8 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     /// <summary>Why this member may not switch it at all; null when it may.</summary>
     public Refusal? WhyNotUs()
     {
-        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not switched off: maintenance");
-        if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} does not execute: it is not admitted, or closed");
+        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not powered off: maintenance is on");
+        if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it is not admitted, or has a fence pending");
         // A wrong plug would cut the power of who survives.
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
             return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
@@ -46,9 +46,10 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (request.Operator is not null) return null;
         if (_peer.Verdict == Verdict.AgentSilent && FenceRules.NobodyToTakeOver(s, v, host))
             return Waits(
-                $"{host} is asked for by {request.Asker}; no other host is alive to take its VMs, or {v.Self} is deaf: not switched");
-        if (v.IsLate(_timers)) return Waits($"{v.Self} slept, or is behind: it listens before it switches {host} off");
-        return IsGone ? null : Waits($"{host} is asked for by {request.Asker}, but here it is {_peer.Verdict}: not switched");
+                $"{host} is not powered off as {request.Asker} requested: no other host is alive to take its VMs, "
+                + $"or {v.Self} receives no heartbeats");
+        if (v.IsLate(_timers)) return Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} off");
+        return IsGone ? null : Waits($"{host} is not powered off as {request.Asker} requested: this member sees it as {_peer.Verdict}");
     }
 
     /// <summary>Why it is not switched yet: another is at it, or the host has time left to answer; null when it is our turn.</summary>
@@ -56,33 +57,33 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     {
         if (IsInOthersHands) return Waits($"{host} is being fenced by {request.Executor}");
         if (!request.EverSwitched && v.SinceLearned(request.Index) < OurTurn)
-            return Waits($"{host} is challenged (request {request.Number}): not switched yet");
-        if (HasPause) return Waits($"{host}: the last try ended; the next one follows");
+            return Waits($"{host} is challenged (request {request.Number}): not powered off yet");
+        if (HasPause) return Waits($"{host}: the last fencing attempt failed and will be retried");
         if (!HasSpoken) return null;
         if (_phase != FencePhase.Disputed)
             return v.SinceLearned(request.Challenged) < Challenge
-                ? Waits($"{host} is challenged anew (request {request.Number}): not switched yet")
+                ? Waits($"{host} is challenged again (request {request.Number}): not powered off yet")
                 : null;
         // Who has heard it since it spoke may say that it is gone again. Who has not is deaf to it, and asks later.
         if (v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace) return null;
-        return Waits($"{v.Self} is deaf to {host}, which says that it lives: not asked again yet");
+        return Waits($"{v.Self} receives no heartbeats from {host}, which reports that it is alive: not challenged again yet");
     }
 
     /// <summary>What follows when nothing speaks against it: the host is switched off, or first asked again whether it lives.</summary>
     public Decision Next() => HasSpoken && _phase == FencePhase.Disputed
         ? Decision.Record(
             "challenge",
-            $"{host} said that it lives, and is {FenceRules.Say(_peer.Verdict)} again: challenged anew (request {request.Number})",
+            $"{host} reported that it is alive, but is {FenceRules.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
             new FenceChallenged(request.Number, host)).On(_peer.Evidence)
         : Decision.Record("switch", WhySwitched, new FenceSwitching(request.Number, host, v.Self, v.Run)).On(_peer.Evidence);
 
     private string WhySwitched => _phase switch
     {
-        FencePhase.Disputed => $"{host} said that it lives, but is {FenceRules.Say(_peer.Verdict)}: {v.Self} switches it off",
-        FencePhase.ChallengedAnew => $"{host} did not answer the new challenge of request {request.Number}: {v.Self} switches it off",
+        FencePhase.Disputed => $"{host} reported that it is alive, but is {FenceRules.Say(_peer.Verdict)}: {v.Self} powers it off",
+        FencePhase.ChallengedAnew => $"{host} did not answer the new challenge of request {request.Number}: {v.Self} powers it off",
         _ when request.Executor == v.Self =>
-            $"{host}: the last switching entry is not this agent's own: {v.Self} switches it off by a new one",
-        FencePhase.Challenged => $"{host} did not answer request {request.Number}: {v.Self} switches it off",
+            $"{host}: the last power-off entry is not from this agent: {v.Self} records a new one and powers it off",
+        FencePhase.Challenged => $"{host} did not answer request {request.Number}: {v.Self} powers it off",
         _ => $"{host} is still not proven off: {v.Self} takes over",
     };
 
@@ -150,7 +151,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     {
         get
         {
-            var person = $"or for a person (actorha fence confirm {host})";
+            var person = $"or for an operator (actorha fence confirm {host})";
             return h.Watchdog is null ? person : $"for its watchdog, {person}";
         }
     }

@@ -17,38 +17,45 @@ internal static class PowerRules
         if (WhyNever(s, v, host) is { } never) return never;
         // Power-on only after the recovery is recorded: each VM running, waiting with its reason, or refused.
         var open = s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
-        return open.Value is not null ? $"the recovery of {open.Key} is not recorded yet" : null;
+        return open.Value is not null ? $"the failover of {open.Key} is not recorded yet" : null;
     }
 
     /// <summary>Why its power is held back for some seconds; null when it is not.</summary>
     private static string? WhyNotYet(ClusterState s, View v, MemberName host) =>
-        PendingPowerOff.MayCome(s, v, host) ? $"an order to switch {host} off may still take effect: its power comes back when none can" : null;
+        PendingPowerOff.MayCome(s, v, host)
+            ? $"a power-off command for {host} may still take effect: it can be powered on after that"
+            : null;
 
     /// <summary>Why a host may not be switched on without quorum; null when it may: it only brings a member back, which starts nothing by itself.</summary>
     public static string? WhyNotWithoutQuorum(ClusterState s, View v, MemberName host)
     {
         if (WhyNever(s, v, host) is { } never) return never;
-        if (s.Host(host).SwitchedOff is null) return $"not quorate, and {host} was not switched off by us: nothing can be recorded";
+        if (s.Host(host).SwitchedOff is null) return $"not quorate, and {host} was not powered off by ActorHa: nothing can be recorded";
         // What it has not read yet may be the answer of a majority (found by the simulation).
-        if (v.IsLate(s.Config.Timers)) return $"{v.Self} slept, or is behind: it listens before it switches {host} on";
+        if (v.IsLate(s.Config.Timers)) return $"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} on";
         var since = v.Now - (v.NotQuorateSince ?? v.Now);
-        if (since < WithoutQuorumAfter) return $"not quorate for {since.TotalSeconds:0} s: {host} may be switched on without a majority after {WithoutQuorumAfter.TotalSeconds:0} s";
+        if (since < WithoutQuorumAfter)
+            return $"not quorate for {since.TotalSeconds:0} s: "
+                + $"{host} may be powered on without a majority after {WithoutQuorumAfter.TotalSeconds:0} s";
         // Who cannot write may still read. What others record is recorded by a majority, and the host is theirs to switch on (found by the simulation).
-        return v.SinceLearned(s.Index) < WithoutQuorumAfter ? $"others have a majority, and recorded something {v.SinceLearned(s.Index).TotalSeconds:0} s ago: {host} is theirs to switch on" : null;
+        return v.SinceLearned(s.Index) < WithoutQuorumAfter
+            ? $"others have a majority, and recorded something {v.SinceLearned(s.Index).TotalSeconds:0} s ago: "
+                + $"power {host} on from one of them"
+            : null;
     }
 
     private static string? WhyNever(ClusterState s, View v, MemberName host)
     {
         if (!s.Config.Hosts.TryGetValue(host, out var config)) return $"there is no host {host}";
         var h = s.Host(host);
-        if (h.IsClosed) return $"{host} is being fenced: it is not switched on before that is over";
+        if (h.IsClosed) return $"{host} is being fenced: it cannot be powered on until that has finished";
         if (v.Peer(host).Verdict == Verdict.Alive || host == v.Self) return $"{host} is alive";
         // Its hypervisor starts at boot what is configured there: a second copy.
         var there = s.Vms.FirstOrDefault(vm => HomeOf(s, v, vm.Key) == host && s.IsOwned(vm.Key) && !s.Owns(host, vm.Key));
         if (there.Value is not null)
-            return $"{there.Key} runs on {there.Value.Owner!.Host}, and is still configured on {host}, which would start it, too: "
-                + "power comes back when its hypervisor has moved that (actorha alarm hypervisor-says)";
-        return config.Fencing.IsEmpty ? $"{host} has no fence device that could switch it on" : null;
+            return $"{there.Key} runs on {there.Value.Owner!.Host}, and is still configured on {host}, which would also start it: "
+                + "it can be powered on when the hypervisor has moved the configuration (actorha alarm hypervisor-says)";
+        return config.Fencing.IsEmpty ? $"{host} has no fence device that could power it on" : null;
     }
 
     /// <summary>
@@ -72,7 +79,10 @@ internal static class PowerRules
                 return Decision.Record("power-on", $"{host}: {report.Detail}", new PowerOnEnded(host, done, report.Detail));
             // What was done without a majority is told as soon as there is one.
             if (v.OnWithoutQuorum.TryGetValue(host, out var on) && report.Switch == on.Number)
-                return Decision.Record("power-on", $"{host} was switched on without quorum by {on.Operator}: {report.Detail}", new PowerOnEnded(host, done, report.Detail));
+                return Decision.Record(
+                    "power-on",
+                    $"{host} was powered on without quorum by {on.Operator}: {report.Detail}",
+                    new PowerOnEnded(host, done, report.Detail));
         }
         return null;
     }
@@ -85,9 +95,9 @@ internal static class PowerRules
             if (h.PowerOn is not { } order || order.Executor != v.Self) continue;
             // A drill gives its own order in that place.
             if (h.Drill is not null) continue;
-            if (IsOvertaken(v, host, order)) return Drop(host, order, "a fence has overtaken it");
+            if (IsOvertaken(v, host, order)) return Drop(host, order, "a fence has superseded it");
             // Nobody knows how old it is: somebody may have their hands in the machine by now.
-            if (order.Run != v.Run) return Drop(host, order, $"the agent of {v.Self} has started anew");
+            if (order.Run != v.Run) return Drop(host, order, $"the agent of {v.Self} has restarted");
             if (WhyNotYet(s, v, host) is { } why) no.Say(host.Value, why);
         }
         return null;
@@ -96,7 +106,7 @@ internal static class PowerRules
     /// <summary>Nothing more is sent by that order.</summary>
     public static Decision Drop(MemberName host, PowerOnOrder order, string why) => Decision.Record(
         "power-on",
-        $"the order of {order.Operator} to switch {host} on is dropped: {why}",
+        $"the request of {order.Operator} to power {host} on is dropped: {why}",
         new PowerOnEnded(host, false, why));
 
     /// <summary>Policy: a host that was fenced gets its power back once its recovery is recorded; not one that is fenced again and again.</summary>
@@ -107,7 +117,7 @@ internal static class PowerRules
         {
             if (!StaysOff(h) || h.Drill is not null) continue;
             if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run) && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
-            if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not switched on: maintenance"); continue; }
+            if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
             if (h.Fences >= s.Config.Policies.MaxFences)
             {
                 no.Alarm(
@@ -121,9 +131,12 @@ internal static class PowerRules
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
             var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)
                 || v.SinceLearned(h.SwitchedOff!.TriedIndex) < Pause(s.Config.Timers, h.SwitchedOff) + turn;
-            if (waits) { no.Say(host.Value, $"{host} is switched on by policy: waiting"); continue; }
+            if (waits) { no.Say(host.Value, $"{host} will be powered on by policy: waiting"); continue; }
             if (v.IsHost && !s.Host(v.Self).IsFit) continue;
-            return Decision.Record("power-on-again", $"{host} was fenced and its recovery is recorded: {v.Self} switches it on (policy)", new PowerOnOrdered(host, v.Self, v.Run, "policy"));
+            return Decision.Record(
+                "power-on-again",
+                $"{host} was fenced and its failover is recorded: {v.Self} powers it on (policy)",
+                new PowerOnOrdered(host, v.Self, v.Run, "policy"));
         }
         return null;
     }

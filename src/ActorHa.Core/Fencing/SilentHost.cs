@@ -16,20 +16,24 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private Refusal? WhyLeftAlone()
     {
         if (!IsNeededOff && WhyNotForOthers() is { } alone) return alone;
-        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it would be fenced, but for maintenance");
+        if (s.Maintenance is not null)
+            return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it is not fenced because maintenance is on");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
         return FenceRules.Brake(s, host) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
     }
 
-    /// <summary>It holds no VM. It is still proven off where a start elsewhere waits for its search, or for its vote at the hypervisor.</summary>
+    /// <summary>
+    /// It holds no VM. It is still proven off where a start elsewhere waits for its search, or for its vote at the hypervisor.
+    /// </summary>
     private Refusal? WhyNotForOthers()
     {
-        if (WaitingVm is not { } vm) return Alarm(AlarmKind.NothingToRecover, $"{host} is {_seems}; it owns nothing that may move: left alone");
+        if (WaitingVm is not { } vm)
+            return Alarm(AlarmKind.NothingToRecover, $"{host} is {_seems}; it has no VMs to fail over, so it is not fenced");
         if (h.Leaving && !_readsOff)
             return Alarm(
                 AlarmKind.VmWaits,
-                $"{vm} waits for {host}, which was shut down and may be rebooting: left alone (or actorha power off {host})");
+                $"{vm} waits for {host}, which was shut down and may be rebooting: it is not fenced (or run actorha power off {host})");
         return null;
     }
 
@@ -50,12 +54,15 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private Refusal? WhyNotByUs()
     {
         if (v.IsHost && !s.Host(v.Self).IsFit)
-            return Alarm(AlarmKind.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or closed: it asks nothing");
+            return Alarm(
+                AlarmKind.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or has a fence pending, so it cannot request fencing");
         if (!v.IsHost && v.Now - Lived < _timers.SuspectAfter + _timers.TakeoverAfter)
             return Waits($"{host} is {_seems}: the surviving host comes first");
         if (FenceRules.NobodyToTakeOver(s, v, host))
             return Alarm(AlarmKind.Brake, $"{host} is {_seems}; no other host is alive to take its VMs");
-        return v.IsLate(_timers) ? Waits($"{v.Self} slept, or is behind: it listens before it asks for {host}") : null;
+        return v.IsLate(_timers)
+            ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it requests fencing of {host}")
+            : null;
     }
 
     private Refusal? WhyItMayLive()
@@ -64,25 +71,27 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         if (_readsOff) return null;
         // Who hears nobody is more likely deaf than alone in a dead world.
         if (!v.HearsAnyone && v.Now - Heard < _timers.AgentGrace)
-            return Alarm(AlarmKind.Deaf, $"{v.Self} hears no member at all: it may be deaf, and waits");
+            return Alarm(AlarmKind.Deaf, $"{v.Self} receives no heartbeats from any member: the fault may be its own, so it waits");
         if (h.Refuted.TryGetValue(v.Self, out var refuted))
         {
             if (!v.HasSignOf(peer, since: refuted))
                 return Alarm(
                     AlarmKind.Deaf,
-                    $"{host} lives, as was said when {v.Self} asked, which is deaf to it: no request before it hears it again");
+                    $"{host} was alive at the last fence request of {v.Self}, which receives no heartbeats from it: "
+                    + "no new request until it does");
             // The graces of two members do not end at the same moment.
             if (peer.Verdict == Verdict.AgentSilent && v.SinceLearned(refuted) < _timers.SuspectAfter)
-                return Waits($"{host} is without its agent, and {v.Self}'s last request was taken back just now");
+                return Waits($"{host} is running without its agent, and {v.Self}'s last fence request was just withdrawn");
         }
         // It may still boot.
         if (!peer.EverHeard && v.Now - v.Started < _timers.StartupGrace)
             return Waits(
-                $"{v.Self} has not heard {host} since it could first read the journal: it may not fence what it has not seen alive");
+                $"{v.Self} has not heard {host} since it could first read the journal: "
+                + "it does not fence a host that it has never seen alive");
         // A switch that restarts has no port up at the same moment as the others (decision 0037).
         if (v.CutOffUntil > Lived && v.Now - v.CutOffUntil < _timers.PortGrace)
             return Waits(
-                $"{host} was last heard before {v.Self} was cut off from everybody: "
+                $"{host} was last heard before {v.Self} lost contact with all members: "
                 + $"it may have been cut off, too, and has {_timers.PortGrace.TotalSeconds:0} s to come back");
         if (WentDownTogether)
             return Waits(
@@ -115,7 +124,9 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         }
     }
 
-    /// <summary>Whether the VM waits for a disk that another one may write to on this host, perhaps after it has been searched for.</summary>
+    /// <summary>
+    /// Whether the VM waits for a disk that another one may write to on this host, perhaps after it has been searched for.
+    /// </summary>
     private bool IsWrittenHere(VmName vm)
     {
         if (s.Derived.Disks(v).Conflict(vm) is not { } conflict) return false;

@@ -28,7 +28,8 @@ public enum WatchdogMode
 public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, TimeSpan Timeout, Instant Until, string Because)
 {
     /// <summary>Nothing is known yet.</summary>
-    public static readonly WatchdogOrder Nothing = new(WatchdogMode.Leave, null, TimeSpan.Zero, default, "the journal is not read yet");
+    public static readonly WatchdogOrder Nothing = new(
+        WatchdogMode.Leave, null, TimeSpan.Zero, default, "the journal has not been read yet");
 
     /// <summary>How often the timer was released up to and with this order. Reports say it back.</summary>
     public long Releases { get; init; }
@@ -140,7 +141,7 @@ public sealed record WatchdogFeed
                 : new(WatchdogMode.Release, config, config.Timeout, default, "no VM is here");
         }
         var timeout = promise?.Timeout ?? arming!.Timeout;
-        if (!me.IsLiving) return new(WatchdogMode.Starve, config, timeout, default, "this life was declared over");
+        if (!me.IsLiving) return new(WatchdogMode.Starve, config, timeout, default, "this boot is recorded as fenced");
         if (me.Request is { } r) return new(WatchdogMode.Starve, config, timeout, default, $"request {r.Number} is open against this host");
         return LastWrite is { } at
             ? new(WatchdogMode.Feed, config, timeout, at + (promise?.FeedFor ?? arming!.FeedFor), "a committed write")

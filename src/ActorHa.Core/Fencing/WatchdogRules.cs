@@ -22,7 +22,10 @@ internal static class WatchdogRules
             SayWhatIsOdd(v, config, promise, no);
             var set = v.Watchdog.Condition == WatchdogCondition.Live ? v.Watchdog.Set : promise.Timeout;
             if (set != config.Timeout || promise.FeedFor != s.Config.Timers.QuorumTimeout)
-                no.Say(v.Self.Value, $"the watchdog of {v.Self} goes by what it was armed with ({promise.Timeout.TotalSeconds:0} s, quorum-timeout {promise.FeedFor.TotalSeconds:0.#} s): new values count when it is armed anew");
+                no.Say(
+                    v.Self.Value,
+                    $"the watchdog of {v.Self} keeps the values that it was armed with ({promise.Timeout.TotalSeconds:0} s, "
+                    + $"quorum-timeout {promise.FeedFor.TotalSeconds:0.#} s): new values apply when it is next armed");
             return null;
         }
         if (config is null) return null;
@@ -46,14 +49,14 @@ internal static class WatchdogRules
             no.Alarm(
                 AlarmKind.Watchdog,
                 v.Self.Value,
-                $"by the watchdog of {v.Self} its VMs are taken over after {wait.TotalSeconds:0} s, "
+                $"with the watchdog of {v.Self}, its VMs fail over after {wait.TotalSeconds:0} s, "
                 + $"later than takeover-within = {config.TakeoverWithin.TotalSeconds:0} s: "
-                + $"it resets the host after {promise.Timeout.TotalSeconds:0} s without a feeding");
+                + $"it resets the host after {promise.Timeout.TotalSeconds:0} s without a keepalive");
         if (v.Watchdog.StopsAtReboot)
             no.Alarm(
                 AlarmKind.Watchdog,
                 v.Self.Value,
-                $"the kernel switches the watchdog of {v.Self} off at a reboot, and a host that hangs there stays hung: "
+                $"the kernel disables the watchdog of {v.Self} during a reboot, so a host that hangs then is not reset: "
                 + "put watchdog.stop_on_reboot=0 on its command line");
     }
 
@@ -113,8 +116,13 @@ internal static class WatchdogRules
 
     /// <summary>Where two proofs are required, what the device says is kept as the first of them.</summary>
     public static Decision? Half(MemberName host, FenceRequest r, FencerReport report, Proof proof) => r.Half is not null ? null
-        : Decision.Record("half-proof", $"{host} is off by the device: the first of two proofs",
-            [.. report.AllAnswered ? [new FenceEnded(r.Number, host, report.Switch, true, "every SET was answered")] : Array.Empty<Event>(), new FenceHalfProven(r.Number, host, r.Incarnation, proof)]).On(proof.Says);
+        : Decision.Record("half-proof", $"{host} is off according to its fence device: the first of two proofs",
+            [
+                .. report.AllAnswered
+                    ? [new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged")]
+                    : Array.Empty<Event>(),
+                new FenceHalfProven(r.Number, host, r.Incarnation, proof),
+            ]).On(proof.Says);
 
     /// <summary>How proofs of this level are called in the journal.</summary>
     internal const string Method = "watchdog";
@@ -125,11 +133,14 @@ internal static class WatchdogRules
         Refusal Waits(string because) => new(host.Value, because);
         if (s.Host(host).Watchdog is not { } promise || promise.Incarnation != r.Incarnation)
         {
-            var forWhom = NeedsTwo(s, host) ? $"; without that second proof its VMs wait for a person (actorha fence confirm {host})" : "";
+            var forWhom = NeedsTwo(s, host)
+                ? $"; without that second proof its VMs wait for an operator (actorha fence confirm {host})"
+                : "";
             return Alarm(AlarmKind.Watchdog, $"{host} is not protected by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
         }
-        if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog proves nothing to us now: maintenance");
-        if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} is not admitted, or closed: it proves nothing about {host}");
+        if (s.Maintenance is not null)
+            return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog does not count as proof during maintenance");
+        if (!s.Host(v.Self).IsFit) return Waits($"{v.Self} is not admitted, or has a fence pending, so it cannot declare {host} fenced");
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
         if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
             return Waits($"{host} is reset by its watchdog within {wait.TotalSeconds:0.#} s of request {r.Number}: waiting");
@@ -138,7 +149,7 @@ internal static class WatchdogRules
             : Alarm(
                 AlarmKind.DeviceNotBelieved,
                 $"{host} must have been reset by its watchdog {wait.TotalSeconds:0.#} s after request {r.Number}, "
-                + $"but it is {v.Peer(host).Verdict}: its watchdog is not believed");
+                + $"but it is {v.Peer(host).Verdict}: its watchdog is not trusted");
     }
 
     /// <summary>A VM is owned here, or a process may be here. What was not looked at yet may be.</summary>

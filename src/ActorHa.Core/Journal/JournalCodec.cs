@@ -45,7 +45,7 @@ public static class JournalCodec
     public static string? WhyTooLarge(params IEnumerable<Event> events)
     {
         var bytes = events.Sum(e => (long)JsonSerializer.SerializeToUtf8Bytes(e, e.GetType(), Options).Length) + Around;
-        return bytes <= MostBytes ? null : $"an entry of {bytes} bytes: the journal takes {MostBytes} at most";
+        return bytes <= MostBytes ? null : $"an entry of {bytes} bytes: the journal's limit is {MostBytes}";
     }
 
     /// <summary>Reads a stored entry.</summary>

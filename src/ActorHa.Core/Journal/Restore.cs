@@ -78,8 +78,11 @@ internal static class RestoreRules
 {
     /// <summary>What a person's word records, or why it is refused.</summary>
     public static Decision Accept(ClusterState s, AcceptJournal c) => s.ConfigNumber == 0 || c.TypedName != s.Config.Name
-        ? Decision.Nothing("refused", $"the name typed is \"{c.TypedName}\", the cluster is {s.Config.Name}: nothing is accepted")
-        : Decision.Record("journal accept", $"{c.Operator} accepts the journal as it is: each host reports what it runs, or is proven off, before anything starts", new JournalRestored(c.Operator));
+        ? Decision.Nothing("refused", $"you typed \"{c.TypedName}\", the cluster is {s.Config.Name}: nothing is accepted")
+        : Decision.Record(
+            "journal accept",
+            $"{c.Operator} accepts the journal as it is: no VM starts until each host has reported its VMs or is proven off",
+            new JournalRestored(c.Operator));
 
     /// <summary>A host whose report is waited for; null = none. Rule 16: nothing starts before all reported.</summary>
     public static MemberName? Awaited(ClusterState s)
@@ -162,7 +165,7 @@ internal static class RestoreRules
             if (IsLookedFor(s, v, vm)) continue;
             var because = $"{v.Self} does not know yet whether {vm} runs here";
             return s.Restored > 0
-                ? no.Alarm(AlarmKind.JournalPutBack, v.Self.Value, $"the journal was put back; {because}")
+                ? no.Alarm(AlarmKind.JournalPutBack, v.Self.Value, $"the journal was restored from a backup; {because}")
                 : no.Say(v.Self.Value, because);
         }
         var runs = about.Where(vm => v.Vms[vm] is { Condition: VmCondition.Running } seen && !IsPeoplesOwn(s, vm, seen)).ToList();
@@ -182,7 +185,7 @@ internal static class RestoreRules
         }
         var names = runs.Count == 0 ? "nothing" : string.Join(", ", runs);
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
-        return Decision.Record("report", $"{v.Self} reports what it runs: {names}", [reported, .. strays]);
+        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays]);
     }
 
     /// <summary>A search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.</summary>

@@ -52,7 +52,8 @@ public static class Placer
                 var make = made.Stopped.Length == 1 ? "makes" : "make";
                 reason = $"waits for memory: {string.Join(", ", made.Stopped)} {make} room on {made.Host}";
             }
-            else if (!KeepRoom(name, vm, state) && reason.StartsWith(NoMemory, StringComparison.Ordinal)) reason += KeptFor(s, vm, state, keptFor);
+            else if (!KeepRoom(name, vm, state) && reason.StartsWith(NoMemory, StringComparison.Ordinal))
+                reason += KeptFor(s, vm, state, keptFor);
             placed.Add(new Placed(name, to, reason));
         }
         return new(placed.ToImmutable(), displaced.ToImmutable());

@@ -29,7 +29,11 @@ internal static class StandbyRules
         {
             (true, not null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is in standby already, set by {set}"),
             (false, null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is not in standby"),
-            (true, _) => Decision.Record("standby on", $"{c.Operator} sets {c.Host} to standby: its VMs move to where they can", new StandbyBegan(c.Host, c.Operator)),
+            (true, _) =>
+                Decision.Record(
+                    "standby on",
+                    $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible",
+                    new StandbyBegan(c.Host, c.Operator)),
             _ => Decision.Record("standby off", $"{c.Operator} ends standby of {c.Host}: it takes VMs again", new StandbyEnded(c.Host, c.Operator)),
         };
     }

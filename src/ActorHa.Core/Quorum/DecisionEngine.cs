@@ -281,7 +281,7 @@ public sealed partial class DecisionEngine
     {
         if (Accept() is { } accepted) { AppendOrAnswer(accepted, now, wall, todo); return; }
         if (ReadOnly is { } why) { Refuse([new(_view.Self.Value, $"read-only: {why}", _distrusted)], todo); AnswerAll(why, todo); }
-        else if (!_loaded) Refuse([new(_view.Self.Value, "the journal is not read yet")], todo);
+        else if (!_loaded) Refuse([new(_view.Self.Value, "the journal has not been read yet")], todo);
         else Decide(now, wall, todo);
         if (_loaded) Order(todo);
     }
@@ -375,7 +375,7 @@ public sealed partial class DecisionEngine
         var bytes = JournalCodec.Encode(entry);
         if (bytes.Length > JournalCodec.MostBytes)
         {
-            var large = $"an entry of {bytes.Length} bytes: the journal takes {JournalCodec.MostBytes} at most";
+            var large = $"an entry of {bytes.Length} bytes: the journal's limit is {JournalCodec.MostBytes}";
             if (command is null) Refuse([new(_view.Self.Value, $"rule \"{d.Rule}\" makes {large}", AlarmKind.EntryTooLarge)], todo);
             else todo.Add(new AnswerCommand(command.Ticket, false, $"this makes {large}", 0));
             return;

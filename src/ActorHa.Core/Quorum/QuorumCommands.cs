@@ -29,7 +29,7 @@ public sealed partial class DecisionEngine
     {
         if (PowerRules.WhyNotWithoutQuorum(_state, _view, on.Host) is { } why) return new(ticket, false, why, 0) { Elsewhere = true };
         OnUnrecorded(on.Host, on.Operator);
-        return new(ticket, true, $"{on.Host} is switched on without quorum; it is recorded when there is one", 0);
+        return new(ticket, true, $"{on.Host} is powered on without quorum; this is recorded when quorum returns", 0);
     }
 
     private void OnUnrecorded(MemberName host, string who) => _view = _view with
@@ -53,8 +53,8 @@ public sealed partial class DecisionEngine
         if (!_view.Quorate) return "not quorate: nothing can be recorded";
         // It would be recorded behind entries that this member alone has read.
         if (_goneSince is not null)
-            return $"{_view.Self} has read more than the journal holds: restart its agent first, or ask another member";
-        return _atEnd ? null : "the journal is not read to its end yet";
+            return $"{_view.Self} has read more than the journal holds: restart its agent first, or run the command on another member";
+        return _atEnd ? null : "the journal has not been read to its end yet";
     }
 
     /// <summary>After every line that is known of: a snapshot of an earlier one may be put back than the line that is lost (found by the simulation).</summary>
@@ -78,7 +78,7 @@ public sealed partial class DecisionEngine
 
     private void Take(Commanded accept, List<QuorumEffect> todo)
     {
-        if (_accept is { } older) todo.Add(new AnswerCommand(older.Ticket, false, "the same was ordered again", 0));
+        if (_accept is { } older) todo.Add(new AnswerCommand(older.Ticket, false, "the same command was given again", 0));
         _accept = accept;
     }
 

@@ -16,13 +16,13 @@ public sealed partial class DecisionEngine
     {
         if (_loaded || _readOnly is not null || _pending is not null)
         {
-            todo.Add(new CopyJudged(false, "the journal was read before it came"));
+            todo.Add(new CopyJudged(false, "the journal was read before the snapshot arrived"));
             return;
         }
         // What this member has seen must stand in the journal: who begins behind it would not look.
         if (copied.Head.Position > _seen?.Position)
         {
-            todo.Add(new CopyJudged(false, $"it stands after {NameOf(copied)}, this member has seen {JournalHead.Name(_seen.Position)}"));
+            todo.Add(new CopyJudged(false, $"it is at {NameOf(copied)}, but this member has seen {JournalHead.Name(_seen.Position)}"));
             return;
         }
         _copied = copied;
@@ -57,13 +57,13 @@ public sealed partial class DecisionEngine
     {
         var name = NameOf(copied);
         if (tail.Entries is not [var raw, ..] || raw.Index != copied.Head.Index) return $"the journal does not hold {name}";
-        if (JournalCodec.Hash(raw.Bytes.Span) != copied.Head.Hash) return $"{name} of the journal is another one";
+        if (JournalCodec.Hash(raw.Bytes.Span) != copied.Head.Hash) return $"{name} of the journal is different";
         try
         {
             var entry = JournalCodec.Decode(raw.Bytes.Span);
-            if (entry.Lineage != copied.Head.Lineage) return $"{name} of the journal is of line {entry.Lineage}";
+            if (entry.Lineage != copied.Head.Lineage) return $"{name} of the journal belongs to generation {entry.Lineage}";
             if (entry.StateAfter != JournalCodec.Hash(copied.State))
-                return $"{name} leads to another state: the copy is damaged, or another version's";
+                return $"{name} leads to a different state: the snapshot is damaged or from another version";
             return null;
         }
         catch (UnknownEntryException e)

@@ -14,7 +14,7 @@ public sealed partial class DecisionEngine
     private void Yield(ClusterState before)
     {
         if (before.Agents.GetValueOrDefault(_view.Self) != _view.Run || _state.Agents.GetValueOrDefault(_view.Self) == _view.Run) return;
-        Distrust($"another machine is called {_view.Self}: its agent has started while this one lives", AlarmKind.TwoOfOneName);
+        Distrust($"another machine is called {_view.Self}: its agent has started while this one is running", AlarmKind.TwoOfOneName);
         _yielded = true;
         if (_view.IsHost && _state.Host(_view.Self).Boot != _view.Boot) _view = _view with { Replaced = true };
     }

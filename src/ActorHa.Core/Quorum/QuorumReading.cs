@@ -49,7 +49,8 @@ public sealed partial class DecisionEngine
         // Our newest entries are not in the line that a person has begun since.
         if (tail.Head?.Lineage > _head.Lineage && head <= _state.Index) StartAnew(tail.Head.Lineage, todo);
         // A journal put back from elsewhere may be as long as ours: head and tail are read at one moment and must agree.
-        if (_readOnly is null && head == _state.Index && head > 0 && tail.Head != _head) Distrust($"the journal's head at entry {head} is another than the one this member has read");
+        if (_readOnly is null && head == _state.Index && head > 0 && tail.Head != _head)
+            Distrust($"the journal's head at entry {head} differs from the one this member has read");
         // Shorter than what was seen: put back from elsewhere, or a read that is stale (both Debian versions of etcd give such).
         // Nothing is decided on it; a stale one is longer at the next reading, another one is known at the entry that was seen.
         _short = !(tail.Head?.Position >= _seen?.Position) && _head.Position < _seen?.Position
@@ -91,7 +92,7 @@ public sealed partial class DecisionEngine
                 if (entry.Previous != head.Hash || entry.Index != raw.Index)
                     return new($"entry {raw.Index} does not follow entry {state.Index}");
                 if (entry.Events.Any(e => e is JournalRestored) ? entry.Lineage <= head.Lineage : entry.Lineage != head.Lineage)
-                    return new($"entry {raw.Index} is of line {entry.Lineage}, where it should be of line {head.Lineage}");
+                    return new($"entry {raw.Index} belongs to generation {entry.Lineage} instead of {head.Lineage}");
                 (state, head) = (state.Evolve(entry), new(entry.Lineage, entry.Index, JournalCodec.Hash(raw.Bytes.Span)));
                 read.Add(new(entry, raw.Bytes, state));
             }
@@ -160,7 +161,9 @@ public sealed partial class DecisionEngine
         var next = worked ?? _state.Evolve(entry);
         if (worked is null && JournalCodec.Hash(next) != entry.StateAfter)
         {
-            Distrust($"entry {entry.Index} leads here to another state than at {entry.Who}: another version of the rules");
+            Distrust(
+                $"entry {entry.Index} leads to a different state here than on {entry.Who}: "
+                + "the members run different versions of the rules");
             return;
         }
         if (Invariants.Breach(_state, entry, next) is { } breach) { Distrust($"entry {entry.Index} breaks an invariant: {breach}"); return; }
@@ -190,7 +193,7 @@ public sealed partial class DecisionEngine
         _majority.HasRead(_head);
         if (_seen?.Position == _head.Position && _seen != _head)
         {
-            Distrust($"entry {_head.Index} is another than the one this member has seen");
+            Distrust($"entry {_head.Index} differs from the one this member has seen");
             return false;
         }
         _view = _view.Learn(before, next, now);
@@ -216,7 +219,8 @@ public sealed partial class DecisionEngine
     private void StartAnew(long lineage, List<QuorumEffect> todo)
     {
         if (_readOnly is not null) return;
-        Distrust($"the journal was put back, and its line {lineage} begun: this agent starts anew", AlarmKind.JournalPutBack);
+        Distrust(
+            $"the journal was restored from a backup and generation {lineage} has begun: this agent restarts", AlarmKind.JournalPutBack);
         todo.Add(new StartAgentAnew(_readOnly!));
     }
 
@@ -224,7 +228,7 @@ public sealed partial class DecisionEngine
     private Refusal Gone() => new(
         _view.Self.Value,
         $"the journal as {_view.Self} reads it ends before entry {JournalHead.Name(_head.Position)}, which it has seen: "
-        + "it was put back, or is read from the past",
+        + "it was restored from a backup, or the read is stale",
         AlarmKind.ReadOnly);
 
     /// <summary>An entry that follows the one before, and the state that it leads to here.</summary>

@@ -54,7 +54,8 @@ internal static class DescribeRules
         foreach (var (vm, told) in v.Described)
         {
             if (!s.Config.Vms.TryGetValue(vm, out var config)) continue;
-            if (IsToSay(s, v, config, told)) no.Alarm(AlarmKind.HypervisorSays, vm.Value, $"{vm}, as its hypervisor says: {told.Trouble}");
+            if (IsToSay(s, v, config, told))
+                no.Alarm(AlarmKind.HypervisorSays, vm.Value, $"the hypervisor reports a problem with {vm}: {told.Trouble}");
             var memory = config.MemoryIsTold && told.MemoryMb > 0 ? told.MemoryMb : s.Vm(vm).MemoryMb;
             if (memory == s.Vm(vm).MemoryMb && told.Home == s.Vm(vm).Home) continue;
             if (!IsMine(s, v, vm)) continue;
@@ -82,6 +83,6 @@ internal static class DescribeRules
         var says = new List<string>();
         if (memory != state.MemoryMb) says.Add($"takes {memory} MiB");
         if (told.Home != state.Home) says.Add(told.Home is { } home ? $"is configured on {home}" : "is configured on no host");
-        return $"{told.Vm} {string.Join(" and ", says)}, as its hypervisor says";
+        return $"{told.Vm} {string.Join(" and ", says)}, according to its hypervisor";
     }
 }

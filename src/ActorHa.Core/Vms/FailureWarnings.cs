@@ -28,7 +28,7 @@ internal static class FailureWarnings
                 yield return new(
                     host.Value,
                     $"{string.Join(", ", here)} failed one after the other on {host}: "
-                    + "look for what they share there, as storage or a network",
+                    + "check what they share there, such as storage or a network",
                     AlarmKind.HostFailsVms);
         }
     }

@@ -17,7 +17,7 @@ internal static class FreezeRules
             .Select(vm => vm.Key).Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();
         return due.Count == 0 ? null : Decision.Record(
             "thaw",
-            $"{string.Join(", ", due)} waited for {Spans.Of(most)}, and the host is not back: they start elsewhere",
+            $"{string.Join(", ", due)} waited for {Spans.Of(most)}, and the host is not back: failing over",
             due.Select(vm => new VmWanted(vm, true, "actorha")));
     }
 }

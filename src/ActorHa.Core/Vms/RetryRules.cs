@@ -51,7 +51,7 @@ internal static class RetryRules
     private static string? WhyNow(ClusterState s, View v, VmName vm, VmState state, HashSet<MemberName> usable, bool isCounted)
     {
         var since = v.Learned.Of(state.Since, v.Now);
-        if (usable.Contains(v.Self) && IsBack(v, vm, since)) return $"what it lacked on {v.Self} is there again";
+        if (usable.Contains(v.Self) && IsBack(v, vm, since)) return $"what was missing on {v.Self} is available again";
         // Else who is first among those that may take it: all others see the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
         if (MendedBy(s, v, vm, state, since) is { } other) return $"{other}, which had failed there as well, runs again";

@@ -13,7 +13,9 @@ public sealed record VmSearch(long Index, bool AfterMaintenance, ImmutableSorted
 /// <param name="Pid">A process of the VM that has no permission; 0 = none.</param>
 public sealed record SearchResult(Incarnation Incarnation, int Pid);
 
-/// <summary>The VM may have been started on, or migrated to, another host. Earlier results and an unused permission to start are void.</summary>
+/// <summary>
+/// The VM may have been started on, or migrated to, another host. Earlier results and an unused permission to start are void.
+/// </summary>
 [Since("0.3.0")]
 public sealed record VmSearchBegan(VmName Vm, bool AfterMaintenance) : Event
 {
@@ -22,7 +24,8 @@ public sealed record VmSearchBegan(VmName Vm, bool AfterMaintenance) : Event
         ? s
         : s.With(Vm, v => v with
         {
-            Search = new(index, AfterMaintenance || v.Search?.AfterMaintenance == true, ImmutableSortedDictionary<MemberName, SearchResult>.Empty),
+            Search = new(
+                index, AfterMaintenance || v.Search?.AfterMaintenance == true, ImmutableSortedDictionary<MemberName, SearchResult>.Empty),
             Start = v.Active ? v.Start : null,
         });
 }

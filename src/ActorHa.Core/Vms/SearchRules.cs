@@ -22,7 +22,9 @@ internal static class SearchRules
     /// <summary>Members of earlier versions cannot.</summary>
     public static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
 
-    /// <summary>The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.</summary>
+    /// <summary>
+    /// The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.
+    /// </summary>
     public static Event[] Begin(ClusterState s, View v, VmName vm)
     {
         // A copy that is known blocks the start already, and beginning again would only delay its adoption.
@@ -119,7 +121,8 @@ internal static class SearchRules
     /// <summary>Why the journal does not allow the search to end; null where it does.</summary>
     public static string? WhyIncomplete(ClusterState s, VmName vm)
     {
-        if (Unsearched(s, vm) is { } host) return $"waits for {host} to search for it: it may have been started on or migrated to that host";
+        if (Unsearched(s, vm) is { } host)
+            return $"waits for {host} to search for it: it may have been started on or migrated to that host";
         return Copies(s, vm).Select(there => $"waits for its copy on {there} to be adopted or stopped").FirstOrDefault();
     }
 

@@ -7,7 +7,7 @@ namespace ActorHa.Core;
 public sealed class VmLifecycle(Instant started, TimeSpan retry)
 {
     private VmOrder _order = VmOrder.Watch(Epoch.None);
-    private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not looked yet", started);
+    private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
     private bool _ordered;
     private bool _known;
     private long _started;
@@ -19,7 +19,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private Instant? _broughtAt;
     private long _lookedSince;
 
-    /// <summary>When the cluster's newest search for the VM was learned of; the newest that was answered; whether a look is asked for.</summary>
+    /// <summary>
+    /// When the cluster's newest search for the VM was learned of; the newest that was answered; whether a look is asked for.
+    /// </summary>
     private Instant? _searchAt;
     private long _searchedSince;
     private bool _isLooking;
@@ -72,7 +74,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 _blocked = a.IsBlocked ? _blocked + 1 : 0;
                 See(a.Started
                     ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
-                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now) { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
+                    : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now)
+                        { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
                 _busy = 0;
                 break;
             case VmStopped s:
@@ -108,7 +111,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         {
             // Its end was overtaken by what was found instead, a copy without permission, and that is gone (found by the simulation).
             case VmMode.Start when _order.Index <= _started && _seen.Condition == VmCondition.Absent:
-                See(new(VmCondition.StartFailed, _order.Epoch, _order.Index, 0, "nothing came of its start", now), todo);
+                See(new(VmCondition.StartFailed, _order.Epoch, _order.Index, 0, "its start produced no process", now), todo);
                 break;
             case VmMode.Start when _order.Index <= _started || _seen.Condition == VmCondition.Unknown:
                 break;

@@ -8,7 +8,9 @@ internal static class VmRules
     /// <summary>A killed process is usually reaped in much less, however large its memory was.</summary>
     private static readonly TimeSpan KillTakes = TimeSpan.FromSeconds(10);
 
-    /// <summary>Blocked starts are tried every few seconds so often: longer than an NFSv4 server keeps a dead client's locks (90 s).</summary>
+    /// <summary>
+    /// Blocked starts are tried every few seconds so often: longer than an NFSv4 server keeps a dead client's locks (90 s).
+    /// </summary>
     private const int QuickTries = 40;
 
     /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
@@ -27,14 +29,17 @@ internal static class VmRules
             if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
             if (s.Maintenance is not null)
             {
-                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} runs on {v.Self} without permission: left alone, maintenance");
+                no.Alarm(
+                    AlarmKind.Maintenance,
+                    vm.Value,
+                    $"{vm} runs on {v.Self} without permission: it keeps running because maintenance is on");
                 continue;
             }
             if (SearchRules.MayKeep(s, v, found)) continue;
-            no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: it is stopped");
+            no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");
             // A further copy that came after that one was stopped is another one (found by the simulation).
             if (state.Stray is { } known && known.Host == v.Self && known.Run == v.Run && v.OwnEntries.Contains(known.Index) && seen.Order != known.Index) continue;
-            return Decision.Record("stray", $"{vm} runs on {v.Self} without permission (pid {seen.Pid}): it is stopped",
+            return Decision.Record("stray", $"{vm} runs on {v.Self} without permission (pid {seen.Pid}): stopping it",
                 new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, seen.Pid));
         }
         return null;
@@ -54,7 +59,7 @@ internal static class VmRules
                     return Decision.Record("active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
                 var hasFailed = state.Failures > 0 || state.Tries > 0 || !state.GaveUpOn.IsEmpty;
                 if (hasFailed && own.Config is { } c && v.Now - seen.Since > c.SteadyAfter)
-                    return Decision.Record("steady", $"{vm} is steady again", new VmSteady(vm, state.Epoch));
+                    return Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch));
                 continue;
             }
             var lost = state.Phase == VmPhase.Active && IsGone(seen);
@@ -62,7 +67,7 @@ internal static class VmRules
             if (!lost && !ended) continue;
             if (s.Maintenance is not null)
             {
-                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): nothing is done, maintenance");
+                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
                 continue;
             }
             if (seen.Blocked > 0)
@@ -90,7 +95,8 @@ internal static class VmRules
         if (seen.Condition != VmCondition.StartFailed)
         {
             var how = seen.Detail.Length > 0 ? $" ({seen.Detail})" : "";
-            return Decision.Record("search", $"{vm} has ended on {v.Self}{how} and may have been migrated: all hosts search", failed, search);
+            return Decision.Record(
+                "search", $"{vm} has ended on {v.Self}{how} and may have been migrated: all hosts search", failed, search);
         }
         // Refused again after a search, it has really failed.
         var clear = v.ClearHosts.Of(vm);
@@ -135,7 +141,7 @@ internal static class VmRules
                     no.Alarm(
                         AlarmKind.VmDoesNotEnd,
                         vm.Value,
-                        $"{vm} does not end on {v.Self}, though it was killed: it starts nowhere before it has");
+                        $"{vm} was killed on {v.Self}, but its process is still there: it cannot start anywhere until that has exited");
                 else no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
                 continue;
             }
@@ -146,7 +152,7 @@ internal static class VmRules
             }
             var gaveUp = state.Failures > Restarts(s, vm);
             // Given up is what failed; what was asked for has gone well.
-            var left = gaveUp ? $"is given up by {v.Self}" : $"has stopped on {v.Self}";
+            var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
             var search = seen.MayHaveMoved ? SearchRules.Begin(s, v, vm) : [];
             return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp)]);
         }
@@ -157,14 +163,14 @@ internal static class VmRules
     public static Decision? Take(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
-        if (!v.Well) no.Alarm(AlarmKind.Degraded, v.Self.Value, $"{v.Self} is not well: {v.WhyUnwell}: it takes no VM");
+        if (!v.Well) no.Alarm(AlarmKind.Degraded, v.Self.Value, $"{v.Self} is unhealthy: {v.WhyUnwell}: it takes no VM");
         var takes = Takes(s, v);
         if (!takes.Events.IsEmpty) return new Decision("take", takes.Sentence, takes.Events, []);
         if (RestoreRules.Awaited(s) is { } awaited)
             return no.Alarm(
                 AlarmKind.JournalPutBack,
                 awaited.Value,
-                $"the journal was put back: nothing starts before {awaited} has reported what it runs, or is proven off");
+                $"the journal was restored from a backup: no VM starts until {awaited} has reported its VMs or is proven off");
         if (WatchdogRules.WhyNotStart(s, v) is { } unarmed && WatchdogRules.Needed(s, v)) no.Say(v.Self.Value, $"{v.Self} takes and starts no VM yet: {unarmed}");
         foreach (var waits in s.Derived.Waiting) no.Add(waits);
         if (!MayTake(s, v)) return null;
@@ -265,7 +271,8 @@ internal static class VmRules
             if (Permitted(v, state.Start)) continue;
             if (WhyNotStart(s, v, own, under) is { } why) { no.Say(vm.Value, $"{vm} is not started yet: {why}"); continue; }
             if (EndedUnwatched(v, own) && SearchRules.Begin(s, v, vm) is [var search])
-                return Decision.Record("search", $"{vm} may have run and been migrated while no agent was watching: all hosts search", search);
+                return Decision.Record(
+                    "search", $"{vm} may have run and been migrated while no agent was watching: all hosts search", search);
             return Decision.Record("start", $"{vm} is started on {v.Self} ({state.Epoch})", new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run));
         }
         return null;
@@ -276,10 +283,11 @@ internal static class VmRules
     {
         var (vm, state, seen, _) = own;
         if (!state.Wanted) return "an operator stopped it";
-        if (RestoreRules.Awaited(s) is { } awaited) return $"the journal was put back, and {awaited} has not reported what it runs";
+        if (RestoreRules.Awaited(s) is { } awaited)
+            return $"the journal was restored from a backup, and {awaited} has not reported its VMs";
         if (s.Maintenance is not null) return "maintenance";
         if (v.Stopping) return "the agent is stopping";
-        if (s.Host(v.Self).IsClosed) return $"{v.Self} is closed";
+        if (s.Host(v.Self).IsClosed) return $"{v.Self} has a fence pending";
         if (WatchdogRules.WhyNotStart(s, v) is { } unarmed) return unarmed;
         if (!s.Config.Vms.ContainsKey(vm)) return "it is no longer configured";
         if (s.HasStray(vm)) return "a process without permission is still there";
@@ -314,7 +322,9 @@ internal static class VmRules
         return state.Failures > Restarts(s, vm) && s.MayMove(vm) ? $"it failed {state.Failures} times on {v.Self}" : null;
     }
 
-    /// <summary>Why the owner cannot start it on the disks of its definition. It releases the VM then: others may wait for what it holds.</summary>
+    /// <summary>
+    /// Why the owner cannot start it on the disks of its definition. It releases the VM then: others may wait for what it holds.
+    /// </summary>
     private static string? WhyNotOnItsDisks(ClusterState s, View v, in SeenVm own)
     {
         var disks = s.Derived.Disks(v);

@@ -81,11 +81,15 @@ public sealed record VmState
     [Since("0.3.0")]
     public VmSearch? Search { get; init; }
 
-    /// <summary>It is stopped by an operator's wish, and was started under maintenance: that process is left to run until it ends.</summary>
+    /// <summary>
+    /// It is stopped by an operator's wish, and was started under maintenance: that process is left to run until it ends.
+    /// </summary>
     [Since("0.3.0")]
     public bool StartedByHand { get; init; }
 
-    /// <summary>The disks that its process has, where the configuration has named others since its start; null = those configured.</summary>
+    /// <summary>
+    /// The disks that its process has, where the configuration has named others since its start; null = those configured.
+    /// </summary>
     [Since("0.3.0")]
     public DiskSet? Writes { get; init; }
 

@@ -43,7 +43,7 @@ internal static class MemberRules
         var owned = s.Vms.Keys.Where(vm => s.Owns(v.Self, vm) || (s.HasStray(vm) && s.Vm(vm).Stray!.Host == v.Self)).ToList();
         if (owned.Count == 0) return null;
         return $"another machine is called {v.Self}, which has {string.Join(", ", owned)} and none of the network addresses here: "
-            + "this one does not join before that life is over";
+            + "this one cannot join until the other is fenced";
     }
 
     /// <summary>A machine that has the name of a member, and decides nothing for that reason, is told of on every member.</summary>
@@ -71,13 +71,13 @@ internal static class MemberRules
             return no.Alarm(
                 AlarmKind.LifeOver,
                 v.Self.Value,
-                $"this life of {v.Self} was declared over: its VMs are killed; it needs a reboot");
+                $"{v.Self} is recorded as fenced but is still running; killing its VMs. Reboot the host");
         if (me.Admitted == me.Joined) return null;
-        if (me.IsClosed) return no.Say(v.Self.Value, $"{v.Self} is closed by request {me.Request!.Number}");
+        if (me.IsClosed) return no.Say(v.Self.Value, $"{v.Self} has a fence pending: request {me.Request!.Number}");
         if (me.Reported < s.Restored) return null;
         if (WhyKeptOut(s, v, v.Self) is { } why) return no.Add(why);
         if (!SomebodyHearsUs(s, v, wellItself: false))
-            return no.Say(v.Self.Value, $"{v.Self} joined; nobody says that it hears it: not admitted yet");
+            return no.Say(v.Self.Value, $"{v.Self} has joined but is not admitted yet: no member has confirmed its heartbeats");
         return Decision.Record("admit", $"{v.Self} is admitted", new HostAdmitted(v.Self, me.Joined));
     }
 
@@ -93,7 +93,10 @@ internal static class MemberRules
                 $"{host} was fenced {fences} times: not admitted until released (actorha host release {host})",
                 AlarmKind.Quarantine);
         if (Quiet(s, v, host)) return null;
-        return new(host.Value, $"{host} joined; a SET against it may still take effect: not admitted yet", AlarmKind.SetMayStrike);
+        return new(
+            host.Value,
+            $"{host} has rejoined but gets no VMs yet: an earlier power-off command could still take effect",
+            AlarmKind.SetMayStrike);
     }
 
     /// <summary>
@@ -112,7 +115,7 @@ internal static class MemberRules
     public static Decision? EndMaintenance(ClusterState s, View v, Refusals no) => s.Maintenance switch
     {
         { For: { } time, Index: var at } when v.SinceLearned(at) > time =>
-            Decision.Record("maintenance", "maintenance is over: its time has passed", SearchRules.EndMaintenance(s, "time")),
+            Decision.Record("maintenance", "maintenance has ended: its time limit has expired", SearchRules.EndMaintenance(s, "time")),
         { } m => no.Alarm(
             AlarmKind.Maintenance,
             "cluster",
@@ -137,12 +140,12 @@ internal static class MemberRules
                 no.Alarm(
                     AlarmKind.NoTolerance,
                     witness.Value,
-                    $"{witness} is silent: no tolerance left, with another loss nothing can be decided");
+                    $"{witness} is silent: no fault tolerance left, one more failure loses quorum");
             if (answers && v.Now - v.HeardOf(peer) > s.Config.Timers.AgentGrace)
                 no.Alarm(
                     AlarmKind.AgentSilent,
                     witness.Value,
-                    $"the agent of {witness} is silent, its etcd member answers: it votes, but takes no fence over");
+                    $"the agent of {witness} is silent, but its etcd member responds: it still votes, but cannot take over a fence");
         }
         foreach (var (host, h) in s.Derived.Configured)
         {
@@ -154,7 +157,7 @@ internal static class MemberRules
             no.Alarm(
                 AlarmKind.NoTolerance,
                 host.Value,
-                $"{host} is off: no tolerance left, with another loss nothing can be recovered");
+                $"{host} is off: no fault tolerance left, no failover is possible after one more failure");
         }
         // Hosts say so where they place VMs.
         if (v.IsHost) return null;
@@ -173,7 +176,7 @@ internal static class MemberRules
         return v.Now - v.Started > s.Config.Timers.FenceWindow
             ? Decision.Record(
                 "forget",
-                $"{v.Self} was well for {Spans.Of(s.Config.Timers.FenceWindow)}: its fences are forgotten",
+                $"{v.Self} has been healthy for {Spans.Of(s.Config.Timers.FenceWindow)}: its fence count is reset",
                 new HostReleased(v.Self, "time"))
             : null;
     }

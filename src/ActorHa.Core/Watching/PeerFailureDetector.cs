@@ -313,11 +313,11 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private string Tell(Verdict verdict, bool asked, bool answers, PowerReading? power)
     {
         if (verdict is Verdict.Alive or Verdict.Unheard or Verdict.Degraded)
-            return _mindAge > _timers.MindTimeout ? "its mind is stuck" : "";
+            return _mindAge > _timers.MindTimeout ? "its decision loop is stalled" : "";
         var beats = _heard is null ? "never heard" : "silent";
         var others = answers ? "its etcd member answers" : "no process of it answers";
         var read = power is null ? "not read" : $"{power.Power} ({power.Detail})";
-        return $"{beats}; {(asked ? others : "asked")}; power {read}";
+        return $"{beats}; {(asked ? others : "probing")}; power {read}";
     }
 }
 

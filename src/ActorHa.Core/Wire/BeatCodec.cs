@@ -50,10 +50,11 @@ public sealed class BeatCodec
     /// <exception cref="ArgumentException">We are wrong: the beat could not be read back, or the buffer is too small.</exception>
     public int Encode(in Beat beat, Span<byte> destination)
     {
-        if (!IsPossible(beat)) throw new ArgumentException("this beat has impossible content", nameof(beat));
+        if (!IsPossible(beat)) throw new ArgumentException("this heartbeat has impossible content", nameof(beat));
         var rows = beat.Sightings;
         var signed = Head + rows.Length * Row;
-        if (destination.Length < signed + Mac) throw new ArgumentException("the buffer is too small for this beat", nameof(destination));
+        if (destination.Length < signed + Mac)
+            throw new ArgumentException("the buffer is too small for this heartbeat", nameof(destination));
         Magic.CopyTo(destination);
         destination[4] = Version;
         destination[5] = (byte)beat.Health;

@@ -89,7 +89,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         "9223372036854775807",
         "forSeconds: found 9223372036854775807, expected 1 to 3155760000")]
     [InlineData(ApiContract.Maintenance, "forSeconds", "-5", "forSeconds: found -5, expected 1 to 3155760000")]
-    [InlineData(ApiContract.Standby, "operator", "\" \"", "operator: found nothing, expected who orders it")]
+    [InlineData(ApiContract.Standby, "operator", "\" \"", "operator: found nothing, expected the name of the operator")]
     public async Task What_is_no_order_is_refused_with_a_sentence(string path, string key, string value, string error)
     {
         var body = JsonNode.Parse(Orders[path])!;

@@ -36,12 +36,12 @@ public sealed class FenceRequestStatusMapperTests
         ];
         Assert.Equal(
             [
-                ("challenged", "challenged by rainbowdash, may still say that it lives"),
-                ("switching", "being switched off by rainbowdash"),
-                ("switching", "not proven off by the last try, the next one follows"),
-                ("disputed", "says that it lives, and stays closed while an order to switch it off may still take effect"),
-                ("challenged-anew", "said that it lives, seems gone again, and is challenged anew"),
-                ("switching", "being switched off by rainbowdash"),
+                ("challenged", "challenged by rainbowdash, may still report that it is alive"),
+                ("switching", "being powered off by rainbowdash"),
+                ("switching", "not proven off by the last attempt; retrying"),
+                ("disputed", "reports that it is alive; its fence stays pending while a power-off command may still take effect"),
+                ("challenged-anew", "reported that it is alive, seems gone again, and is challenged again"),
+                ("switching", "being powered off by rainbowdash"),
                 ("half-proven", "proven off by its fence device, the second proof is awaited"),
             ],
             life.Select(r => (r!.State, r.Detail)));
@@ -53,7 +53,7 @@ public sealed class FenceRequestStatusMapperTests
 
     [Fact]
     public void A_persons_order_is_no_challenge() =>
-        Assert.Equal("to be switched off by order of twilight", After(new FenceRequested(Number, Host, Life, Self, "twilight"))?.Detail);
+        Assert.Equal("to be powered off at the request of twilight", After(new FenceRequested(Number, Host, Life, Self, "twilight"))?.Detail);
 
     /// <summary>What the page says of the host after one more entry, a minute later.</summary>
     private FenceRequestDto? After(Event next)

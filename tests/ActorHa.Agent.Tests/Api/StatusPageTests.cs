@@ -71,17 +71,17 @@ public sealed class StatusPageTests
     {
         const string say = "witness: out of space; applejack: no answer";
         var page = Seeing(PowerOnly.Site(Host, "192.0.2.7"), v => v with { NotQuorateSince = default(Instant), VotersSay = say });
-        Assert.Equal($"no write of ours was accepted lately: {say}", page.Page().QuorateDetail);
+        Assert.Equal($"no recent write was accepted: {say}", page.Page().QuorateDetail);
     }
 
     [Theory]
     [InlineData(Verdict.Alive, Ports.Api.VmState.Active, "")]
     [InlineData(Verdict.AgentSilent, Ports.Api.VmState.Active, "not confirmed: applejack is agent-silent")]
-    [InlineData(Verdict.Silent, Ports.Api.VmState.Waiting, "applejack is silent: it starts elsewhere when applejack is proven off")]
+    [InlineData(Verdict.Silent, Ports.Api.VmState.Waiting, "applejack is silent: it fails over when applejack is proven off")]
     [InlineData(
         Verdict.PoweredOff,
         Ports.Api.VmState.Waiting,
-        "applejack is powered-off: it starts elsewhere when applejack is proven off")]
+        "applejack is powered-off: it fails over when applejack is proven off")]
     public void A_vm_is_not_said_to_run_where_its_host_is_gone(Verdict verdict, Ports.Api.VmState state, string reason)
     {
         var vm = new VmName("mail");
@@ -111,7 +111,7 @@ public sealed class StatusPageTests
         var page = PageOf(readModel).Page();
         Assert.Equal($"{stands.Because}; {reason}", Assert.Single(page.Alarms).Because);
         var protection = page.Members.Single(m => m.Name == "applejack").Protection!;
-        Assert.Equal((false, $"it could not be switched off: {reason}"), (protection.Ready, protection.Detail));
+        Assert.Equal((false, $"it could not be powered off: {reason}"), (protection.Ready, protection.Detail));
     }
 
     private static StatusPage Seeing(ClusterState state, Func<View, View> view)

@@ -93,9 +93,9 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         await bench.TogetherAsync(A, B, W);
         await bench.KillAsync(A);
         await bench.TogetherAsync(B, W);
-        Assert.DoesNotContain(bench.Log.Lines, l => l.Contains("taken out of the site", StringComparison.Ordinal));
+        Assert.DoesNotContain(bench.Log.Lines, l => l.Contains("removed from the management cluster", StringComparison.Ordinal));
         bench.Journal = s => s.With(A, h => h with { Over = h.Joined });
-        const string Said = "applejack is taken out of the site: its boot i1 is over";
+        const string Said = "applejack is removed from the management cluster: its boot i1 is over";
         await bench.UntilAsync("it to be taken out", () => bench.Log.Lines.Any(l => l.Contains(Said, StringComparison.Ordinal)), 5);
     }
 
@@ -105,7 +105,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         await using var bench = new SiteBench(output);
         bench.Start(B);
         bench.Start(A, bench.Pki.Make("applejack", DateTimeOffset.UtcNow.AddHours(-1)));
-        const string Said = "applejack.crt is a certificate that ended on";
+        const string Said = "applejack.crt is a certificate that expired on";
         await bench.UntilAsync("it to say so", () => bench[A].Now.WhyNot.Contains(Said, StringComparison.Ordinal));
         await bench.TogetherAsync(B);
         bench.Pki.Make("applejack");
@@ -119,7 +119,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         var plain = bench.Settings(A) with { Tls = null };
         await using var system = new ClusterSystemHost(plain, bench.Register, () => null, [], bench.Log.For("applejack"));
         system.Start();
-        Assert.Contains("certificates of member.etcd, and there are none", system.Now.WhyNot, StringComparison.Ordinal);
+        Assert.Contains("certificates in member.etcd, and none are configured", system.Now.WhyNot, StringComparison.Ordinal);
     }
 
     /// <summary>Members of a newer line than etcd remembers are the cluster all the same; whoever comes finds them.</summary>

@@ -18,7 +18,7 @@ namespace ActorHa.Agent.Tests.Clustering;
 public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const string ForABusyMachine = "akka.remote.dot-netty.tcp.connection-timeout = 15s";
-    private static readonly Decided NotHere = new(false, "ask another member", Elsewhere: true);
+    private static readonly Decided NotHere = new(false, "run the command on another member", Elsewhere: true);
     private readonly SiteBench _bench = new(output);
     private readonly ActorSystem _minds = ActorSystem.Create("minds");
     private readonly ConcurrentDictionary<MemberName, Decided?> _say = new();
@@ -72,7 +72,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         await _bench.KillAsync(W);
         var result = await OffAsync(A);
         Assert.False(result.Accepted);
-        Assert.Matches("^ask another member \\(rainbowdash: not quorate; witness: .+\\)$", result.Because);
+        Assert.Matches("^run the command on another member \\(rainbowdash: not quorate; witness: .+\\)$", result.Because);
         Assert.Null(result.DecidedBy);
     }
 
@@ -81,7 +81,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     {
         (_say[A], _say[B], _say[W]) = (NotHere, null, new(true, "twice"));
         var unknown = await Assert.ThrowsAsync<TimeoutException>(() => OffAsync(A));
-        Assert.Equal("rainbowdash was handed the order and has not said what became of it", unknown.Message);
+        Assert.Equal("rainbowdash received the forwarded command but has not reported the outcome", unknown.Message);
         Assert.DoesNotContain(_asked, a => a.StartsWith("witness", StringComparison.Ordinal));
     }
 
@@ -91,12 +91,12 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     {
         _say[A] = NotHere;
         var confirm = new ConfirmFence(A, "applejack", "ann");
-        Assert.Equal(new CommandResult(false, "ask another member"), await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
+        Assert.Equal(new CommandResult(false, "run the command on another member"), await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
         foreach (var path in new[] { ApiContract.FenceConfirm, ApiContract.JournalAccept, ApiContract.ConfigApply })
         {
             var turn = await AskAsync<Turn>(new TicketRequested());
             var answer = await AskAsync<CommandDecided>(new CommandForwarded(turn.Ticket, path, "{}"));
-            Assert.Equal(new(false, $"{path} is given in person", null, Elsewhere: false), answer);
+            Assert.Equal(new(false, $"{path} cannot be forwarded", null, Elsewhere: false), answer);
         }
         Assert.Equal(["applejack: ann"], _asked);
     }

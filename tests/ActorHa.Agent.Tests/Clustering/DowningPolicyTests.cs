@@ -30,8 +30,8 @@ public sealed class DowningPolicyTests
     public void A_host_that_was_proven_off_is_over_at_once()
     {
         var off = _state.With(A, h => h with { Over = new Incarnation(2) });
-        Assert.Equal("its boot i2 is over, by the journal", Why(off, _view, A, 2, Moment));
-        Assert.Equal("its boot i2 is over, by the journal", Why(off, _view with { Quorate = false }, A, 2, Moment));
+        Assert.Equal("the journal shows that its boot i2 has ended", Why(off, _view, A, 2, Moment));
+        Assert.Equal("the journal shows that its boot i2 has ended", Why(off, _view with { Quorate = false }, A, 2, Moment));
     }
 
     [Fact]

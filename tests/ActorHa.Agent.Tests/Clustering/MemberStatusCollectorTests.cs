@@ -44,7 +44,7 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         bench.Journal = s => s with { Agents = s.Agents.SetItem(W, new AgentRun("9f1c")) };
         var site = await WordsOf(bench, B, () => bench.Known(B)).GatherAsync();
         var old = site.Members.Single(m => m.Name == "witness");
-        Assert.Equal(("0.1.0", "version 0.1.0 has no word for others", null), (old.Version, old.WhyNot, old.Word));
+        Assert.Equal(("0.1.0", "version 0.1.0 does not send status reports", null), (old.Version, old.WhyNot, old.Word));
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         var view = new View { Self = B, Run = new AgentRun("run"), Peers = None<PeerView>().Add(A, seen) };
         var known = new Snapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
         var said = new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate).Alarms().ToList();
-        const string Sentence = "applejack lives and is not in the site's cluster for 61 s: TCP 192.0.2.1:7411 does not answer";
+        const string Sentence = "applejack is running but has been outside the management cluster for 61 s: TCP 192.0.2.1:7411 does not answer";
         Assert.Equal(alarm ? [Sentence] : [], said.Select(a => a.Because));
     }
 

@@ -34,18 +34,18 @@ public sealed class TlsProbeTests : IDisposable
 
     [Fact]
     public async Task Another_member_is_not_taken_for_it() =>
-        Assert.Equal($"who listens at {At} shows a certificate of rainbowdash", await TryAsync(_pki.Make("rainbowdash")));
+        Assert.Equal($"the peer at {At} presents a certificate of rainbowdash", await TryAsync(_pki.Make("rainbowdash")));
 
     [Fact]
     public async Task A_foreign_authority_is_named() =>
-        Assert.Equal($"who listens at {At} shows a certificate of another authority", await TryAsync(_foreign.Make("applejack")));
+        Assert.Equal($"the peer at {At} presents a certificate from another CA", await TryAsync(_foreign.Make("applejack")));
 
     [Fact]
     public async Task An_expired_certificate_is_named_with_its_day()
     {
         var ended = DateTimeOffset.UtcNow.AddHours(-1);
         var said = await TryAsync(_pki.Make("applejack", ended));
-        Assert.Equal($"who listens at {At} shows a certificate that ended on {ended:yyyy-MM-dd HH:mm}Z", said);
+        Assert.Equal($"the peer at {At} presents a certificate that expired on {ended:yyyy-MM-dd HH:mm}Z", said);
     }
 
     /// <summary>In TLS 1.3 the handshake is well on our side before the other has looked at us.</summary>
@@ -53,7 +53,7 @@ public sealed class TlsProbeTests : IDisposable
     public async Task Who_does_not_believe_us_is_noticed()
     {
         var said = await TryAsync(_pki.Make("applejack"), believes: false);
-        Assert.Equal($"who listens at {At} hangs up: it is just ending, or does not believe our certificate", said);
+        Assert.Equal($"the peer at {At} closed the connection: it is shutting down, or does not trust our certificate", said);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class TlsProbeTests : IDisposable
         // Taken, and never looked at: the kernel answers for whoever is frozen.
         Assert.Equal($"{At} does not answer", await AskAsync());
         _port.Stop();
-        Assert.Equal($"nobody listens at {At}", await AskAsync());
+        Assert.Equal($"nothing listens at {At}", await AskAsync());
     }
 
     private async Task<string> TryAsync(Configuration.TlsFiles shown, bool believes = true)

@@ -35,7 +35,7 @@ public sealed class FencePlugsTests
         device.Shown = shown;
         var protection = await Check(alive, armed);
         Assert.Equal((ready, false), (protection.Ready, protection.Wrong));
-        Assert.Equal(shown == Power.Off && alive, protection.Detail.Contains("the plug is another's, or the device lies", StringComparison.Ordinal));
+        Assert.Equal(shown == Power.Off && alive, protection.Detail.Contains("the plug belongs to another machine, or the device is wrong", StringComparison.Ordinal));
     }
 
     [Fact]

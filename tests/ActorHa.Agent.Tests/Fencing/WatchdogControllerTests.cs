@@ -94,7 +94,7 @@ public sealed class WatchdogControllerTests : IDisposable
 
     [Theory]
     [InlineData("Software Watchdog", true, "software timer")]
-    [InlineData("iTCO_wdt", false, "can be switched off by anybody")]
+    [InlineData("iTCO_wdt", false, "can be disabled by any process")]
     public void What_may_not_be_relied_on_is_never_opened(string identity, bool nowayout, string why)
     {
         _device.Facts = new(identity, nowayout, true, false);
@@ -122,7 +122,7 @@ public sealed class WatchdogControllerTests : IDisposable
     public void A_time_out_that_the_device_does_not_take_is_refused_and_the_host_not_reset_for_it()
     {
         _device.Takes = Sec(16);
-        Assert.Contains("took 16 s for a time-out of 10 s", Turn(WatchdogMode.Hold).Detail, StringComparison.Ordinal);
+        Assert.Contains("set 16 s instead of a timeout of 10 s", Turn(WatchdogMode.Hold).Detail, StringComparison.Ordinal);
         Assert.Equal(WatchdogCondition.Failed, Turn(WatchdogMode.Hold).Condition);
         Assert.Equal(["open", "set 10", "feed"], _device.Acts);
         // Under a promise it must not run longer than promised.

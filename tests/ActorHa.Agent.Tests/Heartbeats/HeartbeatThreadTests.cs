@@ -46,7 +46,7 @@ public class HeartbeatThreadTests
         var alarm = Assert.Single(HeartbeatAlarms.OfKeys(a.Name, a.Heart.OtherKeys));
         Assert.Equal("heartbeat-key", alarm.Name);
         Assert.StartsWith(
-            "beats of rainbowdash are signed with another key than that of applejack",
+            "heartbeats of rainbowdash are signed with a different key from that of applejack",
             alarm.Because,
             StringComparison.Ordinal);
         // The right file is copied to it, and its agent restarted.
@@ -260,7 +260,7 @@ public class HeartbeatThreadTests
         b.Heart.Start([new HeartbeatPeer(a.Name, a.Heart.Local)]);
         await Eventually.True(() => b.LastOf(a) is not null && a.Heart.Counters.Sent > 20, "b hears a");
         Assert.True(a.Heart.Counters.SendFailures > 0);
-        Assert.Single(a.Log.Lines, l => l.Contains("beats to pinkiepie at 192.0.2.1:9 are not taken by the system"));
+        Assert.Single(a.Log.Lines, l => l.Contains("heartbeats to pinkiepie at 192.0.2.1:9 cannot be sent"));
     }
 
     [Fact]

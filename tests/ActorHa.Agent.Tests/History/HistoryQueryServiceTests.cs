@@ -116,10 +116,10 @@ public sealed class HistoryQueryServiceTests : IDisposable
         await bench.DisposeAsync();
         using (var connection = bench.Database.Open())
             connection.Execute("update about set value = '70' where name = 'history of journal-1'");
-        Assert.Equal("entries 71 to 90 are not copied yet", gateway.Find(new(50)).Missing);
+        Assert.Equal("entries 71 to 90 are not archived yet", gateway.Find(new(50)).Missing);
         Assert.Null(gateway.Find(Newest).Missing);
         var without = new HistoryQueryService(bench.ClusterReadModel, null).Find(new(50));
         Assert.Equal(10, without.Entries.Count);
-        Assert.Equal("only the newest 10 entries are at hand: the others are not copied yet", without.Missing);
+        Assert.Equal("only the newest 10 entries are available: the others are not archived yet", without.Missing);
     }
 }

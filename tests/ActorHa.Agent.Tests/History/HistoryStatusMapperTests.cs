@@ -10,7 +10,7 @@ public sealed class HistoryStatusMapperTests
     {
         var alarm = Assert.Single(Of(new(17, "database or disk is full")).Alarms);
         Assert.Equal("history-not-kept", alarm.Name);
-        Assert.Equal("the history is not kept on applejack since entry 17: database or disk is full", alarm.Because);
+        Assert.Equal("the history cannot be written on applejack since entry 17: database or disk is full", alarm.Because);
         Assert.Empty(Of(new(17, "database or disk is full")).Refusals(100_000));
         Assert.Empty(Of(new(17, null)).Alarms);
     }
@@ -22,7 +22,7 @@ public sealed class HistoryStatusMapperTests
     public void A_copy_that_is_being_made_is_said_and_one_that_is_a_second_behind_is_not(long index, long newest, bool said)
     {
         var words = Of(new(index, null)).Refusals(newest).Select(r => r.Because);
-        Assert.Equal(said ? ["the history is being copied: 45000 of 100000 entries are there"] : [], words);
+        Assert.Equal(said ? ["the history is being archived: 45000 of 100000 entries done"] : [], words);
     }
 
     private static HistoryStatusMapper Of(ArchiveStatus standing) => new(CopyBench.Applejack, () => standing);

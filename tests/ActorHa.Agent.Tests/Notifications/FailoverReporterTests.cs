@@ -16,7 +16,7 @@ public sealed class FailoverReporterTests
     [Fact]
     public void A_lost_host_is_one_recovery_told_when_its_last_vm_runs()
     {
-        Assert.Empty(Take(0, "applejack is silent and reads off", new FenceRequested(new(5), Applejack, new(1), Rainbowdash, null)));
+        Assert.Empty(Take(0, "applejack is silent and reports power off", new FenceRequested(new(5), Applejack, new(1), Rainbowdash, null)));
         Assert.Empty(Take(
             0.1,
             "applejack is proven off: mail, lists → rainbowdash",
@@ -26,7 +26,7 @@ public sealed class FailoverReporterTests
         Assert.Empty(Take(0.6, "lists runs", new VmActive(Lists, new(7), 2)));
         var told = Assert.Single(Take(0.8, "mail runs", new VmActive(Mail, new(6), 1)));
         Assert.Equal(
-            "applejack is silent and reads off; applejack is proven off: mail, lists → rainbowdash; "
+            "applejack is silent and reports power off; applejack is proven off: mail, lists → rainbowdash; "
             + "lists runs on rainbowdash after 0.6 s; mail runs on rainbowdash after 0.8 s", told.Text);
         Assert.Equal(("recovery/1/18", false), (told.Key, told.Lasts));
     }

@@ -73,7 +73,7 @@ public sealed class OutboxTests : IDisposable
         _folder.File("notices.json", "{ half");
         var log = new ListLogger();
         Assert.Equal(0, new Outbox(_folder.Path, SendAsync, _time, log).Waiting);
-        Assert.Contains("notices.json: notices that wait are not kept there", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.Contains("notices.json: queued notifications cannot be saved", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class QuorumActorTests
             "its own start is recorded and told");
         var told = log.Lines.Where(l => l.Contains('#')).ToList();
         Assert.Equal(2, told.Count);
-        Assert.Equal("Information: 50 entries of the journal are read, up to #50: actorha history tells the newest", told[0]);
+        Assert.Equal("Information: 50 journal entries read, up to #50: actorha history shows the newest", told[0]);
         Assert.Equal("Information: #51 witness: the agent of witness started", told[1]);
     }
 
@@ -79,7 +79,7 @@ public sealed class QuorumActorTests
         await PassAsync(10);
         second = Begin("second");
         await PassAsync(300);
-        Assert.Equal("another machine is called witness: its agent has started while this one lives", first.Now!.ReadOnly);
+        Assert.Equal("another machine is called witness: its agent has started while this one is running", first.Now!.ReadOnly);
         Assert.Null(second.Now!.ReadOnly);
         Assert.Contains(
             second.Now.Refusals,

@@ -38,7 +38,7 @@ public sealed class GuestStateMonitorTests
         foreach (var end in new[] { VmNoticeKind.Resumed, VmNoticeKind.Exited, VmNoticeKind.GuestShutdown })
         {
             Hears(VmNoticeKind.Stopped);
-            Assert.Equal("mail runs on a, and its guest stands still: internal error", Assert.Single(troubles.Alarms).Because);
+            Assert.Equal("mail runs on a, but its guest is paused or hung: internal error", Assert.Single(troubles.Alarms).Because);
             Hears(end);
             Assert.Empty(troubles.Alarms);
         }

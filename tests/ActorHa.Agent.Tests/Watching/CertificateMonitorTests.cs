@@ -82,7 +82,7 @@ public sealed class CertificateMonitorTests : IDisposable
         {
             File.WriteAllLines(files.CaFile, isFirst ? both : both.Reverse());
             var watch = new CertificateMonitor(Self, files, () => new Dictionary<MemberName, CertificateTerm>(), _time);
-            return watch.Own.Any(a => a.Because.StartsWith("the authority of all certificates expires", StringComparison.Ordinal));
+            return watch.Own.Any(a => a.Because.StartsWith("the CA certificate expires", StringComparison.Ordinal));
         }
         Assert.True(IsTold(old));
         Assert.False(IsTold(renewed));

@@ -104,7 +104,7 @@ public sealed class ChassisTrapsTests : IDisposable
         using var other = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         other.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         await Eventually.Done(traps.RunAsync((IPEndPoint)other.LocalEndPoint!, default));
-        Assert.StartsWith("Warning: traps are not heard", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith("Warning: cannot receive traps", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
     private static IPEndPoint FreePort()

@@ -47,7 +47,7 @@ public sealed class EtcdHealthMonitorTests
         await Pass(1);
         Assert.Equal([(W, TimeSpan.FromSeconds(35))], sight.Silent);
         var view = new View { Self = A, Run = new AgentRun("run") };
-        Assert.Equal("the etcd member of witness has not answered here for 35 s", Assert.Single(sight.Alarms(view)).Because);
+        Assert.Equal("the etcd member of witness has not responded to this member for 35 s", Assert.Single(sight.Alarms(view)).Because);
         var gone = view.Peers.Add(W, PeerView.Unheard with { Verdict = Verdict.Silent });
         Assert.Empty(sight.Alarms(view with { Peers = gone }));
         probe.Away = null;
