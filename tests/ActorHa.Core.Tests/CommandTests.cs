@@ -17,7 +17,7 @@ public sealed class CommandTests
     [Fact]
     public void Nothing_without_configuration_or_quorum()
     {
-        Given().Commands(new WantVm(Mail, true, Op)).ThenNothing("no configuration is applied yet");
+        Given().Commands(new WantVm(Mail, true, Op)).ThenNothing("no configuration has been applied yet");
         TheSite().Sees(v => v with { Quorate = false }).Commands(new WantVm(Mail, true, Op)).ThenNothing("not quorate");
     }
 
@@ -140,7 +140,7 @@ public sealed class CommandTests
         TheSite().Commands(Confirms(NoHost)).ThenNothing("there is no host nobody");
         TheSite().Commands(Confirms(A)).ThenNothing("there is no open fence request");
         Closed().Commands(Confirms(A, "rainbowdash")).ThenNothing("you typed \"rainbowdash\"");
-        Closed().Sees(A, Verdict.Silent, 100, Power.On).Commands(Confirms(A)).ThenNothing("the device reads applejack on");
+        Closed().Sees(A, Verdict.Silent, 100, Power.On).Commands(Confirms(A)).ThenNothing("the fence device reports that applejack is on");
         Closed().Sees(A, Verdict.Silent, 59).Commands(Confirms(A)).ThenNothing("applejack was heard 59 s ago");
         foreach (var lives in new[] { Verdict.Alive, Verdict.Degraded, Verdict.AgentSilent, Verdict.Contradiction })
             Closed().Sees(A, lives, 100).Commands(Confirms(A)).ThenNothing($"applejack still answers ({lives})");
@@ -164,7 +164,7 @@ public sealed class CommandTests
     public void A_host_is_not_confirmed_dead_at_itself_nor_by_one_who_has_just_begun_to_listen()
     {
         Closed().As(A).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("applejack is this host");
-        Closed().Sees(v => v with { Started = v.Now - Sec(30) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("has listened for 30 s only");
+        Closed().Sees(v => v with { Started = v.Now - Sec(30) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("has listened for only 30 s");
         Closed().Sees(v => v with { Started = v.Now - Sec(61) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenRecords<HostFenced>();
     }
 

@@ -391,7 +391,7 @@ public sealed class DecisionEngineTests
     public void Another_journal_of_equal_length_put_back_under_a_running_mind_makes_it_read_only()
     {
         var bench = MindBench.AtRest();
-        IsReadOnly(bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, [])), "head at entry 2 is another");
+        IsReadOnly(bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, [])), "head at entry 2 differs");
     }
 
     [Fact]

@@ -123,7 +123,7 @@ public sealed class FenceExecutorTests
         walk.Sees(Verdict.Looking, walk.Now, hearsUs: walk.Now);
         var report = Assert.Single(walk.Said);
         Assert.Equal(FencerOutcome.LevelFailed, report.Outcome);
-        Assert.Contains("lies", report.Detail, StringComparison.Ordinal);
+        Assert.Contains("the device or the slot is wrong", report.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -395,7 +395,7 @@ public sealed partial class KernelRules
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
         c.Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect");
-        c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("not admitted yet");
+        c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("gets no VMs yet");
         c.Later(2).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>(a => a.Incarnation == I(2));
     }
 
@@ -434,8 +434,8 @@ public sealed partial class KernelRules
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B));
         var switching = c.Index;
         c.And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).And(new FenceEnded(E(5), A, switching, AllAnswered: false, "no answer")).As(A, life: 2);
-        c.Decides().ThenNothing("not admitted yet");
-        c.And(new FenceEnded(E(5), A, switching, AllAnswered: true, "answered")).Decides().ThenNothing("not admitted yet");
+        c.Decides().ThenNothing("gets no VMs yet");
+        c.And(new FenceEnded(E(5), A, switching, AllAnswered: true, "answered")).Decides().ThenNothing("gets no VMs yet");
         c.Later(5.1).Sees(B, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
     }
 }

@@ -100,7 +100,7 @@ public sealed class MemberRuleTests
             back.As(member).Settle();
             back.Decides().ThenSays("applejack has rejoined but gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
         }
-        back.And(Admits(A, 2)).Decides().ThenSaysNo("not admitted yet");
+        back.And(Admits(A, 2)).Decides().ThenSaysNo("gets no VMs yet").ThenSaysNo("not admitted yet");
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class VmRuleTests
     [Fact]
     public void A_closed_host_starts_nothing()
     {
-        Assigned().And(Asks(B, A, person: "operator")).Decides().ThenNothing("mail is not started yet: rainbowdash is closed");
+        Assigned().And(Asks(B, A, person: "operator")).Decides().ThenNothing("mail is not started yet: rainbowdash has a fence pending");
         var c = Assigned().AndMine(new VmStarting(Mail, E(5), I(1), RunOf(B))).And(Asks(B, A));
         Assert.Equal(VmMode.Watch, c.Orders().Vms[Mail].Mode);
     }
@@ -191,7 +191,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void Without_a_configuration_nothing_is_decided() => Given().Decides().ThenNothing("no configuration is applied yet", alarm: true);
+    public void Without_a_configuration_nothing_is_decided() => Given().Decides().ThenNothing("no configuration has been applied yet", alarm: true);
 
     [Fact]
     public void Without_quorum_nothing_is_decided() => TheSite().Sees(v => v with { Quorate = false }).Decides().ThenNothing("not quorate: no fencing", alarm: true);

@@ -89,7 +89,7 @@ public sealed class VmTakeTests
             TheSite().AndMine(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, there).Decides().ThenRecordsNo<VmStrayStopped>();
         foreach (var gone in new[] { VmCondition.Absent, VmCondition.Ended, VmCondition.GuestShutdown, VmCondition.StartFailed })
             TheSite().AndMine(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, gone).Decides().ThenRecords<VmStrayStopped>();
-        TheSite().AndMine(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecordsNo<VmStrayFound>().ThenSays("it is stopped", alarm: true);
+        TheSite().AndMine(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecordsNo<VmStrayFound>().ThenSays("stopping it", alarm: true);
         // An order of an earlier agent, and one that was only read, are no order of this process.
         TheSite().And(new VmStrayFound(Mail, B, I(1), RunOf(B, 0), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Run == RunOf(B));
         TheSite().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmStrayFound>();
