@@ -95,7 +95,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         await bench.TogetherAsync(B, W);
         Assert.DoesNotContain(bench.Log.Lines, l => l.Contains("removed from the management cluster", StringComparison.Ordinal));
         bench.Journal = s => s.With(A, h => h with { Over = h.Joined });
-        const string Said = "applejack is removed from the management cluster: its boot i1 is over";
+        const string Said = "applejack is removed from the management cluster: the journal shows that its boot i1 has ended";
         await bench.UntilAsync("it to be taken out", () => bench.Log.Lines.Any(l => l.Contains(Said, StringComparison.Ordinal)), 5);
     }
 

@@ -72,7 +72,7 @@ public sealed class NotificationSenderTests : IDisposable
         Assert.EndsWith("}alarm\n", await File.ReadAllTextAsync(told), StringComparison.Ordinal);
         var fails = Shell("echo no credit >&2; exit 3", "");
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _sender.SendAsync("pager", fails, Alarm, default));
-        Assert.Equal("/bin/sh ended with 3: no credit", refusal.Message);
+        Assert.Equal("/bin/sh exited with code 3: no credit", refusal.Message);
     }
 
     [Fact]
