@@ -123,7 +123,7 @@ public sealed class FenceExecutorTests
         walk.Sees(Verdict.Looking, walk.Now, hearsUs: walk.Now);
         var report = Assert.Single(walk.Said);
         Assert.Equal(FencerOutcome.LevelFailed, report.Outcome);
-        Assert.Contains("lies", report.Detail, StringComparison.Ordinal);
+        Assert.Contains("the device or the slot is wrong", report.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -259,6 +259,8 @@ public sealed class FenceExecutorTests
     {
         var walk = Ordered().Hear(new SetDone(true, true, "outside the time window"));
         Assert.Equal((FencerOutcome.StoodDown, true), (walk.Said[0].Outcome, walk.Said[0].AllAnswered));
+        // Frozen: the status recognises a refusal in the journal by this prefix, also in entries of older versions.
+        Assert.StartsWith("the device refused", walk.Said[0].Detail, StringComparison.Ordinal);
     }
 
     [Theory]
