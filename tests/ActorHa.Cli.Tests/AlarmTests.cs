@@ -22,7 +22,7 @@ public sealed partial class AlarmTests
               <mount> of <member> (<what is kept there>) has <n> of <m> MiB left: <what
                 makes room>
 
-            Means. On a file system that the member needs less than a tenth is free (never
+            Meaning. A file system that the member needs has less than 10 % free, or is
             """.ReplaceLineEndings("\n"), text, StringComparison.Ordinal);
         Assert.Contains("\n    df -h; df -i\n    du -xm --max-depth=3 MOUNT | sort -n | tail\n", text, StringComparison.Ordinal);
     }

@@ -127,7 +127,7 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
             await Lab.StartAsync("rainbowdash", "agent");
             await RunAsync("rainbowdash");
             await TogetherAsync(Soon, All);
-            const string Ended = "rainbowdash.crt is a certificate that ended";
+            const string Ended = "rainbowdash.crt is a certificate that expired";
             await UntilAsync("the certificate to end", async () => (await WhyOutAsync()).Contains(Ended, StringComparison.Ordinal));
             Say(await WhyOutAsync());
             await TogetherAsync(Soon, "applejack", "witness");

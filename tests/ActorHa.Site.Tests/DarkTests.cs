@@ -55,7 +55,7 @@ public sealed class DarkTests(ShippedSite site, ITestOutputHelper output) : Site
             await UntilAsync("the alarm", async () =>
                 (alarm = (await Running.StatusAsync("witness"))?.Alarms.FirstOrDefault(a => a.Because.Contains("applejack is not protected", StringComparison.Ordinal))) is not null);
             Say($"alarm {alarm!.Name}: {alarm.Because}");
-            Assert.Contains("could come back from sleep with its VMs running", alarm.Because, StringComparison.Ordinal);
+            Assert.Contains("could resume from sleep with its VMs running", alarm.Because, StringComparison.Ordinal);
             Assert.Contains("hibernate", alarm.Because, StringComparison.Ordinal);
 
             // Whether its VMs had been placed elsewhere before it was admitted again is a matter of moments.
