@@ -1,6 +1,6 @@
 namespace ActorHa;
 
-/// <summary>Replaces a file so that a reader sees its old or its new content, never a part. Compiled into each project that writes.</summary>
+/// <summary>Replaces a file so that a reader sees its old or its new content, never a part. Linked into several projects.</summary>
 internal static class AtomicFile
 {
     /// <summary>Readable and writable by the owner alone.</summary>
