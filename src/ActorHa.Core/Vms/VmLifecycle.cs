@@ -75,7 +75,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 See(a.Started
                     ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
                     : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now)
-                        { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
+                    { Blocked = _blocked, MayHaveMoved = a.MayHaveMoved }, todo);
                 _busy = 0;
                 break;
             case VmStopped s:

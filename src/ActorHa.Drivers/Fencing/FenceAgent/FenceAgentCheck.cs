@@ -38,9 +38,11 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
         return reading.Power == Power.On
             ? new(true,
                 $"{reading.Detail}; plug {plug.Id} is on, which does not show that it powers this host: prove it with a drill{trust}",
-                roundTrip) { Shown = Power.On }
+                roundTrip)
+            { Shown = Power.On }
             : new(false, $"{reading.Detail}; a plug that reports power off cannot be matched to this host{trust}",
-                roundTrip) { Shown = Power.Off };
+                roundTrip)
+            { Shown = Power.Off };
     }
 
     /// <summary>Why the plug is not in the agent's list, or the device does not answer; null when all is well.</summary>
