@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 using ActorHa.Testing;
 using static System.Threading.CancellationToken;
@@ -26,6 +27,20 @@ public sealed class MigrationTests
         Bench.Kill(pid);
         Assert.False((await EndAsync(bench, driver)).MayHaveMoved);
         Assert.False((await driver.StopAsync(bench.Vm, TimeSpan.Zero, None)).MayHaveMoved);
+    }
+
+    [Theory]
+    [InlineData("", "paused", true)]
+    [InlineData("RESUME", "paused", false)]
+    [InlineData("RESUME STOP", "paused", true)]
+    [InlineData("STOP", "running", true)]
+    public void Events_count_more_than_a_status_that_is_handled_after_them(string events, string status, bool mayHaveMoved)
+    {
+        var signs = new MigrationSigns();
+        var asked = signs.Resumes;
+        foreach (var name in events.Split(' ')) signs.HearEvent(name, default);
+        signs.HearStatus(status, asked);
+        Assert.Equal(mayHaveMoved, signs.MayHaveMoved);
     }
 
     [NeedsFact(Qemu)]

@@ -14,6 +14,10 @@ internal sealed class MigrationSigns
     private bool _isStopped;
     private bool _isMigrating;
     private bool _hasShutDown;
+    private volatile int _resumes;
+
+    /// <summary>How many RESUME events have been heard.</summary>
+    internal int Resumes => _resumes;
 
     /// <summary>True unless the line rules a migration out.</summary>
     internal bool MayHaveMoved
@@ -42,12 +46,14 @@ internal sealed class MigrationSigns
     }
 
     /// <summary>Takes in the answer to <c>query-status</c>, which stands in for the events from before the line was opened.</summary>
-    internal void HearStatus(string? status)
+    /// <param name="status">The answer.</param>
+    /// <param name="resumes"><see cref="Resumes"/> when the question was sent.</param>
+    internal void HearStatus(string? status, int resumes)
     {
         lock (_gate)
         {
-            // Only ever towards "stopped": the answer may be handled after a STOP event that followed it.
-            if (status is not ("running" or "prelaunch" or "suspended")) _isStopped = true;
+            // The answer may be handled after events that followed it. So it never undoes a STOP, and after a RESUME the events decide.
+            if (resumes == _resumes && status is not ("running" or "prelaunch" or "suspended")) _isStopped = true;
             _isKnown = true;
         }
     }
@@ -64,6 +70,7 @@ internal sealed class MigrationSigns
                     break;
                 case "RESUME":
                     (_isStopped, _hasShutDown) = (false, false);
+                    _resumes++;
                     break;
                 case "MIGRATION":
                     _isMigrating = Text(data, "status") is not ("failed" or "cancelled");

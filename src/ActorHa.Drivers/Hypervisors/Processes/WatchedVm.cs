@@ -173,9 +173,9 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>What became of the guest. QEMU stops it for many reasons, of which some are told by nothing but the stop.</summary>
     private async Task AskStateAsync(Qmp qmp)
     {
-        var before = _resumed;
+        var (before, resumes) = (_resumed, _signs.Resumes);
         if (await qmp.AskAsync("query-status", _over.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
-        _signs.HearStatus(status.GetString());
+        _signs.HearStatus(status.GetString(), resumes);
         switch (status.GetString())
         {
             case "guest-panicked":
