@@ -66,7 +66,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
         async Task<int> TellingAsync()
         {
             var all = await Task.WhenAll(new[] { "applejack", "rainbowdash", "witness" }.Select(Running.StatusAsync));
-            return all.Count(s => s!.Alarms.Any(a => a.Because.StartsWith("stuck runs on applejack, and", StringComparison.Ordinal)));
+            return all.Count(s => s!.Alarms.Any(a => a.Name == "guest-stands-still"));
         }
         await UntilAsync("it to run", RunsAsync);
 
