@@ -101,8 +101,10 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
     public async Task After_an_external_snapshot_a_power_loss_is_recovered_on_the_overlay_with_its_record()
     {
         var image = await AttachAsync("lists");
-        await VirshAsync("applejack", "snapshot-create-as lists night --disk-only --atomic");
         var overlay = Path.ChangeExtension(image, "night");
+        // The lab's shared folder outlasts a run.
+        File.Delete(overlay);
+        await VirshAsync("applejack", "snapshot-create-as lists night --disk-only --atomic");
         await RecordedAsync("VmDisksChanged", overlay);
         await RecordedAsync("VmSnapshotsRecorded", "lists");
         // The file that was applied before knows nothing of it.
