@@ -5,8 +5,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// What Proxmox is at on this host. Its tasks are processes that say so: <c>task UPID:NODE:…:qmstart:101:root@pam:</c>; before it has made
-/// its task, and after a VM's end, so does <c>qm</c> itself.
+/// A Proxmox task on this host, recognised by its process title: <c>task UPID:NODE:…:qmstart:101:root@pam:</c>.
+/// <c>qm</c> itself counts too, before it has created its task and while it cleans up after a VM.
 /// </summary>
 /// <param name="Pid">The process.</param>
 /// <param name="Words">What it says.</param>
