@@ -48,7 +48,7 @@ public sealed class CommandLine
         root.Subcommands.Add(Protection());
         root.Subcommands.Add(History());
         root.Subcommands.Add(Config());
-        root.Subcommands.Add(Vm());
+        root.Subcommands.Add(VmCommands.Make(Act));
         root.Subcommands.Add(Maintenance());
         root.Subcommands.Add(Standby());
         root.Subcommands.Add(Power());
@@ -205,31 +205,6 @@ public sealed class CommandLine
         return new("config", "Manage the cluster configuration") { checkCommand, diffCommand, applyCommand, showCommand };
     }
 
-    private Command Vm()
-    {
-        var group = new Command("vm", "Start, stop and move VMs");
-        foreach (var (word, action, description) in new[]
-        {
-            ("start", VmAction.Start, "Start a VM on a host with enough free memory"),
-            ("stop", VmAction.Stop, "Stop a VM and keep it stopped"),
-            ("move", VmAction.Move, "Move a VM to another host (stop, then start)"),
-        })
-        {
-            var vm = new Argument<string>("VM") { Description = "VM name" };
-            var host = new Argument<string?>("HOST")
-            {
-                Description = "Target host; chosen automatically if omitted",
-                Arity = ArgumentArity.ZeroOrOne,
-            };
-            var command = new Command(word, description) { vm };
-            if (action == VmAction.Move) command.Arguments.Add(host);
-            Act(command, (call, parsed) => call.SendAsync(ApiContract.Vm,
-                new VmCommand(parsed.GetRequiredValue(vm), action, action == VmAction.Move ? parsed.GetValue(host) : null, terminal.Operator)));
-            group.Subcommands.Add(command);
-        }
-        return group;
-    }
-
     private Command Maintenance()
     {
         var length =
@@ -248,13 +223,17 @@ public sealed class CommandLine
         var group = new Command("standby", "Empty a host for planned work");
         foreach (var (word, on, description) in new[]
         {
-            ("on", true, "Move its VMs away one by one; it then gets a VM only if no other host can run it"),
+            ("on", true, "Move its VMs away one by one, live if possible; it then gets a VM only if no other host can run it"),
             ("off", false, "Let it run VMs again; they do not move back automatically"),
         })
         {
             var host = new Argument<string>("HOST") { Description = "Host name" };
             var command = new Command(word, description) { host };
-            Act(command, (call, parsed) => call.SendAsync(ApiContract.Standby, new StandbyCommand(parsed.GetRequiredValue(host), on, terminal.Operator)));
+            var force = VmCommands.Force();
+            if (on) command.Options.Add(force);
+            Act(command, (call, parsed) => call.SendAsync(
+                ApiContract.Standby,
+                new StandbyCommand(parsed.GetRequiredValue(host), on, terminal.Operator) { Force = on && parsed.GetValue(force) }));
             group.Subcommands.Add(command);
         }
         return group;
@@ -291,7 +270,9 @@ public sealed class CommandLine
         var host = new Argument<string>("HOST") { Description = "Host name" };
         var release = new Command("release", "Reset a host's fence count and end its quarantine") { host };
         Act(release, (call, parsed) => call.SendAsync(ApiContract.HostRelease, new HostReleaseCommand(parsed.GetRequiredValue(host), terminal.Operator)));
-        return new("host", "Manage hosts") { release };
+        var evacuate = new Command("evacuate", "Run by systemd at shutdown: with shutdown = migrate, wait until this host's VMs have left");
+        Act(evacuate, (call, _) => EvacuateCommands.RunAsync(call));
+        return new("host", "Manage hosts") { release, evacuate };
     }
 
     private Command Fence()

@@ -98,10 +98,10 @@ public static class ClusterConfigReader
         var timers = TimerKeys.Read(cluster.Child("timers"));
         var choices = cluster.Child("policies");
         var policies = ReadPolicies(choices);
-        if (policies is { FreezeAtMost: not null, Shutdown: ShutdownPolicy.Release })
+        if (policies is { FreezeAtMost: not null, Shutdown: not ShutdownPolicy.Freeze })
             doubts.Warn(choices.OriginOf("freeze-at-most"), choices.PathOf("freeze-at-most"),
-                "a limit, and shutdown = release", "shutdown = freeze",
-                "with release, VMs move at once and never wait");
+                $"a limit, and shutdown = {ConfigDiff.Word(policies.Shutdown)}", "shutdown = freeze",
+                $"with {ConfigDiff.Word(policies.Shutdown)}, VMs move at once and never wait");
         var devices = DeviceReader.Read(cluster, doubts);
         var hosts = ReadHosts(cluster, devices, timers);
         var witnesses = ReadWitnesses(cluster, hosts);
@@ -137,7 +137,9 @@ public static class ClusterConfigReader
         FenceWhenAgentLost = section.Boolean("fence-when-agent-lost"),
         StartsAtOnce = section.Integer("starts-at-once", 1, 100),
         PowerOnAfterFence = section.OneOf("power-on-after-fence", ("stay-off", PowerOnPolicy.StayOff), ("on", PowerOnPolicy.On)),
-        Shutdown = section.OneOf("shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze)),
+        Shutdown = section.OneOf(
+            "shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze), ("migrate", ShutdownPolicy.Migrate)),
+        MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),
         FreezeAtMost = section.Value("freeze-at-most") is null
             ? null
             : section.Duration("freeze-at-most", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),

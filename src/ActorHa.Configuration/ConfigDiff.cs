@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using ActorHa.Core;
 using ActorHa.Hocon;
 
@@ -66,6 +67,9 @@ public static class ConfigDiff
         if (before != after) lines.Add($"{path}: {(before.Length > 0 ? before : "(empty)")} → {(after.Length > 0 ? after : "(empty)")}");
     }
 
+    /// <summary>A choice as the file has it: <c>stay-off</c>.</summary>
+    internal static string Word(Enum choice) => JsonNamingPolicy.KebabCaseLower.ConvertName($"{choice}");
+
     private static string YesNo(bool value) => value ? "yes" : "no";
 
     private static string Number(int value) => value.ToString(CultureInfo.InvariantCulture);
@@ -74,7 +78,7 @@ public static class ConfigDiff
     [
         ("max-fences", Number(p.MaxFences)), ("fence-when-agent-lost", YesNo(p.FenceWhenAgentLost)), ("require-two-proofs", YesNo(p.RequireTwoProofs)),
         ("starts-at-once", Number(p.StartsAtOnce)), ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : "on"),
-        ("shutdown", p.Shutdown == ShutdownPolicy.Release ? "release" : "freeze"),
+        ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"),
     ];
 
@@ -94,6 +98,7 @@ public static class ConfigDiff
         ("failover", YesNo(v.Failover)), ("preemptible", YesNo(v.Preemptible)),
         ("hosts", v.Hosts.IsEmpty ? "all" : string.Join(", ", v.Hosts)), ("max-restarts", Number(v.MaxRestarts)),
         ("steady-after", Units.Print(v.SteadyAfter)), ("stop-grace", Units.Print(v.StopGrace)),
+        ("on-guest-shutdown", Word(v.OnGuestShutdown)), ("on-hypervisor-stop", Word(v.OnHypervisorStop)),
         ("driver", v.Driver),
     ];
 }

@@ -44,6 +44,9 @@ public sealed record MemberSettings(
     /// <summary>The Proxmox VE driver.</summary>
     public ProxmoxSettings Proxmox { get; init; } = new("/etc/pve", "qm", "pvecm");
 
+    /// <summary>The address at which it receives live migrations; null = that of its heartbeats.</summary>
+    public IPAddress? MigrationAddress { get; init; }
+
     /// <summary>The file's <c>akka { }</c> block for the actor system that the members form, written out anew; empty = none.</summary>
     public string Akka { get; init; } = "";
 

@@ -89,8 +89,15 @@ public static class MemberSettingsReader
             Copy = CopyReader.Read(member.Child("copy"), passwords),
             Libvirt = new(ReadLibvirt(member.Child("libvirt"))),
             Proxmox = ReadProxmox(member.Child("proxmox"), secrets),
+            MigrationAddress = member.Value("migration-address") is null
+                ? null
+                : member.Parsed("migration-address", "an IP address of this host, without a port", AsAddress),
         };
     }
+
+    /// <summary>The framework also reads "10" and "[::1]:80" as addresses.</summary>
+    private static IPAddress? AsAddress(string text) =>
+        IPAddress.TryParse(text, out var address) && (text == $"{address}" || (text.Contains(':') && !text.Contains('['))) ? address : null;
 
     private static string ReadSocket(Section member, SecretReader paths)
     {

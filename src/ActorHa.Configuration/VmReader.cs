@@ -31,6 +31,10 @@ internal static class VmReader
         {
             MemoryIsTold = driver == "proxmox" && section.Value("memory") is null,
             Preemptible = section.Boolean("preemptible"),
+            OnGuestShutdown =
+                section.OneOf("on-guest-shutdown", ("restart", GuestShutdownPolicy.Restart), ("stay-off", GuestShutdownPolicy.StayOff)),
+            OnHypervisorStop =
+                section.OneOf("on-hypervisor-stop", ("stay-off", HypervisorStopPolicy.StayOff), ("restart", HypervisorStopPolicy.Restart)),
         };
         CheckHome(section, vm);
         CheckRoom(section, vm, hosts);

@@ -44,6 +44,9 @@ public enum AlarmKind
     /// <summary>A VM has a disk that only its host has: it cannot fail over.</summary>
     LocalDisk,
 
+    /// <summary>A task of the hypervisor has been working on a VM for unusually long.</summary>
+    LongOperation,
+
     /// <summary>Hands off.</summary>
     Maintenance,
 

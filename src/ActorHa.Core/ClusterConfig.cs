@@ -110,6 +110,37 @@ public sealed record VmConfig(
 
     /// <summary>It may be stopped to make room for a VM of higher priority that finds none.</summary>
     public bool Preemptible { get; init; }
+
+    /// <summary>What follows when its guest powers itself off.</summary>
+    [Since("0.3.0")]
+    public GuestShutdownPolicy OnGuestShutdown { get; init; }
+
+    /// <summary>What follows when somebody stops it through its hypervisor.</summary>
+    [Since("0.3.0")]
+    public HypervisorStopPolicy OnHypervisorStop { get; init; }
+
+    /// <summary>Whether its list of hosts allows this one.</summary>
+    public bool MayRunOn(MemberName host) => Hosts.IsEmpty || Hosts.Contains(host);
+}
+
+/// <summary>What follows when a guest powers itself off.</summary>
+public enum GuestShutdownPolicy
+{
+    /// <summary>It is started again on the same host.</summary>
+    Restart,
+
+    /// <summary>It stays stopped until somebody starts it.</summary>
+    StayOff,
+}
+
+/// <summary>What follows when somebody stops a VM through its hypervisor.</summary>
+public enum HypervisorStopPolicy
+{
+    /// <summary>It stays stopped until somebody starts it.</summary>
+    StayOff,
+
+    /// <summary>It is started again on the same host.</summary>
+    Restart,
 }
 
 /// <summary>All durations that decisions use. <c>hocon/reference.conf</c> explains what each trades.</summary>
@@ -201,6 +232,10 @@ public sealed record Policies
     /// <summary>How long VMs wait for a host shut down under <see cref="ShutdownPolicy.Freeze"/>; null = as long as it takes.</summary>
     [Since("0.2.0")]
     public TimeSpan? FreezeAtMost { get; init; }
+
+    /// <summary>A live migration is given up after this. A host that is being shut down migrates all its VMs within it.</summary>
+    [Since("0.3.0")]
+    public TimeSpan MigrationTimeout { get; init; } = TimeSpan.FromMinutes(15);
 }
 
 /// <summary>What becomes of a fenced host.</summary>
@@ -221,4 +256,8 @@ public enum ShutdownPolicy
 
     /// <summary>They are stopped and wait for the host.</summary>
     Freeze,
+
+    /// <summary>They are migrated live. Those that cannot be, or not in time, are released.</summary>
+    [Since("0.3.0")]
+    Migrate,
 }

@@ -91,6 +91,12 @@ public sealed record ClusterState
     /// <summary>True when <paramref name="host"/> owns the VM in its newest life.</summary>
     public bool Owns(MemberName host, VmName vm) => Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
 
+    /// <summary>
+    /// The VM's open operation; null = none. One on a single host ends with that host's ownership. A migration ends only with a search.
+    /// </summary>
+    public VmOperation? OperationOf(VmName vm) =>
+        Vm(vm).Operation is { } operation && (operation.IsMigration || Owns(operation.Host, vm)) ? operation : null;
+
     /// <summary>Time for the guest's own shutdown: as configured, or as it was until the VM was taken out.</summary>
     public TimeSpan StopGraceOf(VmName vm) =>
         Config.Vms.GetValueOrDefault(vm)?.StopGrace ?? Vm(vm).StopGrace ?? VmConfig.UsualStopGrace;

@@ -6,10 +6,21 @@ namespace ActorHa.Core;
 public abstract record Command(string Operator);
 
 /// <summary>Starts a VM, or stops it for good.</summary>
-public sealed record WantVm(VmName Vm, bool Running, string Operator) : Command(Operator);
+public sealed record WantVm(VmName Vm, bool Running, string Operator) : Command(Operator)
+{
+    /// <summary>A stop does not wait for the open operation, such as a backup.</summary>
+    public bool Force { get; init; }
+}
 
-/// <summary>Moves a VM by stop and start; without a target to the best other host.</summary>
-public sealed record MoveVm(VmName Vm, MemberName? Target, string Operator) : Command(Operator);
+/// <summary>Moves a VM; without a target to the best other host.</summary>
+public sealed record MoveVm(VmName Vm, MemberName? Target, string Operator) : Command(Operator)
+{
+    /// <summary>Live or offline.</summary>
+    public MoveMode Mode { get; init; }
+
+    /// <summary>It does not wait for the open operation, such as a backup.</summary>
+    public bool Force { get; init; }
+}
 
 /// <summary>Hands off, or on again.</summary>
 public sealed record SetMaintenance(bool On, TimeSpan? For, string Operator) : Command(Operator);
@@ -54,6 +65,9 @@ public static class CommandDecider
     /// <summary>Rule of an order that has nothing left to do: who gives it twice, as scripts do, has what was wanted.</summary>
     internal const string Already = "already";
 
+    /// <summary>Rule of a refusal whose cause usually passes within seconds.</summary>
+    internal const string Later = "later";
+
     /// <summary>Decides. A decision without events is a refusal, its sentence the reason.</summary>
     public static Decision Decide(ClusterState s, View v, Command command)
     {
@@ -81,6 +95,8 @@ public static class CommandDecider
         _ when !v.Quorate => NotHere("not quorate: nothing can be recorded"),
         WantVm c => Want(s, c),
         MoveVm c => Move(s, c),
+        CancelMove c => MoveRules.Cancel(s, c),
+        RequestStart c => StartGrants.Decide(s, v, c),
         SetMaintenance c => Maintain(s, c),
         SetStandby c => StandbyRules.Order(s, c),
         PowerHost { On: true } c => PowerOn(s, v, c),
@@ -148,6 +164,12 @@ public static class CommandDecider
                 $"{c.Operator} starts {c.Vm} on the disks of its definition, although {state.Unsettled}",
                 new VmWanted(c.Vm, true, c.Operator), new VmDisksUnsettled(c.Vm, null));
         var isDone = state.Wanted == c.Running && (!c.Running || s.IsOwned(c.Vm) && state.GaveUpOn.IsEmpty && state.Failures == 0);
+        Event[] forced = c is { Force: true, Running: false } ? [.. OperationRules.Override(s, [c.Vm], c.Operator)] : [];
+        if (forced.Length > 0)
+            return Decision.Record(
+                "vm stop",
+                $"{c.Operator} wants {c.Vm} stopped without waiting for {s.OperationOf(c.Vm)}",
+                [new VmWanted(c.Vm, false, c.Operator), .. forced]);
         if (isDone && !state.StartedByHand) return Done($"{c.Vm} is {(c.Running ? "set to run" : "stopped by an operator")} already");
         return Decision.Record(c.Running ? "vm start" : "vm stop", $"{c.Operator} wants {c.Vm} {(c.Running ? "running" : "stopped")}", new VmWanted(c.Vm, c.Running, c.Operator));
     }
@@ -163,6 +185,9 @@ public static class CommandDecider
         if (!vm.Failover) return No($"{c.Vm} is not marked for failover: it stays with its host");
         if (s.Vm(c.Vm).Pin is { } pin) return No($"{c.Vm} cannot leave {pin.Host}: {pin.Reason}");
         if (!s.Vm(c.Vm).Wanted && s.Vm(c.Vm).StartedByHand) return No($"{c.Vm} was started outside ActorHa: first actorha vm start {c.Vm}");
+        if (s.OperationOf(c.Vm) is { IsMigration: true } migration) return No($"{c.Vm} is in {migration}: wait, or cancel it");
+        var whyOffline = c.Mode == MoveMode.Offline ? null : WhyOffline(s, c);
+        if (whyOffline is not null && c.Mode == MoveMode.Live) return No($"{c.Vm} cannot be moved live: {whyOffline}");
         if (c.Target is { } t)
         {
             if (s.Config.Witnesses.Contains(t)) return No($"{t} is a witness: it runs no VMs");
@@ -174,9 +199,20 @@ public static class CommandDecider
             if (!Fits(t)) return No($"{c.Vm} needs {vm.MemoryMb} MiB, {t} has {Math.Max(0, s.Config.Hosts[t].MemoryMb - Placer.MemoryUsed(s, t))}");
         }
         var target = c.Target ?? allowed.Cast<MemberName?>().FirstOrDefault(h => h != owner.Host && Fits(h!.Value));
-        return target is { } to
-            ? Decision.Record("vm move", $"{c.Operator} moves {c.Vm} from {owner.Host} to {to}", new VmMoveOrdered(c.Vm, to, c.Operator))
-            : No($"no other host can take {c.Vm} now");
+        if (target is not { } to) return No($"no other host can take {c.Vm} now");
+        var forced = c.Force ? OperationRules.Override(s, [c.Vm], c.Operator) : [];
+        var waits = !c.Force && s.OperationOf(c.Vm) is { IsOverridden: false } open ? $", after {open} (--force does not wait)" : "";
+        return Decision.Record(
+            "vm move",
+            $"{c.Operator} moves {c.Vm} from {owner.Host} to {to}{waits}{(whyOffline is null ? "" : $", offline: {whyOffline}")}",
+            [.. MoveRules.Order(s, c.Vm, to, whyOffline is null ? c.Mode : MoveMode.Offline, c.Operator), .. forced]);
+    }
+
+    /// <summary>What the journal already knows against a live move. The source's hypervisor is asked later.</summary>
+    private static string? WhyOffline(ClusterState s, MoveVm c)
+    {
+        if (s.OperationOf(c.Vm) is { } open) return c.Force ? $"it is busy with {open}" : null;
+        return s.Vm(c.Vm).Active ? MoveRules.WhyNeverLive(s) : "it is not running";
     }
 
     private static Decision Maintain(ClusterState s, SetMaintenance c)

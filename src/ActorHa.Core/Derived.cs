@@ -19,6 +19,7 @@ internal sealed class Derived(ClusterState state)
     private MemberName[]? _witnesses;
     private VmName[]? _leaving;
     private VmName[]? _searched;
+    private VmName[]? _operated;
     private DiskUsers? _disks;
     private Refusal[]? _failureWarnings;
     private OthersOf? _others;
@@ -59,6 +60,9 @@ internal sealed class Derived(ClusterState state)
 
     /// <summary>VMs for which a search is open.</summary>
     public VmName[] Searched => _searched ??= [.. state.Vms.Where(vm => vm.Value.Search is not null).Select(vm => vm.Key)];
+
+    /// <summary>VMs with an open operation.</summary>
+    public VmName[] Operated => _operated ??= [.. state.Vms.Keys.Where(vm => state.OperationOf(vm) is not null)];
 
     /// <summary>Which VMs may be writing to which disk.</summary>
     public DiskUsers Disks(View v) =>

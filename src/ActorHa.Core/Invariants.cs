@@ -35,6 +35,12 @@ public static class Invariants
         // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
         VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is assigned while it is searched for",
         VmStarting t when s.Vm(t.Vm).Search is not null => $"I2: {t.Vm} is started while it is searched for",
+        // I2: during an operation only its own starts happen, and only on the hosts that it involves.
+        VmAssigned a when s.OperationOf(a.Vm) is { } open => $"I2: {a.Vm} is assigned during {open}",
+        VmStarting t when s.OperationOf(t.Vm) is { } open => $"I2: {t.Vm} is started during {open}",
+        VmStartGranted g when s.OperationOf(g.Vm)?.Involves(s, g.Host) != true => $"I2: {g.Host} may start {g.Vm} without an operation",
+        VmHandedOver h when s.OperationOf(h.Vm) is not { } open || !MigrationRules.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
+            $"I2: {h.Host} takes {h.Vm} over, though its source may still run it",
         VmSearchEnded x when SearchRules.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
         VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",
         HostReported r when r.Running.Any(vm => vm.Adopted && s.IsOwned(vm.Vm) && !s.Owns(r.Host, vm.Vm)) =>

@@ -23,12 +23,12 @@ public sealed record Orders(
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
 
-    /// <summary>Whether time alone may change them: an order to switch on waits for it.</summary>
+    /// <summary>Whether they may change without an entry: an order to switch on waits for its time, and a migration follows the quorum.</summary>
     internal static bool GoByTheClock(ClusterState s, View v)
     {
         foreach (var (_, h) in s.EachHost())
             if (h.PowerOn?.Executor == v.Self) return true;
-        return !v.OnWithoutQuorum.IsEmpty;
+        return !v.OnWithoutQuorum.IsEmpty || MigrationOrders.NeedsFastProbes(s, v.Self);
     }
 
     private static ImmutableSortedDictionary<VmName, VmOrder> VmOrders(ClusterState s, View v)
@@ -36,7 +36,17 @@ public sealed record Orders(
         var orders = ImmutableSortedDictionary.CreateBuilder<VmName, VmOrder>();
         if (!v.IsHost) return orders.ToImmutable();
         foreach (var (vm, state) in s.Vms)
-            orders[vm] = OrderFor(s, v, vm, state) with { Added = state.Added, Search = state.Search?.Index ?? 0 };
+        {
+            var operation = s.OperationOf(vm);
+            var move = s.Owns(v.Self, vm) && state is { MoveTo: not null, Active: true } ? state.Move : null;
+            orders[vm] = OrderFor(s, v, vm, state) with
+            {
+                Added = state.Added,
+                Search = Math.Max(state.Search?.Index ?? 0, Math.Max(operation?.Index ?? 0, move?.Index ?? 0)),
+                IsPolled = move is not null || operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true,
+                Migration = MigrationOrders.For(s, v, vm, state),
+            };
+        }
         return orders.ToImmutable();
     }
 
@@ -57,7 +67,7 @@ public sealed record Orders(
         // A configuration that came after the permission may have given it another VM's disk.
         if (s.Derived.Disks(v).WhyWait(vm) is not null) return watch;
         var clear = config.HasOtherStarters && SearchRules.CanSearch(s) ? v.ClearHosts.Of(vm) : null;
-        return order with { Records = state.Records ?? "", ClearHosts = clear };
+        return order with { Records = state.Records ?? "", ClearHosts = clear, RestoresMemory = state.SavedOn == v.Self };
     }
 
     private static ImmutableSortedDictionary<MemberName, FenceOrder> FenceOrders(ClusterState s, View v)
@@ -117,7 +127,8 @@ public sealed record Orders(
         new(index, Epoch.None, h.Joined, h.SwitchedOff?.Level ?? 0, SwitchOn: true, StandDown: false, Listen: false);
 
     /// <summary>An agent permits itself something by this event; it is an order only when the append is answered (rule 2).</summary>
-    internal static bool IsPermission(Event e) => e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered;
+    internal static bool IsPermission(Event e) =>
+        e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered or VmMigrationAdvanced or VmStartGranted;
 
     private static bool Mine(View v, AgentRun? run, long? index) => run == v.Run && index is { } i && v.OwnEntries.Contains(i);
 }
@@ -136,8 +147,17 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
     /// <summary>See <see cref="VmState.Added"/>: what was seen before that entry says nothing of who has started the VM since.</summary>
     public long Added { get; init; }
 
-    /// <summary>The entry that began the open search for the VM: this host searches anew. 0 = none is open.</summary>
+    /// <summary>The newest entry that began an open search, operation or move of the VM: this host searches anew. 0 = none.</summary>
     public long Search { get; init; }
+
+    /// <summary>Something waits for a task of the hypervisor to end: this host searches again and again.</summary>
+    public bool IsPolled { get; init; }
+
+    /// <summary>This host's part in the VM's live migration; null = none.</summary>
+    public MigrationOrder? Migration { get; init; }
+
+    /// <summary>Memory that was saved on this host is current, and the start continues from it. Otherwise it must not be used.</summary>
+    public bool RestoresMemory { get; init; }
 
     /// <summary>See <see cref="VmState.Records"/>; empty = none.</summary>
     public string Records { get; init; } = "";

@@ -69,6 +69,18 @@ public sealed record View
     /// <summary>What VMs that failed here lack.</summary>
     public VmLacks Lacks { get; init; } = VmLacks.Unlooked;
 
+    /// <summary>Whether this host's driver can migrate VMs live.</summary>
+    public bool CanMigrate { get; init; }
+
+    /// <summary>When this process learned that its host is being shut down; null = it is not.</summary>
+    public Instant? LeavingSince { get; init; }
+
+    /// <summary>When a hook last asked this member for a start; null = never.</summary>
+    public Instant? StartRequestedAt { get; init; }
+
+    /// <summary>During a live migration: for each member, a moment on our clock after which a majority accepted a write of it.</summary>
+    public ImmutableSortedDictionary<MemberName, Instant> WroteAfter { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;
+
     /// <summary>Whether the hypervisor answers.</summary>
     public bool Well { get; init; } = true;
 
@@ -143,7 +155,13 @@ public sealed record View
         var ended = RequestEnded;
         foreach (var (host, h) in before.Hosts)
             if (h.IsClosed && !after.Host(host).IsClosed) ended = ended.SetItem(host, after.Index);
-        return this with { Learned = Learned.Add(after.Index, now), RequestEnded = ended, ClearHosts = ClearHosts.Learn(before, after) };
+        return this with
+        {
+            Learned = Learned.Add(after.Index, now),
+            RequestEnded = ended,
+            ClearHosts = ClearHosts.Learn(before, after),
+            LeavingSince = after.Host(Self).Leaving ? LeavingSince ?? now : null,
+        };
     }
 
     /// <summary>Time since this process learned of the entry (at least; a restart begins anew).</summary>

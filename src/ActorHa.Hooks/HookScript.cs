@@ -15,8 +15,8 @@ public sealed record HookSettings(string Driver, string List, string Permits, st
 }
 
 /// <summary>
-/// The hook itself: a shell script of two parts. The first holds this host's settings, the second is the same on every host. It needs
-/// neither the agent nor a runtime, and answers within milliseconds.
+/// The hook itself: a shell script of two parts. The first holds this host's settings, the second is the same on every host. It asks the
+/// agent only about a managed VM that somebody else starts. Otherwise it needs no runtime, and answers within milliseconds.
 /// </summary>
 public static class HookScript
 {
@@ -32,7 +32,7 @@ public static class HookScript
         var text = new StringBuilder();
         text.Append($"""
             #!/bin/sh
-            {Ours}: asked before a VM's process exists. A VM that ActorHa manages starts by ActorHa's own order alone.
+            {Ours}: asked before a VM's process exists. A VM that ActorHa manages starts only if its journal has granted that.
             # "actorha hook on" writes it and "actorha hook off" takes it away: what is changed here by hand is lost.
 
             """);
@@ -45,7 +45,6 @@ public static class HookScript
         Set("libvirt_run", $"{root}/run/libvirt");
         Set("libvirt_lib", $"{root}/var/lib/libvirt");
         Set("uptime", $"{root}/proc/uptime");
-        Set("pause", "10");
         // Seconds. After a boot a network port with spanning tree may let nothing pass for 50 of them, and no agent knows anything new.
         Set("patience", "90");
         // By a program of the system: a libvirtd that AppArmor confines may execute those, and no runtime that lies elsewhere.

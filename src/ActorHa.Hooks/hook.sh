@@ -15,46 +15,41 @@ refuse() {
     exit 1
 }
 
-# In the background: the hypervisor waits for our answer, and holds the VM's lock meanwhile.
-pass_on() {
-    (
-        trap '' HUP
-        # Once at a time for each VM, however often somebody presses the button.
-        command -v flock && { flock -n 9 || exit; }
-        export ACTORHA_SOCKET="$socket" USER="$driver" SUDO_USER=
-        # An agent that is just being restarted answers soon.
-        for try in 1 2 3 4 5 6; do
-            actorha --timeout 10s vm start "$vm"
-            [ $? -eq 3 ] || exit
-            sleep "$pause"
-        done
-    ) 9< "$entry" < /dev/null > /dev/null 2>&1 &
+# The titles of the tasks above this hook, the nearest first. Proxmox VE names a task's kind and user there.
+tasks() {
+    pid=$PPID
+    for up in 1 2 3 4 5 6 7 8; do
+        [ "${pid:-1}" -gt 1 ] || return 0
+        tr '\0' '\n' < "/proc/$pid/cmdline" | grep '^task UPID:'
+        pid=$(sed -n 's/^PPid:[^0-9]*//p' "/proc/$pid/status")
+    done
 }
 
-# qm kills its task's process group when the task ends. The job has left that group before we answer.
-pass_on_detached() {
-    if [ "$driver" = proxmox ] && command -v setsid > /dev/null; then
-        setsid sh "$0" "$1" actorha-pass-on < /dev/null > /dev/null 2>&1
-    else
-        pass_on
-    fi
-}
-
-# Whether the hypervisor does it of its own accord, after a boot or for a backup of a VM that stands still. That is nobody's wish to have
-# it running: passed on, it would end an operator's stop.
-is_by_itself() {
+# Whether the hypervisor starts it by itself after a boot. Nobody has asked for that, and it would end an operator's stop.
+is_autostart() {
     if [ "$driver" = libvirt ]; then
         [ -e "$libvirt_etc/qemu/autostart/$1.xml" ] || return 1
         [ -n "$(find "$libvirt_run/qemu/autostarted" -mmin -5 2> /dev/null)" ]
         return
     fi
-    pid=$PPID
-    for up in 1 2 3 4 5 6; do
-        [ "${pid:-1}" -gt 1 ] || return 1
-        case $(tr '\0' ' ' < "/proc/$pid/cmdline") in *:startall:* | *:vzdump:*) return 0 ;; esac
-        pid=$(sed -n 's/^PPid:[^0-9]*//p' "/proc/$pid/status")
-    done
-    return 1
+    tasks | grep -q :startall: && [ "$(systemctl is-active pve-guests 2> /dev/null)" = activating ]
+}
+
+# note NAME: writes its input to a file that the agent reads. In memory, as the permits.
+note() {
+    (umask 077 && mkdir -p "$permits/$driver" && cat > "$permits/$driver/$1.$$" && mv "$permits/$driver/$1.$$" "$permits/$driver/$1")
+}
+
+# Asks the agent, which records the start in the journal before it answers.
+request() {
+    # Until libvirt shows the start, this tells the agent that one may come.
+    [ "$driver" != libvirt ] || echo $$ | note "$1.starting" || refuse "ActorHa cannot write to $permits: $vm is not started"
+    said=$(printf '%s' "$xml" | ACTORHA_SOCKET=$socket actorha --timeout 25s hook request "$vm" "$driver" "$purpose" $$ 2>&1)
+    case $? in
+        0) pass "$@" ;;
+        1) refuse "ActorHa does not let $vm start here: ${said#refused: }" ;;
+        *) refuse "ActorHa manages $vm, and its agent on $here does not answer, so it may be running elsewhere: start actorha-agent" ;;
+    esac
 }
 
 # One file for each VM that ActorHa manages; that it is there is enough, whatever became of its text.
@@ -113,11 +108,12 @@ put_off() {
 }
 
 # What a start carries: the epoch of ActorHa's order.
-epoch= uuid=
+epoch='' uuid='' xml='' purpose=start
 case $driver/$phase in
     libvirt/prepare | libvirt/migrate | libvirt/restore)
+        xml=$(cat)
         # Two words at most come out of it, of letters that mean nothing to a shell.
-        for word in $(sed -n \
+        for word in $(printf '%s\n' "$xml" | sed -n \
             -e 's,^  <uuid>\([0-9a-f-]*\)</uuid>$,uuid=\1,p' \
             -e "s,^.*<entry name='opt/actorha/epoch'>\([0-9]*\)</entry>.*\$,epoch=\1,p"); do
             case $word in
@@ -126,11 +122,14 @@ case $driver/$phase in
             esac
         done
         ;;
-    proxmox/pre-start) epoch=$ACTORHA_EPOCH ;;
-    proxmox/actorha-pass-on)
-        find_entry "$1"
-        [ -n "$entry" ] && read -r vm < "$entry" && pass_on
-        exit
+    proxmox/pre-start)
+        epoch=$ACTORHA_EPOCH
+        [ -z "$PVE_MIGRATED_FROM" ] || purpose=migrate
+        ;;
+    proxmox/pre-stop)
+        # It cannot refuse. The agent learns from it who has stopped the VM, also if it is not running now.
+        [ -n "$list" ] && [ -z "$ACTORHA_VM" ] && [ -f "$list/$driver/$1" ] && tasks 2> /dev/null | note "$1.stop" 2> /dev/null
+        pass "$@"
         ;;
     *) pass "$@" ;;
 esac
@@ -138,6 +137,13 @@ esac
 [ -n "$list" ] || pass "$@"
 find_entry "$1"
 [ -n "$entry" ] || is_early 2> /dev/null || pass "$@"
+
+# libvirt says what a start is for in a call of its own, a moment before "prepare".
+if [ "$driver/$phase" = libvirt/prepare ] && [ -f "$permits/$driver/$1.next" ]; then
+    read -r next since < "$permits/$driver/$1.next"
+    rm -f "$permits/$driver/$1.next"
+    [ $(($(date +%s) - ${since:-0})) -gt 10 ] || purpose=$next
+fi
 
 # Maintenance: until a moment, or until somebody ends it. In memory, as the permits: neither outlives a boot.
 if [ -f "$permits/all" ]; then
@@ -152,19 +158,18 @@ permit=
 [ -n "$epoch" ] && [ "$epoch" = "$permit" ] && pass "$@"
 [ -n "$entry" ] || put_off "$@"
 
-vm= owner= here=
-{ read -r vm; read -r owner; read -r here; } < "$entry"
+vm='' here=''
+{ read -r vm; read -r _; read -r here; } < "$entry"
 case $vm in
     '' | *[!a-z0-9-]*) refuse 'ActorHa runs this VM: actorha vm start VM' ;;
 esac
-if [ "$phase" = migrate ] || [ -n "$PVE_MIGRATED_FROM" ]; then
-    refuse "ActorHa runs $vm, and moves it: actorha vm move $vm $here"
-fi
-if [ -n "$owner" ] && [ "$owner" != "$here" ]; then
-    refuse "ActorHa runs $vm on $owner; to have it here: actorha vm move $vm $here"
-fi
-if is_by_itself "$1" 2> /dev/null; then
+if [ "$phase" != migrate ] && [ "$purpose" != migrate ] && is_autostart "$1" 2> /dev/null; then
     refuse "ActorHa starts $vm by itself, where it belongs; if it was stopped: actorha vm start $vm"
 fi
-pass_on_detached "$1"
-refuse "ActorHa runs $vm: this start was passed on as 'actorha vm start $vm'; 'actorha status' shows what becomes of it"
+case $phase in
+    migrate | restore)
+        echo "$phase $(date +%s)" | note "$1.next" || refuse "ActorHa cannot write to $permits: $vm is not started"
+        pass "$@"
+        ;;
+esac
+request "$@"

@@ -103,6 +103,9 @@ public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
     /// may be taken only from these, or from a host that is proven off. Null = any host: a member of an earlier version cannot search.
     /// </summary>
     public IReadOnlySet<MemberName>? ClearHosts { get; init; }
+
+    /// <summary>Memory that was saved on this host is current, and the guest continues from it. Otherwise it must not be used.</summary>
+    public bool RestoresMemory { get; init; }
 }
 
 /// <summary>Answer to a start.</summary>
@@ -130,6 +133,9 @@ public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kin
 {
     /// <summary>Of an end: it may be that of a migration. All hosts search for the VM before it is started again.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>Of an end: the task of a person or a tool that caused it; null = none did.</summary>
+    public HypervisorTask? EndedBy { get; init; }
 }
 
 /// <summary>Kinds of notices.</summary>

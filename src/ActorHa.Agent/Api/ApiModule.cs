@@ -2,10 +2,12 @@ using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.History;
+using ActorHa.Agent.Hooks;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Watching;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Api;
@@ -28,6 +30,7 @@ public sealed class ApiModule : IAsyncDisposable
             WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
             Stores = () => agent.Parts.Figures.Members,
             IsPaused = monitors.PeerAlarms.IsPaused,
+            CopiedPercent = monitors.PeerAlarms.CopiedPercent,
         };
         _server = new ApiServer(agent.Settings.ApiSocket, who.Cluster, page, model, agent.Commands, agent.Logs, history.Queries)
         {
@@ -35,6 +38,9 @@ public sealed class ApiModule : IAsyncDisposable
         };
         _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
+        var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System);
+        _server.Take<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
+        _server.Take<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }
 
     /// <summary>Listens. If the socket cannot be created because its disk is full or read-only, the agent runs without an API.</summary>

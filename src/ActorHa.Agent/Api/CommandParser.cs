@@ -27,15 +27,20 @@ public sealed class CommandParser
         Add<VmCommand>(ApiContract.Vm, c => c.Action switch
         {
             VmAction.Start => new WantVm(new(c.Vm), true, c.Operator),
-            VmAction.Stop => new WantVm(new(c.Vm), false, c.Operator),
-            _ => new MoveVm(new(c.Vm), c.Target is { } t ? new MemberName(t) : null, c.Operator),
+            VmAction.Stop => new WantVm(new(c.Vm), false, c.Operator) { Force = c.Force },
+            VmAction.CancelMove => new CancelMove(new(c.Vm), c.Operator),
+            _ => new MoveVm(new(c.Vm), c.Target is { } t ? new MemberName(t) : null, c.Operator)
+            {
+                Mode = c.Live switch { true => MoveMode.Live, false => MoveMode.Offline, null => MoveMode.PreferLive },
+                Force = c.Force,
+            },
         });
         Add<MaintenanceCommand>(ApiContract.Maintenance, c => new SetMaintenance(c.On, LengthOf(c), c.Operator));
         Add<PowerCommand>(ApiContract.Power, c => new PowerHost(new(c.Host), c.Action == PowerAction.On, c.Force, c.Operator));
         Add<FenceConfirmCommand>(ApiContract.FenceConfirm, c => new ConfirmFence(new(c.Host), c.TypedName, c.Operator));
         Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator));
         Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
-        Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator));
+        Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force });
         Add<JournalAcceptCommand>(ApiContract.JournalAccept, c => new AcceptJournal(c.TypedName, c.Operator));
     }
 

@@ -32,6 +32,9 @@ public sealed class StatusPage(
     /// <summary>Whether a host says that a VM's guest is paused there.</summary>
     public Func<MemberName, VmName, bool> IsPaused { get; init; } = (_, _) => false;
 
+    /// <summary>What the source of a migration says of its progress.</summary>
+    public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
+
     /// <summary>The page now.</summary>
     public StatusDto Page()
     {
@@ -51,7 +54,7 @@ public sealed class StatusPage(
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
             Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
-            Vms: [.. new VmStatusMapper(s, v, readModel).All.Select(WithPause)],
+            Vms: [.. new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause)],
             Beats: Beats(beats()));
     }
 

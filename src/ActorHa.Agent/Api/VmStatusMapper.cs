@@ -14,6 +14,9 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 {
     private readonly Dictionary<VmName, string> _ifLost = s.Config.Hosts.Keys.SelectMany(h => Foresight.IfLost(s, v, h)).ToDictionary();
 
+    /// <summary>What the source of a migration says of its progress.</summary>
+    public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
+
     /// <summary>All that are configured.</summary>
     public IEnumerable<VmDto> All => s.Config.Vms.Select(vm => Of(vm.Key, vm.Value));
 
@@ -23,7 +26,12 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         var owner = s.IsOwned(name) ? vm.Owner : null;
         var isLost = owner is not null && owner.Host != v.Self && v.Peer(owner.Host).Verdict is Verdict.Silent or Verdict.PoweredOff;
         var isBlocked = vm is { Wanted: true, Active: false } and ({ Search: not null } or { Waiting: not null, Start: not null });
+        var operation = s.OperationOf(name);
         var state = isLost || isBlocked ? VmStateDto.Waiting : Say(s.PhaseOf(name), vm.Failures);
+        // Between the end of the source's process and the adoption of the target's, nothing is wrong.
+        var isArriving = operation is { Migration: { Failure: null } m } && (m.Target == v.Self || v.Peer(m.Target).IsHeard);
+        if (isArriving && !isLost && state != VmStateDto.Active) state = VmStateDto.Starting;
+        var move = MoveOf(name, vm, operation);
         return new VmDto(
             Name: name.Value,
             Priority: config.Priority,
@@ -32,10 +40,29 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
             Host: owner?.Host.Value,
             Epoch: vm.Epoch.Number,
             Since: readModel.When(vm.Since),
-            Reason: isLost ? WhyLost(name, owner!.Host) : Reason(name, vm, state),
+            Reason: isLost ? WhyLost(name, owner!.Host) : Join(Activity(vm, operation, move), Reason(name, vm, state)),
             MemoryMb: config.MemoryMb,
-            Failover: s.MayMove(name));
+            Failover: s.MayMove(name))
+        {
+            Move = move,
+        };
     }
+
+    private MoveDto? MoveOf(VmName name, VmState vm, VmOperation? operation)
+    {
+        if (operation is { IsMigration: true })
+            return new(operation.Migration?.Target.Value, IsMigrating: true, CopiedPercent(operation.Host, name));
+        return vm.MoveTo is { } target ? new(target.Value, IsMigrating: false, null) : null;
+    }
+
+    private static string Activity(VmState vm, VmOperation? operation, MoveDto? move)
+    {
+        if (operation is null) return vm is { FailedMove: { } failed, Active: true } ? $"its last move failed: {failed.Reason}" : "";
+        if (move?.Percent is { } percent) return $"{operation}: {percent} % copied";
+        return move is { IsMigrating: false } ? $"{operation} is running, and its move to {move.Target} waits" : $"{operation} is running";
+    }
+
+    private static string Join(params string[] parts) => string.Join("; ", parts.Where(p => p.Length > 0));
 
     private static VmStateDto Say(VmPhase phase, int failures) => phase switch
     {
@@ -54,9 +81,9 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
         VmStateDto.Waiting when s.WhySearched(name) is { } searched => searched,
         VmStateDto.Waiting => vm.Waiting ?? "waits for proof about its last host",
-        VmStateDto.Stopped => "stopped by an operator",
+        VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
-        _ => Running(vm, vm.Owner!.Host, _ifLost.GetValueOrDefault(name)),
+        _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)) : "",
     };
 
     private string WhyLost(VmName name, MemberName host) => $"{host} is {Heard(host)}: {WayOut(name, host)}";
@@ -77,7 +104,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
             vm.File is null ? "" : "has other disks than the applied file names",
             ifLost is null ? "" : $"if {host} is lost it {ifLost}",
         ];
-        return string.Join("; ", parts.Where(p => p.Length > 0));
+        return Join(parts);
     }
 
     private string Heard(MemberName host) => MemberStatusMapper.Say(v.Peer(host).Verdict);

@@ -13,6 +13,21 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
     private static readonly TimeSpan AwayWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan DisarmWithin = TimeSpan.FromSeconds(3);
 
+    /// <summary>A guest that is paused for a migration is handed over, or resumed, before this agent exits.</summary>
+    private static readonly TimeSpan MigrationsWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Begins to migrate the VMs of a host that is being shut down, before the init system has its hypervisor stop them. It does nothing
+    /// under any other policy, or if the host stays up.
+    /// </summary>
+    public static async Task<CommandResult> EvacuateAsync(AgentContext agent, string who)
+    {
+        if (!agent.Who.IsHost || agent.ReadModel.Now?.State.Config.Policies.Shutdown != ShutdownPolicy.Migrate)
+            return new(true, "nothing is migrated: the policy is not shutdown = migrate");
+        if (!HostShutdown.IsUnderWay(agent.Settings.ApiSocket)) return new(true, "nothing is migrated: this host is not being shut down");
+        return await agent.Commands.IssueAsync(new LeaveHost(who));
+    }
+
     public async Task RunAsync()
     {
         var shutdown = agent.Who.IsHost && HostShutdown.IsUnderWay(agent.Settings.ApiSocket);
@@ -22,11 +37,20 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
         var log = agent.Logs.CreateLogger("agent");
         AgentLog.Leaving(log, answer.Because);
         if (shutdown) await new HandOver(Owned, agent.Parts.Hypervisor, ExtendTimeout, TimeProvider.System).RunAsync(answer.Accepted);
+        await WhileAsync(() => IsMigrating, MigrationsWithin);
         await cluster.LeaveAsync();
         // The watchdog is disarmed before the thread that feeds it ends. Without quorum it stays armed.
-        var deadline = MonotonicClock.System.Now + DisarmWithin;
-        while (MonotonicClock.System.Now < deadline && IsWatchdogArmed) await Task.Delay(50);
+        await WhileAsync(() => IsWatchdogArmed, DisarmWithin);
     }
+
+    private static async Task WhileAsync(Func<bool> condition, TimeSpan most)
+    {
+        var deadline = MonotonicClock.System.Now + most;
+        while (MonotonicClock.System.Now < deadline && condition()) await Task.Delay(50);
+    }
+
+    private bool IsMigrating => agent.ReadModel.Now is { View.Quorate: true, State: var s }
+        && s.Vms.Values.Any(vm => vm.Operation is { Migration.IsOurs: true } operation && operation.Involves(s, agent.Who.Name));
 
     private bool IsWatchdogArmed => agent.ReadModel.Now?.State.Host(agent.Who.Name).Watchdog is not null;
 

@@ -8,11 +8,17 @@ namespace ActorHa.Agent.Composition;
 /// <param name="Vms">Its VMs, each with the time for its guest's own shutdown.</param>
 public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
 {
+    /// <summary>How long they may take to be migrated, before those that are left are stopped.</summary>
+    public TimeSpan MigrationTime { get; init; }
+
     /// <summary>What a host owns by what its mind knows.</summary>
     public static OwnedVms By(MemberName host, ClusterState s, View v) =>
         new(
             s.Maintenance is not null || !v.Quorate,
-            [.. s.Vms.Keys.Where(vm => s.Owns(host, vm)).Select(vm => (vm, s.StopGraceOf(vm)))]);
+            [.. s.Vms.Keys.Where(vm => s.Owns(host, vm)).Select(vm => (vm, s.StopGraceOf(vm)))])
+        {
+            MigrationTime = s.Config.Policies.Shutdown == ShutdownPolicy.Migrate ? s.Config.Policies.MigrationTimeout : TimeSpan.Zero,
+        };
 }
 
 /// <summary>
@@ -37,7 +43,7 @@ public sealed class HandOver(Func<OwnedVms?> look, IHypervisor? hypervisor, Acti
     public async Task RunAsync(bool accepted)
     {
         var began = time.GetTimestamp();
-        var most = Beyond + (look()?.Vms.Select(v => v.Grace).DefaultIfEmpty().Max() ?? TimeSpan.Zero);
+        var most = Beyond + (look() is { } owned ? owned.MigrationTime + owned.Vms.Select(v => v.Grace).DefaultIfEmpty().Max() : default);
         TimeSpan Past() => time.GetElapsedTime(began);
         if (accepted)
         {

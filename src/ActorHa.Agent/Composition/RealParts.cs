@@ -1,10 +1,12 @@
 using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Hypervisors.Libvirt;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Journal.Etcd;
@@ -57,6 +59,12 @@ public static class RealParts
         Qemu = new QemuOptions { Host = settings.Name, RuntimeDirectory = settings.Qemu.RuntimeDir, Binary = settings.Qemu.Binary },
         Libvirt = new LibvirtOptions { Uri = settings.Libvirt.Uri, StateDirectory = Path.Combine(settings.StateDir, "libvirt") },
         Proxmox = new ProxmoxOptions { Directory = settings.Proxmox.ConfigDir, Qm = settings.Proxmox.Qm, Pvecm = settings.Proxmox.Pvecm },
+        Migration = new MigrationOptions
+        {
+            Address = settings.MigrationAddress ?? settings.Heartbeat.Listen.Address,
+            AddressOf = peer => settings.Peers.GetValueOrDefault(peer)?.Heartbeat.Address,
+        },
+        IsShuttingDown = () => HostShutdown.IsUnderWay(settings.ApiSocket),
         Say = what => VmLog.Done(log, what),
     };
 }

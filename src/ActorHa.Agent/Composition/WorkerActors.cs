@@ -76,6 +76,7 @@ public sealed class WorkerActors(
         // Before any supervisor asks for a search.
         var defined = state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition));
         (hypervisor as IKnowsVms)?.Know(defined);
+        (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
             _supervisors[vm] = SupervisorOf(vm, state.Config.Timers, hypervisor, searcher);
     }
@@ -108,6 +109,14 @@ public sealed class WorkerActors(
 
     /// <summary>Of a host that never joined nothing is proven.</summary>
     private static bool IsOver(HostState host) => host.Joined > Incarnation.None && !host.IsLiving;
+
+    private VmPlace PlaceOf(ClusterState s, VmName vm)
+    {
+        var state = s.Vm(vm);
+        var home = s.IsOwned(vm) ? state.Owner!.Host : state.SavedOn ?? state.LastHost;
+        var isSettled = s.OperationOf(vm) is null && s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopped or VmPhase.Waiting;
+        return new VmPlace(home == who.Name, state.SavedOn == who.Name, isSettled);
+    }
 
     private IActorRef FencerOf(MemberName host)
     {

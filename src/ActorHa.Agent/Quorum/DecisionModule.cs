@@ -8,6 +8,7 @@ using ActorHa.Agent.Vms;
 using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Ports;
 using Akka.Actor;
 
 namespace ActorHa.Agent.Quorum;
@@ -28,7 +29,7 @@ public sealed class DecisionModule : IDisposable
             Guests = vms.Guests,
         };
         var seen = new SeenHead(agent.Settings.StateDir);
-        var engine = new DecisionEngine(FirstView(agent.Who), seen.Read());
+        var engine = new DecisionEngine(FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms }, seen.Read());
         agent.OnNewHead += head => _ = seen.Keep(head);
         agent.Alarms.AddFirst(() => agent.ReadModel.Now is { } now ? RefusalAlarms.Of(now, agent.ReadModel) : []);
         agent.Alarms.Add(() => agent.Actors.Alarms.Concat(seen.Alarms));

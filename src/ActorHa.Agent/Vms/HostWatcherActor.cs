@@ -20,7 +20,11 @@ public sealed record LookTick : HostWatcherMessage;
 public sealed record Enlist(VmName Vm, IActorRef Supervisor) : HostWatcherMessage;
 
 /// <summary>The search has ended.</summary>
-public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage;
+public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatcherMessage
+{
+    /// <summary>What the hypervisor was doing to them just before.</summary>
+    public IReadOnlyDictionary<VmName, VmActivity> Activities { get; init; } = ImmutableDictionary<VmName, VmActivity>.Empty;
+}
 
 /// <summary>The search has failed.</summary>
 public sealed record SearchFailed(string Why) : HostWatcherMessage;
@@ -102,7 +106,8 @@ public sealed class HostWatcherActor(
                 foreach (var (vm, supervisor) in _supervisors)
                 {
                     var found = f.Vms.FirstOrDefault(v => v.Vm == vm);
-                    supervisor.Tell(new VmLooked(found?.Pid, found?.Epoch, f.Asked));
+                    var activity = f.Activities.GetValueOrDefault(vm, VmActivity.None);
+                    supervisor.Tell(new VmLooked(found?.Pid, found?.Epoch, f.Asked) { Activity = activity });
                 }
                 break;
             case SearchFailed f:
@@ -143,7 +148,7 @@ public sealed class HostWatcherActor(
         troubles?.Hear(notice);
         if (notice.Kind is not (VmNoticeKind.Exited or VmNoticeKind.GuestShutdown)) return;
         var ended = new VmEnded(notice.Pid, notice.Kind == VmNoticeKind.GuestShutdown, notice.Detail);
-        supervisor?.Tell(ended with { MayHaveMoved = notice.MayHaveMoved });
+        supervisor?.Tell(ended with { MayHaveMoved = notice.MayHaveMoved, By = notice.EndedBy });
     }
 
     private void Kill(IEnumerable<VmName> vms)
@@ -161,7 +166,14 @@ public sealed class HostWatcherActor(
         (_looking, _again) = (true, false);
         _due = After(TimeLimit, new SearchDue());
         var asked = Now;
-        Pipe(async ct => new Found(await hypervisor.FindAsync(ct), asked), e => new SearchFailed(e.Message));
+        Pipe(ct => SearchAsync(asked, ct), e => new SearchFailed(e.Message));
+    }
+
+    private async Task<HostWatcherMessage> SearchAsync(Instant asked, CancellationToken cancel)
+    {
+        if (hypervisor is not IFollowsOperations follows) return new Found(await hypervisor.FindAsync(cancel), asked);
+        var search = await follows.SearchAsync(cancel);
+        return new Found(search.Vms, asked) { Activities = search.Activities };
     }
 
     /// <summary>Beside the search, which waits for no configuration: what it lies on may stand still for seconds.</summary>

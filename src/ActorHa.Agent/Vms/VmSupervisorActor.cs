@@ -15,6 +15,8 @@ public sealed class VmSupervisorActor(
     IActorRef quorum,
     ILogger log) : StateMachineActor<VmMessage>
 {
+    private (VmCondition, string, int)? _logged;
+
     /// <inheritdoc/>
     protected override void PreStart()
     {
@@ -31,7 +33,9 @@ public sealed class VmSupervisorActor(
             switch (effect)
             {
                 case SayVm s:
-                    VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
+                    var line = (s.Seen.Condition, s.Seen.Detail, s.Seen.Pid);
+                    if (line != _logged) VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
+                    _logged = line;
                     quorum.Tell(new VmSaid(vm, s.Seen));
                     break;
                 case LookForVm:
@@ -39,6 +43,12 @@ public sealed class VmSupervisorActor(
                     break;
                 case WakeVm w:
                     After(w.After, new VmTick());
+                    break;
+                case PollVm p:
+                    After(p.After, new VmPoll());
+                    break;
+                case MigrateVm m:
+                    Migrate(m.Order);
                     break;
                 // Not cancelled with the actor: a start or stop that has begun is carried through.
                 case StartVm s:
@@ -51,9 +61,24 @@ public sealed class VmSupervisorActor(
         }
     }
 
+    private void Migrate(MigrationOrder order)
+    {
+        // Called here and not on the pool, so that the driver gets the steps in their order. It returns at once.
+        var answer = (hypervisor as IMigratesVms)?.MigrateAsync(vm, order)
+            ?? Task.FromResult(new MigrationAnswer(MigrationOutcome.Impossible, "its driver cannot migrate"));
+        VmMigrated Answer(MigrationAnswer result) => new(order.Id, order.Step!.Value, result);
+        Pipe(async _ => Answer(await answer), e => Answer(new(MigrationOutcome.Failed, e.Message)));
+    }
+
     private async Task<VmMessage> StartAsync(StartVm s)
     {
-        var order = new StartOrder(vm, s.Epoch, s.Definition) { Driver = s.Driver, Records = s.Records, ClearHosts = s.ClearHosts };
+        var order = new StartOrder(vm, s.Epoch, s.Definition)
+        {
+            Driver = s.Driver,
+            Records = s.Records,
+            ClearHosts = s.ClearHosts,
+            RestoresMemory = s.RestoresMemory,
+        };
         var answer = await hypervisor.StartAsync(order, CancellationToken.None);
         return new VmStarted(answer.Epoch, answer.Started, answer.Pid, answer.Detail)
         {

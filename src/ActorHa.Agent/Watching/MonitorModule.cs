@@ -2,6 +2,7 @@ using ActorHa.Agent.Modules;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Ports;
 
 namespace ActorHa.Agent.Watching;
 
@@ -25,7 +26,11 @@ public sealed class MonitorModule
         agent.Alarms.Add(() => Certificates.All, Logged);
         agent.Alarms.Add(() => Certificates.Own, AlarmTargets.Peers);
 
-        PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time) { PausedHere = () => vms.Guests.Paused };
+        PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time)
+        {
+            PausedHere = () => vms.Guests.Paused,
+            CopiedHere = () => (agent.Parts.Hypervisor as IMigratesVms)?.Progress,
+        };
         agent.Alarms.Add(() => PeerAlarms.Alarms, Logged);
 
         agent.Alarms.Add(() => agent.Jobs.Alarms, AlarmTargets.People | AlarmTargets.Peers);

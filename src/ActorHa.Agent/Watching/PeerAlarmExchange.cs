@@ -41,6 +41,16 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>The VMs whose guests are paused on this member.</summary>
     public Func<IEnumerable<VmName>> PausedHere { get; init; } = () => [];
 
+    /// <summary>How much of the VMs that this member is migrating away has been copied, in percent.</summary>
+    public Func<IReadOnlyDictionary<VmName, int>?> CopiedHere { get; init; } = () => null;
+
+    /// <summary>What the source of a migration says of its progress; null = nothing.</summary>
+    public int? CopiedPercent(MemberName host, VmName vm)
+    {
+        if (host == self) return CopiedHere() is { } own && own.TryGetValue(vm, out var percent) ? percent : null;
+        lock (_door) return _heard.GetValueOrDefault(host)?.Copied is { } told && told.TryGetValue(vm.Value, out var said) ? said : null;
+    }
+
     /// <summary>Whether a host says that this VM's guest is paused there.</summary>
     public bool IsPaused(MemberName host, VmName vm)
     {
@@ -56,6 +66,8 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
         var notes = inTurn.Take(Most).Select(a => new Item(a.Name, PlainText.Short(a.Because, Longest), a.Since)).ToList();
         if (PausedHere().Take(MostPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
+        if (CopiedHere()?.Take(MostPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
+            notes.Add(new Item(Copied: copied));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
@@ -84,7 +96,10 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     private Note NoteOf(string sign, List<Item> items)
     {
         var alarms = items.Where(n => n is { Name: not null, Because: not null }).Select(n => new AlarmDto(n.Name!, n.Because!, n.Since));
-        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)]);
+        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)])
+        {
+            Copied = items.Find(n => n.Copied is not null)?.Copied,
+        };
     }
 
     /// <summary>What cannot be read says nothing: another version may have written it.</summary>
@@ -101,12 +116,16 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         }
     }
 
-    private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused);
+    private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused)
+    {
+        public IReadOnlyDictionary<string, int>? Copied { get; init; }
+    }
 
-    /// <summary>An alarm, or the list of paused VMs: that has no name, so that members of earlier versions skip it.</summary>
+    /// <summary>An alarm, the paused VMs, or the progress of migrations. Members of earlier versions skip what has no name.</summary>
     private sealed record Item(
         string? Name = null,
         string? Because = null,
         DateTimeOffset? Since = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? Copied = null);
 }

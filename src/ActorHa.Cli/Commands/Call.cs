@@ -6,9 +6,11 @@ namespace ActorHa.Cli.Commands;
 internal sealed record Call(Terminal Terminal, AgentClient Agent, CancellationToken Cancel)
 {
     /// <summary>Sends a command and prints what became of it.</summary>
-    public async Task<int> SendAsync<T>(string path, T command)
+    public async Task<int> SendAsync<T>(string path, T command) => await TellAsync(await Agent.PostAsync(path, command, Cancel));
+
+    /// <summary>Prints what became of a command.</summary>
+    public async Task<int> TellAsync(CommandResult result)
     {
-        var result = await Agent.PostAsync(path, command, Cancel);
         if (!result.Accepted) return await RefuseAsync(result);
         var entry = result.Index is { } index ? $" (#{index})" : "";
         await Terminal.Out.WriteLineAsync($"accepted{By(result)}{entry}: {Terminal.Plain(result.Because)}");

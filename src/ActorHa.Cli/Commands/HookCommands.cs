@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorHa.Hooks;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
@@ -19,7 +20,23 @@ internal static class HookCommands
         act(on, (call, parsed) => OnAsync(call, parsed.GetValue(asking)));
         act(off, (call, parsed) => OffAsync(call, parsed.GetValue(silent)));
         act(status, (call, parsed) => HookStatusCommand.RunAsync(call, parsed.GetValue(json)));
-        return new("hook", "Prevent managed VMs from being started outside ActorHa") { on, off, status };
+        return new("hook", "Have the hypervisors ask the cluster before they start a managed VM") { on, off, status, Request(act) };
+    }
+
+    /// <summary>What the hook script calls. A libvirt domain comes on standard input.</summary>
+    private static Command Request(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var (vm, driver, purpose) = (new Argument<string>("VM"), new Argument<string>("DRIVER"), new Argument<string>("PURPOSE"));
+        var pid = new Argument<int>("PID");
+        var request = new Command("request", "Ask whether a VM may start on this host") { vm, driver, purpose, pid };
+        request.Hidden = true;
+        act(request, async (call, parsed) =>
+        {
+            var definition = await call.Terminal.In.ReadToEndAsync(call.Cancel);
+            var hook = new HookCall(parsed.GetRequiredValue(driver), parsed.GetRequiredValue(purpose), parsed.GetValue(pid), definition);
+            return await call.SendAsync(ApiContract.HookRequest, new HookRequestCommand(parsed.GetRequiredValue(vm), hook));
+        });
+        return request;
     }
 
     private static Option<string?> Driver()

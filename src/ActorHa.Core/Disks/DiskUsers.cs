@@ -47,15 +47,19 @@ internal sealed class DiskUsers
     public Refusal[] Alarms { get; }
 
     /// <summary>Whether a process of the VM may live, or may have left unwritten data in a host's page cache.</summary>
-    public static bool MayWrite(ClusterState s, VmName vm) => s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null;
+    public static bool MayWrite(ClusterState s, VmName vm) =>
+        s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null || s.OperationOf(vm) is not null;
 
     /// <summary>The disks that the VM's next start would write to.</summary>
     public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;
 
     /// <summary>The first of those that another VM may write to; null = all are free.</summary>
-    public DiskConflict? Conflict(VmName vm)
+    public DiskConflict? Conflict(VmName vm) => Conflict(vm, NeededBy(vm));
+
+    /// <summary>The same for a start with these disks.</summary>
+    public DiskConflict? Conflict(VmName vm, DiskSet disks)
     {
-        foreach (var disk in NeededBy(vm).Names)
+        foreach (var disk in disks.Names)
             foreach (var other in _users.GetValueOrDefault(disk) ?? [])
                 if (other != vm) return new(disk, other, HostOf(other));
         return null;

@@ -116,6 +116,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             foreach (var (vm, _) in s.Config.Vms)
             {
                 if (Placer.IsHeld(s, vm, host)) return true;
+                if (s.Vm(vm).Operation is { IsMigration: true } migration && migration.Involves(s, host)) return true;
                 if (Placer.IsHomeless(s, vm) && IsWrittenHere(vm)) return true;
                 // One that runs elsewhere waits for nobody to look for it.
                 if (!s.IsOwned(vm) && RestoreRules.IsToLook(s, h, vm)) return true;

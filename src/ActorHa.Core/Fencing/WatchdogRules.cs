@@ -72,6 +72,8 @@ internal static class WatchdogRules
         if (!v.IsHost) return false;
         if (Occupied(s, v)) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
+        // A hook asks again and again while it waits for this.
+        if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
         return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || VmRules.WouldTake(s, v);
     }
 
@@ -159,6 +161,7 @@ internal static class WatchdogRules
         {
             if (v.Vms.GetValueOrDefault(vm)?.Condition is null or VmCondition.Unknown or VmCondition.Starting or VmCondition.Running or VmCondition.Stopping
                 || s.Owns(v.Self, vm) || (state.Stray?.Host == v.Self && s.HasStray(vm))) return true;
+            if (state.Operation?.Migration?.Target == v.Self) return true;
         }
         return false;
     }

@@ -36,7 +36,18 @@ public sealed record JournalRestored(string Operator) : Event
             SwitchedOff = null,
             Drill = null,
         }),
-        Vms = s.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value with { Start = null, Stop = null, Active = false, MoveTo = null, Stray = null, Waiting = null }),
+        Vms = s.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value with
+        {
+            Start = null,
+            Stop = null,
+            Active = false,
+            MoveTo = null,
+            Stray = null,
+            Waiting = null,
+            Operation = null,
+            Move = null,
+            SavedOn = null,
+        }),
     };
 }
 
@@ -188,9 +199,10 @@ internal static class RestoreRules
         return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays]);
     }
 
-    /// <summary>A search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.</summary>
+    /// <summary>An operation or a search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.</summary>
     private static bool IsLeftToTheSearch(ClusterState s, VmName vm) =>
-        s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && SearchRules.CanSearch(s)));
+        s.OperationOf(vm) is not null
+        || s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && SearchRules.CanSearch(s)));
 
     /// <summary>Whether a host that has reported in this line has something to add: a VM is new, or was started by others.</summary>
     private static bool IsNews(ClusterState s, View v, HostState me, VmName vm)
@@ -219,6 +231,7 @@ internal static class RestoreRules
     private static bool IsCopy(ClusterState s, MemberName self, VmName vm, VmObservation seen)
     {
         var state = s.Vm(vm);
+        if (seen.Activity.IsInert == true) return true;
         if (seen.Pid == state.Adopted && s.Owns(self, vm)) return false;
         // Nobody of ours has started it.
         if (seen.Epoch is not { } epoch) return true;

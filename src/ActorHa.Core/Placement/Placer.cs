@@ -61,7 +61,8 @@ public static class Placer
         // What keeps it from starting passes. A VM that matters less would take its memory meanwhile, and keep it for good.
         bool KeepRoom(VmName name, VmConfig vm, VmState state)
         {
-            if (IsFrozen(s, vm, state)) return false;
+            // A migration has reserved its memory already.
+            if (IsFrozen(s, vm, state) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
             foreach (var host in Allowed(s, vm, state).Where(h => usable.Contains(h) && free[h] >= vm.MemoryMb))
             {
                 free[host] -= vm.MemoryMb;
@@ -109,9 +110,9 @@ public static class Placer
         return null;
     }
 
-    /// <summary>Memory that VMs with an owner on this host use, MiB; also those that were taken out, until they end.</summary>
+    /// <summary>Memory that VMs use on this host, MiB: those that it owns, also if they were taken out, and those that it migrates.</summary>
     public static long MemoryUsed(ClusterState s, MemberName host) =>
-        s.Vms.Where(v => v.Value.Owner?.Host == host && s.IsOwned(v.Key))
+        s.Vms.Where(v => (v.Value.Owner?.Host == host && s.IsOwned(v.Key)) || s.OperationOf(v.Key)?.Involves(s, host) == true)
             .Sum(v => s.Config.Vms.GetValueOrDefault(v.Key)?.MemoryMb ?? v.Value.MemoryMb);
 
     /// <summary>Whether a host has room for a VM beside those that it has.</summary>
@@ -156,6 +157,7 @@ public static class Placer
             return $"waits for {unlooked} to look for it: it may {may}";
         }
         if (s.WhySearched(vm) is { } searched) return searched;
+        if (s.OperationOf(vm) is { } operation) return $"waits for {operation}";
         if (DiskRules.WhyUnsettled(vm, state) is { } unsettled) return unsettled;
         // Two would write to its disks: also to one that the two definitions call by different paths.
         if (state.Epoch == Epoch.None && s.Derived.Leaving is [var leaving, ..])
@@ -188,7 +190,7 @@ public static class Placer
         reason = WhyWait(s, name, vm, state) ?? "";
         if (reason.Length > 0) return null;
         var allowed = Allowed(s, vm, state).Where(s.Config.Hosts.ContainsKey).ToList();
-        if (state.MoveTo is { } target && allowed.Remove(target)) allowed.Insert(0, target);
+        if ((state.MoveTo ?? state.SavedOn) is { } target && allowed.Remove(target)) allowed.Insert(0, target);
         // Standby bars a host only while another can take the VM: the last one left takes all.
         var here = allowed.Where(usable.Contains).OrderBy(h => s.Host(h).Standby is not null).ToList();
         var willing = here.Where(h => !state.GaveUpOn.Contains(h)).ToList();

@@ -1,7 +1,11 @@
 namespace ActorHa.Core;
 
 /// <summary>Keeps a host free of VMs, or no longer.</summary>
-public sealed record SetStandby(MemberName Host, bool On, string Operator) : Command(Operator);
+public sealed record SetStandby(MemberName Host, bool On, string Operator) : Command(Operator)
+{
+    /// <summary>Its VMs do not wait for the operations that are open on them, such as a backup.</summary>
+    public bool Force { get; init; }
+}
 
 /// <summary>A person keeps a host free of VMs: it votes and fences, and VMs run there only where no other host can take them. A reboot does not end it.</summary>
 public sealed record StandbyBegan(MemberName Host, string Operator) : Event
@@ -20,20 +24,26 @@ public sealed record StandbyEnded(MemberName Host, string Operator) : Event
 /// <summary>Empties a host that a person set to standby: one VM after the other, as a person would move them (docs/cases.md, 48).</summary>
 internal static class StandbyRules
 {
+    /// <summary>A VM whose live move has failed is tried again after this.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
     /// <summary>What a person's order records, or why it is refused.</summary>
     public static Decision Order(ClusterState s, SetStandby c)
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Nothing("refused", $"there is no host {c.Host}");
         var set = s.Host(c.Host).Standby;
+        Event[] forced = c.Force ? [.. OperationRules.Override(s, s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)), c.Operator)] : [];
         return (c.On, set) switch
         {
+            (true, not null) when forced.Length > 0 =>
+                Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for its hypervisor's tasks", forced),
             (true, not null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is in standby already, set by {set}"),
             (false, null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is not in standby"),
             (true, _) =>
                 Decision.Record(
                     "standby on",
                     $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible",
-                    new StandbyBegan(c.Host, c.Operator)),
+                    [new StandbyBegan(c.Host, c.Operator), .. forced]),
             _ => Decision.Record("standby off", $"{c.Operator} ends standby of {c.Host}: it takes VMs again", new StandbyEnded(c.Host, c.Operator)),
         };
     }
@@ -50,10 +60,22 @@ internal static class StandbyRules
         var here = s.Config.Vms.Where(vm => s.Owns(v.Self, vm.Key)).OrderByDescending(vm => vm.Value.Priority).ThenBy(vm => vm.Key).ToList();
         if (here.Count == 0) return null;
         if (s.Config.Vms.FirstOrDefault(vm => IsOnItsWay(s.Vm(vm.Key), vm.Value)) is { Value: not null } busy) return no.Say(v.Self.Value, $"{v.Self} is in standby: the next VM leaves it when {busy.Key} runs");
-        foreach (var (vm, config) in here)
-            if (Target(s, v, vm, config) is { } target)
-                return Decision.Record("standby", $"{v.Self} is in standby: {vm} moves to {target}", new VmMoveOrdered(vm, target, $"{person} (standby)"));
-        return no.Say(v.Self.Value, $"{v.Self} is in standby, and keeps {string.Join(", ", here.Select(vm => $"{vm.Key} ({(vm.Value.Failover ? "no other host can take it" : "not marked for failover")})"))}");
+        var mode = v.CanMigrate ? MoveMode.PreferLive : MoveMode.Offline;
+        foreach (var (vm, _) in here)
+            if (WhyLater(s, v, vm) is null && Target(s, v, vm) is { } target)
+                return Decision.Record(
+                    "standby", $"{v.Self} is in standby: {vm} moves to {target}", MoveRules.Order(s, vm, target, mode, $"{person} (standby)"));
+        var kept = here.Select(vm =>
+            $"{vm.Key} ({WhyLater(s, v, vm.Key) ?? (vm.Value.Failover ? "no other host can take it" : "not marked for failover")})");
+        return no.Say(v.Self.Value, $"{v.Self} is in standby, and keeps {string.Join(", ", kept)}");
+    }
+
+    private static string? WhyLater(ClusterState s, View v, VmName vm)
+    {
+        if (s.OperationOf(vm) is { IsOverridden: false } operation) return $"it waits for {operation}; --force does not wait";
+        return s.Vm(vm).FailedMove is { } failed && v.SinceLearned(failed.Index) < RetryAfter
+            ? $"its move is tried again within a minute, or run actorha vm move --offline {vm}: {failed.Reason}"
+            : null;
     }
 
     /// <summary>
@@ -63,13 +85,17 @@ internal static class StandbyRules
     private static bool IsOnItsWay(VmState vm, VmConfig config)
     {
         if (!vm.Wanted || vm.Waiting is not null) return false;
+        if (vm.Operation is { IsMigration: true }) return true;
+        // A backup may take hours.
+        if (vm.Operation is { IsOverridden: false }) return false;
         if ((!config.Failover || vm.Pin is not null) && vm.Failures > 0) return false;
         return vm.Phase != VmPhase.Active || vm.MoveTo is not null;
     }
 
-    private static MemberName? Target(ClusterState s, View v, VmName vm, VmConfig config)
+    /// <summary>The first other host that could take the VM now; null = none.</summary>
+    internal static MemberName? Target(ClusterState s, View v, VmName vm)
     {
-        var state = s.Vm(vm);
+        var (state, config) = (s.Vm(vm), s.Config.Vms[vm]);
         if (!s.MayMove(vm) || !state.Wanted) return null;
         foreach (var host in Placer.Allowed(s, config, state))
             if (host != v.Self && s.Host(host) is { IsFit: true, Leaving: false, Standby: null } && v.Peer(host).Verdict == Verdict.Alive && !state.GaveUpOn.Contains(host)

@@ -181,6 +181,7 @@ public sealed partial class DecisionEngine
                 _view = _view with { VotersSay = p.Accepted ? "" : p.Detail };
                 if (p.Accepted) Accepted(p, todo);
                 if (p.Accepted) Meet(p, now);
+                if (p.Accepted) NoteWriters(p);
                 if (p.Accepted && _readOnly is null) _feed = _feed.Pulsed(p.Sent, p.Head, _head);
                 break;
             case TailFailed:
@@ -212,9 +213,9 @@ public sealed partial class DecisionEngine
     /// <summary>Pulses and re-reads go on whatever else happens; a watch may be silent for ever.</summary>
     private void Beat(Instant now, List<QuorumEffect> todo)
     {
-        if (!_pulsing && now >= _nextPulse)
+        if (!_pulsing && (now >= _nextPulse || IsFastProbeDue(now)))
         {
-            (_pulsing, _nextPulse) = (true, now + _state.Config.Timers.Pulse);
+            (_pulsing, _pulsedAt, _nextPulse) = (true, now, now + _state.Config.Timers.Pulse);
             todo.Add(Pulse(now));
         }
         if (now >= _nextRead || _readAgain) Read(todo);

@@ -34,6 +34,8 @@ internal static class InputSanitizer
         PeerSaid m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
         ProtectionSaid m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
         FencerSaid m => Plain(m),
+        Commanded { Command: RequestStart c } m =>
+            m with { Command = c with { Task = Plain(c.Task)!, Operator = PlainText.Short(c.Operator) } },
         Commanded m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
         _ => message,
     };
@@ -43,8 +45,16 @@ internal static class InputSanitizer
         var seen = m.Seen;
         if (IsOther(seen.Detail, out var text)) seen = seen with { Detail = text };
         if (seen.Disks is { } disks && IsOther(disks.Unsettled, out text)) seen = seen with { Disks = disks with { Unsettled = text } };
+        if (seen.EndedBy is not null || seen.Activity.Task is not null)
+            seen = seen with { EndedBy = Plain(seen.EndedBy), Activity = seen.Activity with { Task = Plain(seen.Activity.Task) } };
+        foreach (var (step, answer) in seen.Migration.Steps)
+            if (answer is { HasFailed: true } && IsOther(answer.Text, out text))
+                seen = seen with { Migration = seen.Migration with { Steps = seen.Migration.Steps.SetItem(step, answer with { Text = text }) } };
         return ReferenceEquals(seen, m.Seen) ? m : m with { Seen = seen };
     }
+
+    private static HypervisorTask? Plain(HypervisorTask? task) =>
+        task is null ? null : task with { User = PlainText.Short(task.User), Id = PlainText.Short(task.Id) };
 
     private static VmDescription Plain(VmDescription vm) =>
         vm with { Trouble = PlainText.Short(vm.Trouble), LocalDisk = vm.LocalDisk is { } local ? PlainText.Short(local) : null };

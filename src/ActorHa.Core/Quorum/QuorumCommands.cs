@@ -16,10 +16,15 @@ public sealed partial class DecisionEngine
         while (_commands.TryDequeue(out var c))
         {
             if (!_view.Quorate && c.Command is PowerHost { On: true } on) { todo.Add(OnWithoutQuorum(c.Ticket, on)); continue; }
+            if (c.Command is RequestStart) _view = _view with { StartRequestedAt = _view.Now };
             var decision = CommandDecider.Decide(_state, _view, c.Command);
             if (decision.Acts) return (decision, c);
             var isDone = decision.Rule == CommandDecider.Already;
-            todo.Add(new AnswerCommand(c.Ticket, isDone, decision.Because, 0) { Elsewhere = decision.Rule == CommandDecider.Elsewhere });
+            todo.Add(new AnswerCommand(c.Ticket, isDone, decision.Because, 0)
+            {
+                Elsewhere = decision.Rule == CommandDecider.Elsewhere,
+                IsTemporary = decision.Rule == CommandDecider.Later,
+            });
         }
         return null;
     }

@@ -141,4 +141,7 @@ public sealed record AnswerCommand(long Ticket, bool Accepted, string Because, l
 {
     /// <summary>Refused for what this member is or lacks, and nothing of it is recorded: another one may take it.</summary>
     public bool Elsewhere { get; init; }
+
+    /// <summary>Refused for something that usually passes within seconds.</summary>
+    public bool IsTemporary { get; init; }
 }

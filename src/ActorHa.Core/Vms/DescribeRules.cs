@@ -26,6 +26,9 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 
     /// <summary>The hypervisor starts nothing here for lack of its own quorum, and could once the other hosts are proven off.</summary>
     public bool NeedsOthersOff { get; init; }
+
+    /// <summary>Somebody else has defined it on this host, as libvirt's offline migration does.</summary>
+    public bool WasDefinedHere { get; init; }
 }
 
 /// <summary>A VM's memory, and the host where its configuration stands, as its hypervisor says: all members plan with one number.</summary>
@@ -68,7 +71,7 @@ internal static class DescribeRules
     {
         if (told.Trouble.Length == 0) return false;
         if (!told.IsOfThisHost) return IsMine(s, v, told.Vm);
-        return config.Hosts.IsEmpty || config.Hosts.Contains(v.Self);
+        return config.MayRunOn(v.Self);
     }
 
     /// <summary>Who runs it says it; of what runs nowhere, the first host that is well.</summary>

@@ -45,7 +45,9 @@ public sealed record VmSearched(VmName Vm, MemberName Host, Incarnation Incarnat
 public sealed record VmSearchEnded(VmName Vm) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Search = null }) : s;
+    public override ClusterState Apply(ClusterState s, long index) => !s.Vms.ContainsKey(Vm)
+        ? s
+        : s.With(Vm, v => v with { Search = null, Operation = v.Operation is { IsEnding: true } ? null : v.Operation });
 }
 
 /// <summary>The only copy that a search has found becomes the VM, where it runs. From here on it is known by its process id.</summary>
@@ -61,5 +63,6 @@ public sealed record VmAdopted(VmName Vm, MemberName Host, Incarnation Incarnati
             Adopted = Pid,
             StartedByHand = !v.Wanted && v.Search?.AfterMaintenance == true,
             Search = null,
+            SavedOn = null,
         });
 }

@@ -73,17 +73,17 @@ internal static class SearchRules
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
-            if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found)) continue;
+            if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found) || MigrationRules.IsUnsettled(found)) continue;
             if (state.Search!.Results.GetValueOrDefault(v.Self) != new SearchResult(me.Joined, seen.Pid)) continue;
             if (Unsearched(s, vm) is not null || Copies(s, vm).Count() > 1 || s.HasStray(vm)) continue;
             // Rule 3: its owner first makes sure that nothing of it is left there.
             if (s.IsOwned(vm) && !owned) continue;
             if (IsConfiguredElsewhere(v, vm)) continue;
             var epoch = s.LastEpoch.Next();
-            return Decision.Record(
-                "adopt",
-                $"{vm} was started on or migrated to {v.Self} outside ActorHa: adopted there ({epoch}, pid {seen.Pid})",
-                new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid));
+            var how = state.Operation is { IsEnding: true } migration
+                ? $"was migrated live from {migration.Host} to {v.Self}"
+                : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
+            return Decision.Record("adopt", $"{vm} {how} ({epoch}, pid {seen.Pid})", new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid));
         }
         return null;
     }
@@ -94,6 +94,7 @@ internal static class SearchRules
         var (vm, state, seen, owned) = found;
         if (state.Search is not { } search || found.Config is not { } config) return false;
         if (state.Stray?.Host == v.Self && s.HasStray(vm)) return false;
+        if (MigrationRules.IsLeftOver(v, found)) return false;
         // A QEMU that we did not set up has no monitor of ours: its guest could never be asked to shut down.
         if (!config.HasOtherStarters && seen.Epoch is null) return false;
         if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
@@ -165,6 +166,7 @@ internal static class SearchRules
         var (vm, state, seen, owned) = found;
         if (state.Search is not { } search || seen.SearchedSince < search.Index) return null;
         if (seen.Condition is VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping) return null;
+        if (MigrationRules.IsUnsettled(found)) return null;
         var isCopy = seen.Condition == VmCondition.Running && !(owned && seen.Epoch == state.Epoch);
         var result = new SearchResult(s.Host(v.Self).Joined, isCopy ? seen.Pid : 0);
         return search.Results.GetValueOrDefault(v.Self) == result ? null : new VmSearched(vm, v.Self, result.Incarnation, result.Pid);
@@ -173,6 +175,7 @@ internal static class SearchRules
     private static string? WhyOpen(ClusterState s, View v, VmName vm)
     {
         if (WhyIncomplete(s, vm) is { } why) return why;
+        if (s.Vm(vm).Operation is { IsMigrating: true } migration) return $"waits for {migration}";
         if (s.PhaseOf(vm) == VmPhase.Active) return null;
         // A proof is about one boot. People may have switched the host on since, and used it without its agent.
         foreach (var (host, h) in s.Derived.Others(v.Self))

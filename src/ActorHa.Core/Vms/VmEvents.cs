@@ -18,6 +18,10 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
             MoveTo = null,
             Adopted = 0,
             StartedByHand = false,
+            Operation = null,
+            Move = null,
+            FailedMove = null,
+            SavedOn = v.SavedOn == Host ? Host : null,
             // A host that reports or adopts a process keeps what was known of its disks.
             Writes = v.Owner == new Owner(Host, Incarnation) || v.Search is not null ? v.Writes : null,
             Since = index,
@@ -59,7 +63,7 @@ public sealed record VmActive(VmName Vm, Epoch Epoch, int Pid) : Event
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Epoch != Epoch
         ? s
-        : s.With(Vm, v => v with { Active = true, Stop = null, Waiting = null, Since = index });
+        : s.With(Vm, v => v with { Active = true, Stop = null, Waiting = null, SavedOn = null, Since = index });
 }
 
 /// <summary>Its process ended, or could not be started, while it was wanted here.</summary>
@@ -77,7 +81,7 @@ public sealed record VmSteady(VmName Vm, Epoch Epoch) : Event
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Epoch != Epoch
         ? s
-        : s.With(Vm, v => v with { Failures = 0, GaveUpOn = [], Tries = 0 });
+        : s.With(Vm, v => v with { Failures = 0, GaveUpOn = [], Tries = 0, PowerOffs = 0 });
 }
 
 /// <summary>It failed on every host that may run it, and is tried again: what it lacked may be there by now.</summary>
@@ -112,6 +116,7 @@ public sealed record VmReleased(VmName Vm, Epoch Epoch, bool GaveUp) : Event
             Failures = 0,
             // A copy that is being searched for has the same disks.
             Writes = v.Search is null ? null : v.Writes,
+            Operation = v.Operation is { IsMigration: true } ? v.Operation : null,
             GaveUpOn = GaveUp ? v.GaveUpOn.Add(owner.Host) : v.GaveUpOn,
             Since = index,
         });
@@ -140,6 +145,7 @@ public sealed record VmWanted(VmName Vm, bool Running, string Operator) : Event
         Failures = Running ? 0 : v.Failures,
         GaveUpOn = Running ? [] : v.GaveUpOn,
         Tries = Running ? 0 : v.Tries,
+        PowerOffs = 0,
         MoveTo = Running ? v.MoveTo : null,
         LastHost = Running && !s.IsOwned(Vm) && s.Config.Vms.GetValueOrDefault(Vm)?.Failover != false ? null : v.LastHost,
         Waiting = Running ? null : v.Waiting,
@@ -159,25 +165,27 @@ public sealed record VmTakenOut(VmName Vm, TimeSpan StopGrace, long MemoryMb) : 
         : s;
 }
 
-/// <summary>An operator wants it on another host (by stop and start).</summary>
+/// <summary>An operator wants it on another host: by stop and start, unless a <see cref="VmMovePlanned"/> follows.</summary>
 public sealed record VmMoveOrdered(VmName Vm, MemberName Target, string Operator) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with { MoveTo = Target, GaveUpOn = v.GaveUpOn.Remove(Target) });
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.With(Vm, v => v with { MoveTo = Target, GaveUpOn = v.GaveUpOn.Remove(Target), Move = null, FailedMove = null });
 }
 
 /// <summary>A move ended without moving: the target is gone, or it may not be.</summary>
 public sealed record VmMoveDropped(VmName Vm, string Reason) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with { MoveTo = null });
+    public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with { MoveTo = null, Move = null });
 }
 
 /// <summary>A process of the VM runs on a host without permission and will be stopped there.</summary>
 public sealed record VmStrayFound(VmName Vm, MemberName Host, Incarnation Incarnation, AgentRun Run, int Pid) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.With(Vm, v => v with { Stray = new StrayOrder(Host, Incarnation, Run, index) });
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.With(Vm, v => v with { Stray = new StrayOrder(Host, Incarnation, Run, index), SavedOn = null });
 }
 
 /// <summary>The process without permission is gone.</summary>

@@ -6,6 +6,10 @@ namespace ActorHa.Core;
 /// </summary>
 public sealed class VmLifecycle(Instant started, TimeSpan retry)
 {
+    /// <summary>Hypervisors do not announce the end of a task.</summary>
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
+
+    private readonly MigrationSteps _migration = new();
     private VmOrder _order = VmOrder.Watch(Epoch.None);
     private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
     private bool _ordered;
@@ -39,6 +43,14 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private (int Pid, Epoch? Epoch) _process;
     private LiveDisks? _disks;
 
+    /// <summary>What the hypervisor was doing at the last search, and the task that ended the last process.</summary>
+    private VmActivity _activity = VmActivity.None;
+    private HypervisorTask? _endedBy;
+    private bool _isPolling;
+
+    /// <summary>When the newest step of a migration was answered. A search from before that may have missed its process.</summary>
+    private Instant _migratedAt = started;
+
     /// <summary>What is seen now.</summary>
     public VmObservation Seen => _seen;
 
@@ -59,7 +71,11 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 (_order, _ordered) = (o.Order, true);
                 break;
             // A search that began before what is known now, or with it, tells nothing: it may have passed by. Nor does one from before us.
+            case VmLooked l when l.Asked < _migratedAt:
+                break;
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
+                _activity = l.Activity;
+                if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
                 if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
                 if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
                 Look(l, now, todo);
@@ -90,18 +106,40 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 _busy = 0;
                 break;
             case VmEnded e when _seen.Condition == VmCondition.Running && e.Pid == _seen.Pid:
-                (_vanished, _mayRun) = (e.MayHaveMoved, false);
+                (_vanished, _mayRun, _endedBy) = (e.MayHaveMoved, false, e.By);
                 See(new(e.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended, _seen.Epoch, _seen.Order, 0, e.Detail, now), todo);
+                break;
+            case VmMigrated m:
+                Migrated(m, now, todo);
+                break;
+            case VmPoll:
+                _isPolling = false;
+                if (_order.IsPolled) todo.Add(new LookForVm());
                 break;
         }
         Work(now, todo);
-        if (disks is not null) See(_seen, todo);
+        _migration.Work(_order.Migration, now, todo);
+        if (_known || disks is not null) See(_seen, todo);
+        if (_order.IsPolled && !_isPolling)
+        {
+            _isPolling = true;
+            todo.Add(new PollVm(PollEvery));
+        }
         if (_order.Search > _searchedSince && _busy == 0 && !_isLooking)
         {
             _isLooking = true;
             todo.Add(new LookForVm());
         }
         return todo;
+    }
+
+    private void Migrated(VmMigrated m, Instant now, List<VmEffect> todo)
+    {
+        _migration.Answer(m);
+        if (m.Step is MigrationStep.Check or MigrationStep.Close) return;
+        // Busy until the next search: the step may have created a process that none has seen yet.
+        (_migratedAt, _activity) = (now, _activity with { IsBusy = true, IsInert = null });
+        if (m.Answer.Pid > 0 && _busy == 0) Look(new VmLooked(m.Answer.Pid, m.Answer.Epoch, now), now, todo);
     }
 
     private void Work(Instant now, List<VmEffect> todo)
@@ -126,13 +164,14 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmMode.Start:
                 (_busy, _started) = (_order.Index, _order.Index);
-                (_process, _vanished) = (default, false);
+                (_process, _vanished, _endedBy) = (default, false, null);
                 See(new(VmCondition.Starting, _order.Epoch, _order.Index, 0, "being started", now), todo);
                 todo.Add(new StartVm(_order.Epoch, _order.Definition)
                 {
                     Driver = _order.Driver,
                     Records = _order.Records,
                     ClearHosts = _order.ClearHosts,
+                    RestoresMemory = _order.RestoresMemory,
                 });
                 break;
             case VmMode.Stop or VmMode.StopStray when IsStopped:
@@ -182,7 +221,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     private void See(VmObservation seen, List<VmEffect> todo)
     {
-        if (seen.Condition == VmCondition.Running) (_process, _vanished, _mayRun) = ((seen.Pid, seen.Epoch), false, true);
+        if (seen.Condition == VmCondition.Running)
+            (_process, _vanished, _mayRun, _endedBy) = ((seen.Pid, seen.Epoch), false, true, null);
         var disks = _disks?.Pid == _process.Pid ? _disks : null;
         seen = seen with
         {
@@ -191,6 +231,10 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             MayHaveMoved = seen.MayHaveMoved || _vanished,
             Disks = disks,
             DisksEpoch = disks is null ? null : _process.Epoch,
+            Activity = _migration.IsWorking && !_activity.IsBusy ? _activity with { IsBusy = true } : _activity,
+            EndedBy = _endedBy,
+            Migration = _migration.Report,
+            MigrationSince = _migration.Report.Steps.IsEmpty ? default : _migratedAt,
         };
         if (seen with { Since = _seen.Since } == _seen) return;
         (_seen, _known) = (seen, true);

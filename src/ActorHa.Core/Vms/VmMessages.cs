@@ -9,7 +9,14 @@ public abstract record VmMessage;
 public sealed record VmOrdered(VmOrder Order) : VmMessage;
 
 /// <summary>The hypervisor was searched, beginning at that time: the process found, or none.</summary>
-public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage;
+public sealed record VmLooked(int? Pid, Epoch? Epoch, Instant Asked) : VmMessage
+{
+    /// <summary>What the hypervisor was doing to the VM just before.</summary>
+    public VmActivity Activity { get; init; } = VmActivity.None;
+}
+
+/// <summary>A step of a live migration has ended.</summary>
+public sealed record VmMigrated(long Id, MigrationStep Step, MigrationAnswer Answer) : VmMessage;
 
 /// <summary>The hypervisor does not answer.</summary>
 public sealed record VmNotSeen(string Why) : VmMessage;
@@ -36,10 +43,16 @@ public sealed record VmEnded(int Pid, bool ByGuest, string Detail) : VmMessage
 {
     /// <summary>It may have ended by a migration.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>The task that ended it; null = none did.</summary>
+    public HypervisorTask? By { get; init; }
 }
 
 /// <summary>Time has passed.</summary>
 public sealed record VmTick : VmMessage;
+
+/// <summary>Time to search again while an operation is open.</summary>
+public sealed record VmPoll : VmMessage;
 
 /// <summary>What the supervisor's shell is to do.</summary>
 public abstract record VmEffect;
@@ -55,7 +68,16 @@ public sealed record StartVm(Epoch Epoch, string Definition) : VmEffect
 
     /// <summary>See <see cref="VmOrder.ClearHosts"/>.</summary>
     public ImmutableSortedSet<MemberName>? ClearHosts { get; init; }
+
+    /// <summary>See <see cref="VmOrder.RestoresMemory"/>.</summary>
+    public bool RestoresMemory { get; init; }
 }
+
+/// <summary>Execute a step of a live migration; answer with <see cref="VmMigrated"/>.</summary>
+public sealed record MigrateVm(MigrationOrder Order) : VmEffect;
+
+/// <summary>Send <see cref="VmPoll"/> after this time.</summary>
+public sealed record PollVm(TimeSpan After) : VmEffect;
 
 /// <summary>Search this host's processes now.</summary>
 public sealed record LookForVm : VmEffect;

@@ -15,7 +15,7 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>The newest entry that brought the VM (<see cref="VmState.Added"/>) and was followed by a search of this host.</summary>
     public long LookedSince { get; init; }
 
-    /// <summary>The newest entry that began a search for the VM (<see cref="VmSearch"/>) and was followed by one on this host.</summary>
+    /// <summary>The newest entry that asked for a search (<see cref="VmOrder.Search"/>) and was followed by one on this host.</summary>
     public long SearchedSince { get; init; }
 
     /// <summary>Its process may have ended by a migration, or its start was refused because it may run elsewhere.</summary>
@@ -29,6 +29,18 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
 
     /// <summary>The epoch of that process.</summary>
     public Epoch? DisksEpoch { get; init; }
+
+    /// <summary>What its hypervisor was doing to it at the last search.</summary>
+    public VmActivity Activity { get; init; } = VmActivity.None;
+
+    /// <summary>The task that ended its last process here; null = none did.</summary>
+    public HypervisorTask? EndedBy { get; init; }
+
+    /// <summary>This host's steps in its live migration.</summary>
+    public MigrationReport Migration { get; init; } = MigrationReport.None;
+
+    /// <summary>When the last of those steps was answered.</summary>
+    public Instant MigrationSince { get; init; }
 }
 
 /// <summary>Conditions of a VM on this host.</summary>

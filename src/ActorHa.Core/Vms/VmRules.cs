@@ -25,7 +25,10 @@ internal static class VmRules
             if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
             if (state.Stray is { } old && old.Host == v.Self && !IsThere(seen))
-                return Decision.Record("stray", $"{vm} without permission is gone from {v.Self}", new VmStrayStopped(vm, v.Self));
+            {
+                var gone = state.Operation is { IsEnding: true } ? $"the unused process of {vm}" : $"{vm} without permission";
+                return Decision.Record("stray", $"{gone} is gone from {v.Self}", new VmStrayStopped(vm, v.Self));
+            }
             if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
             if (s.Maintenance is not null)
             {
@@ -35,12 +38,15 @@ internal static class VmRules
                     $"{vm} runs on {v.Self} without permission: it keeps running because maintenance is on");
                 continue;
             }
+            if (OperationRules.IsToAdopt(s, found) || MigrationRules.IsPartOfOne(s, v, found)) continue;
             if (SearchRules.MayKeep(s, v, found)) continue;
-            no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");
+            var isExpected = state.Operation is { IsEnding: true } ending && ending.Involves(s, v.Self);
+            if (!isExpected) no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");
             // A further copy that came after that one was stopped is another one (found by the simulation).
             if (state.Stray is { } known && known.Host == v.Self && known.Run == v.Run && v.OwnEntries.Contains(known.Index) && seen.Order != known.Index) continue;
-            return Decision.Record("stray", $"{vm} runs on {v.Self} without permission (pid {seen.Pid}): stopping it",
-                new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, seen.Pid));
+            var what = isExpected ? $"the migration of {vm} has left a process on {v.Self}" : $"{vm} runs on {v.Self} without permission";
+            return Decision.Record(
+                "stray", $"{what} (pid {seen.Pid}): stopping it", new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, seen.Pid));
         }
         return null;
     }
@@ -55,9 +61,9 @@ internal static class VmRules
             {
                 // A stop that this process did not permit is carried out by nobody; without a reason to leave it runs on.
                 var goesOn = state.Phase != VmPhase.Stopping || (!Permitted(v, state.Stop) && WhyLeave(s, v, own) is null);
-                if (state.Phase != VmPhase.Active && goesOn)
+                if (state.Phase != VmPhase.Active && goesOn && state.Operation is not { IsMigration: true })
                     return Decision.Record("active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
-                var hasFailed = state.Failures > 0 || state.Tries > 0 || !state.GaveUpOn.IsEmpty;
+                var hasFailed = state.Failures > 0 || state.Tries > 0 || state.PowerOffs > 0 || !state.GaveUpOn.IsEmpty;
                 if (hasFailed && own.Config is { } c && v.Now - seen.Since > c.SteadyAfter)
                     return Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch));
                 continue;
@@ -75,6 +81,7 @@ internal static class VmRules
                 if (Retry(s, v, own) is { } retry) return retry;
                 continue;
             }
+            if (OperationRules.Exit(s, v, own) is { } exit) return exit;
             var failed = new VmFailed(vm, state.Epoch, seen.Detail);
             if (Vanished(s, v, own, failed) is { } search) return search;
             var after = s.Evolve([failed], s.Index + 1);
@@ -125,10 +132,13 @@ internal static class VmRules
         foreach (var own in Own(s, v))
         {
             var (vm, state, seen, _) = own;
-            if (state.MoveTo is { } target && target != v.Self && !s.Host(target).IsFit)
+            if (state.MoveTo is { } target && target != v.Self && !s.Host(target).IsFit && state.Operation is not { IsMigrating: true })
                 return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {target} may not take it", new VmMoveDropped(vm, $"{target} may not take it"));
             if (WhyLeave(s, v, own) is not { } reason) continue;
             if (s.Maintenance is not null) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
+            if (OperationRules.WhyNotRelease(s, v, vm) is { } busy) { no.Say(vm.Value, $"{vm} {busy}: {reason}"); continue; }
+            // A backup may have begun since the last search.
+            if (state is { Active: true, MoveTo: not null, Move: { } plan } && seen.SearchedSince < plan.Index) continue;
             if (!Permitted(v, state.Stop))
                 return Decision.Record(
                     "stop",
@@ -195,7 +205,7 @@ internal static class VmRules
         {
             var (vm, host, reason) = placed;
             // A search takes milliseconds, and has an alarm of its own where it does not.
-            if (s.Vm(vm).Search is not null) continue;
+            if (s.Vm(vm).Search is not null || s.OperationOf(vm) is not null) continue;
             if (WhyNoDisks(s, v, vm, events) is { } inUse) (host, reason) = (null, inUse);
             if (host is null)
             {
@@ -291,6 +301,7 @@ internal static class VmRules
         if (WatchdogRules.WhyNotStart(s, v) is { } unarmed) return unarmed;
         if (!s.Config.Vms.ContainsKey(vm)) return "it is no longer configured";
         if (s.HasStray(vm)) return "a process without permission is still there";
+        if (s.OperationOf(vm) is { IsEnding: false } operation) return $"it waits for {operation}";
         if (s.WhySearched(vm) is { } searched) return $"it {searched}";
         if (WhyNotOnItsDisks(s, v, own) is { } disks) return disks;
         if (DiskRules.WhyUnsettled(vm, state) is { } unsettled) return $"it {unsettled}";
@@ -298,8 +309,9 @@ internal static class VmRules
         if (underWay >= s.Config.Policies.StartsAtOnce) return $"{underWay} starts are under way";
         // What may move is tried elsewhere; what may not is tried here for ever, ever more slowly: no silent dead end.
         if (state.Failures > Restarts(s, vm) && s.MayMove(vm)) return "it failed too often here";
-        var wait = Backoff(s.Config.Timers, state.Failures);
+        var wait = Backoff(s.Config.Timers, state.Failures + state.PowerOffs);
         if (v.Now - seen.Since >= wait) return null;
+        if (state.Failures == 0) return $"its guest has powered itself off {state.PowerOffs} times: next start after {Spans.Of(wait)}";
         var last = seen.Detail.Length > 0 ? $" (last failure: {seen.Detail})" : "";
         return $"it failed {state.Failures} times: next try after {wait.TotalSeconds:0.#} s{last}";
     }
@@ -310,8 +322,8 @@ internal static class VmRules
         var (vm, state, seen, _) = own;
         if (own.Config is not { } config) return "it is no longer configured";
         if (!state.Wanted && state is not { StartedByHand: true, Active: true }) return "an operator stopped it";
-        if (state.MoveTo is { } target && target != v.Self) return $"it moves to {target}";
-        if (s.Host(v.Self).Leaving) return $"{v.Self} is being shut down";
+        if (state.MoveTo is { } target && target != v.Self && !MoveRules.IsLive(state)) return $"it moves to {target}";
+        if (s.Host(v.Self).Leaving && !Evacuation.IsPending(s, v, own)) return $"{v.Self} is being shut down";
         if (config.Preemptible && Placer.Displaced(s, Usable(s, v)).TryGetValue(vm, out var other)) return $"it makes room for {other}";
         // A stop that was begun for one of these reasons finds the VM stopping or absent: the reason must hold until it is released.
         if (!state.Active && seen.Condition != VmCondition.Running && (IsGone(seen) || state.Stop is not null))
@@ -379,14 +391,14 @@ internal static class VmRules
     private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
 
     /// <summary>Kernel rule 2: committed by this very process.</summary>
-    private static bool Permitted(View v, StartPermission? p) => p?.Run == v.Run && v.OwnEntries.Contains(p.Index);
+    internal static bool Permitted(View v, StartPermission? p) => p?.Run == v.Run && v.OwnEntries.Contains(p.Index);
 
     private static bool IsThere(VmObservation seen) => seen.Condition is VmCondition.Running or VmCondition.Starting or VmCondition.Stopping or VmCondition.Unknown;
 
-    private static bool IsGone(VmObservation seen) =>
+    internal static bool IsGone(VmObservation seen) =>
         seen.Condition is VmCondition.Absent or VmCondition.StartFailed or VmCondition.Ended or VmCondition.GuestShutdown;
 
-    private static SeenVm[] Own(ClusterState s, View v) => !v.IsHost || s.Host(v.Self).Boot != v.Boot ? [] : s.Derived.Own(v);
+    internal static SeenVm[] Own(ClusterState s, View v) => !v.IsHost || s.Host(v.Self).Boot != v.Boot ? [] : s.Derived.Own(v);
 }
 
 /// <summary>VMs that a host takes with the entry that frees them, or by themselves.</summary>

@@ -109,6 +109,26 @@ public sealed record VmState
     [Since("0.3.0")]
     public VmPin? Pin { get; init; }
 
+    /// <summary>The newest operation on it. Whether that is still open: see <see cref="ClusterState.OperationOf"/>.</summary>
+    [Since("0.3.0")]
+    public VmOperation? Operation { get; init; }
+
+    /// <summary>How the move to <see cref="MoveTo"/> is carried out; null = offline.</summary>
+    [Since("0.3.0")]
+    public MovePlan? Move { get; init; }
+
+    /// <summary>Its last move, if that was given up.</summary>
+    [Since("0.3.0")]
+    public FailedMove? FailedMove { get; init; }
+
+    /// <summary>The host that has its saved memory, until it runs again anywhere.</summary>
+    [Since("0.3.0")]
+    public MemberName? SavedOn { get; init; }
+
+    /// <summary>How often its guest has powered itself off since it was last steady. That delays restarts, but never moves it.</summary>
+    [Since("0.3.0")]
+    public int PowerOffs { get; init; }
+
     /// <summary>Entry that last changed its state: "since" in the status.</summary>
     public long Since { get; init; }
 

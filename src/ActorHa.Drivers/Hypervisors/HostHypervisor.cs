@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Threading.Channels;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
@@ -28,6 +29,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
     private readonly ConcurrentDictionary<VmName, VmOperationQueue> _queues = new();
     private readonly VmInspector _inspector;
+    private readonly LiveMigrations _migrations;
     private readonly HashSet<VmName> _spawning = [];
     private readonly Lock _watching = new();
     private readonly CancellationTokenSource _closing = new();
@@ -51,6 +53,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _search = new Search<VmProcess>(() => Adopt(_table.Scan), () => Adopt(() => _table.ScanLikely(IsWatched)), kernel.SearchPatience);
         _inspector = new VmInspector(_backends, kernel.SearchPatience);
+        _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this);
         _closed = _closing.Token;
         Directory.CreateDirectory(options.Qemu.RuntimeDirectory);
         foreach (var one in _backends) one.Begin(this);
@@ -62,6 +65,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
     {
+        _managed = managed;
         foreach (var one in _backends)
             one.Know(managed.Where(vm => vm.Value.Driver == one.Driver).ToDictionary(vm => vm.Key, vm => vm.Value.Text));
     }
@@ -207,6 +211,9 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     }
 
     /// <inheritdoc/>
+    WatchedVm? IVmProcessMonitor.Watched(VmName vm) => Alive(vm).FirstOrDefault();
+
+    /// <inheritdoc/>
     async Task<bool> IVmProcessMonitor.KillAsync(WatchedVm vm)
     {
         vm.Order();
@@ -265,7 +272,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     private WatchedVm? Watch(VmProcess process, PidFd fd, bool young)
     {
-        var vm = new WatchedVm(process, fd, Of(process.Driver), n => _notices.Writer.WriteAsync(n, _closed).AsTask());
+        var vm = new WatchedVm(process, fd, Of(process.Driver), n =>
+            _notices.Writer.WriteAsync(n with { EndedBy = Judge(n.EndedBy) }, _closed).AsTask());
         lock (_watching)
         {
             // Its start may have come to watch it since the search met it, or is about to.
@@ -311,6 +319,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         await _closing.CancelAsync();
         _notices.Writer.TryComplete();
         _ends.Dispose();
+        _migrations.Dispose();
         foreach (var vm in _watched.Values) vm.Dispose();
         foreach (var one in _backends) await one.DisposeAsync();
         _closing.Dispose();

@@ -1,4 +1,5 @@
 using ActorHa.Drivers.Hypervisors.Libvirt;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 
@@ -15,6 +16,12 @@ public sealed record HypervisorOptions
 
     /// <summary>For VMs with <c>driver = proxmox</c>.</summary>
     public ProxmoxOptions Proxmox { get; init; } = new();
+
+    /// <summary>For live migration.</summary>
+    public MigrationOptions Migration { get; init; } = new();
+
+    /// <summary>Whether this host is being shut down. Asked only when somebody else stops a VM; may take a moment.</summary>
+    public Func<bool> IsShuttingDown { get; init; } = () => false;
 
     /// <summary>Patience with a killed process until it is gone (one stuck in storage may never be), and with each flush.</summary>
     public TimeSpan KillPatience { get; init; } = TimeSpan.FromSeconds(20);

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
@@ -17,6 +19,9 @@ internal interface IHypervisorBackend : IAsyncDisposable
 {
     /// <summary>As <c>driver = …</c> in the configuration names it.</summary>
     string Driver { get; }
+
+    /// <summary>How it migrates running VMs; null = it cannot.</summary>
+    IMigrationBackend? Migration => null;
 
     /// <summary>Comes once, before all else.</summary>
     void Begin(IVmProcessMonitor processes);
@@ -38,6 +43,30 @@ internal interface IHypervisorBackend : IAsyncDisposable
     void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts)
     {
     }
+
+    /// <summary>See <see cref="IFollowsOperations.Know"/>.</summary>
+    void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
+    {
+    }
+
+    /// <summary>
+    /// The tasks that are working on its VMs: <see cref="VmActivity.Task"/>, <see cref="VmActivity.IsBusy"/> and
+    /// <see cref="VmActivity.EndedBy"/>. Asked before each search, which waits for it briefly; a failure makes all its VMs count as busy.
+    /// </summary>
+    Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync() =>
+        Task.FromResult<IReadOnlyDictionary<VmName, VmActivity>>(ImmutableDictionary<VmName, VmActivity>.Empty);
+
+    /// <summary>See <see cref="VmActivity.IsInert"/>. Asked with each search. It must never be true of a guest that is running.</summary>
+    Task<bool> IsInertAsync(WatchedVm vm) => Task.FromResult(false);
+
+    /// <summary>
+    /// The task of a person or a tool that has just ended this process; null for a crash, a power-off by the guest, and a migration. A
+    /// restart waits for the answer, for a second at most.
+    /// </summary>
+    Task<HypervisorTask?> EndedByAsync(VmProcess process) => Task.FromResult<HypervisorTask?>(null);
+
+    /// <summary>See <see cref="IFollowsOperations.Identify"/>; null if this hypervisor has no hook.</summary>
+    RequestStart? Identify(VmName vm, HookCall hook) => null;
 
     /// <summary>
     /// Whether a process is of this hypervisor's making; null where it is not. Else with what only the hypervisor knows: which VM that
@@ -108,6 +137,9 @@ internal interface IVmProcessMonitor
     /// <summary>The VM's process, whoever made it; null where there is none.</summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
     Task<WatchedVm?> FindAsync(VmName vm, CancellationToken cancel);
+
+    /// <summary>The VM's process if it is watched already, without a search; else null.</summary>
+    WatchedVm? Watched(VmName vm);
 
     /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
     Task<bool> KillAsync(WatchedVm vm);

@@ -18,7 +18,25 @@ public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string
 /// <param name="Action">What.</param>
 /// <param name="Target">Where to move it; null = where it fits best. Only with <see cref="VmAction.Move"/>.</param>
 /// <param name="Operator">Who.</param>
-public sealed record VmCommand(string Vm, VmAction Action, string? Target, string Operator);
+public sealed record VmCommand(string Vm, VmAction Action, string? Target, string Operator)
+{
+    /// <summary>Of a move: true = live or not at all, false = by stop and start, null = live if that is possible.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Live { get; init; }
+
+    /// <summary>A move or a stop does not wait for a task of the hypervisor, such as a backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}
+
+/// <summary>A hypervisor's hook asks whether a process of a VM may be created on this host.</summary>
+/// <param name="Vm">Its name in the cluster.</param>
+/// <param name="Call">What the hook knows.</param>
+public sealed record HookRequestCommand(string Vm, HookCall Call);
+
+/// <summary>If this host is being shut down and its policy is to migrate, it begins with that now.</summary>
+/// <param name="Operator">Who.</param>
+public sealed record EvacuateCommand(string Operator);
 
 /// <summary>What to do with a VM.</summary>
 [JsonConverter(typeof(WordConverter<VmAction>))]
@@ -35,6 +53,10 @@ public enum VmAction
     /// <summary>To another host.</summary>
     [JsonStringEnumMemberName("move")]
     Move,
+
+    /// <summary>A move that has not finished is given up.</summary>
+    [JsonStringEnumMemberName("cancel-move")]
+    CancelMove,
 }
 
 /// <summary>Hands off, or on again.</summary>
@@ -83,7 +105,12 @@ public sealed record FenceConfirmCommand(string Host, string TypedName, string O
 /// <param name="Host">Which.</param>
 /// <param name="On">True: its VMs move away, and it takes one only where no other host can.</param>
 /// <param name="Operator">Who.</param>
-public sealed record StandbyCommand(string Host, bool On, string Operator);
+public sealed record StandbyCommand(string Host, bool On, string Operator)
+{
+    /// <summary>Its VMs do not wait for the tasks that its hypervisor is running, such as backups.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}
 
 /// <summary>Accepts a journal that was put back to an older state.</summary>
 /// <param name="TypedName">The cluster's name as the person typed it.</param>

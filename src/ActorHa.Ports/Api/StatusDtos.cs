@@ -245,7 +245,17 @@ public sealed record VmDto(
     /// <summary>It is active, and its guest is paused. Left out of the JSON where it is not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Paused { get; init; }
+
+    /// <summary>The move or migration that is under way or waiting. Left out of the JSON where there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MoveDto? Move { get; init; }
 }
+
+/// <summary>A move of a VM that has not finished.</summary>
+/// <param name="Target">Where it goes; null while that is not known.</param>
+/// <param name="IsMigrating">A live migration has begun.</param>
+/// <param name="Percent">How much of its memory is copied; null if that is not known.</param>
+public sealed record MoveDto(string? Target, bool IsMigrating, int? Percent);
 
 /// <summary>Where a VM stands.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<VmState>))]

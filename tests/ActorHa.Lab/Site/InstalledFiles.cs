@@ -38,6 +38,7 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         }
         if (member.Slot is null) return;
         File.WriteAllText(Path.Combine(units, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
+        File.WriteAllText(Path.Combine(units, "actorha-evacuate.service"), SiteFiles.Resource("actorha-evacuate.service"));
         Directory.CreateDirectory(Path.Combine(units, "actorha-vm-.scope.d"));
         File.WriteAllText(Path.Combine(units, "actorha-vm-.scope.d", "order.conf"), SiteFiles.Resource("order.conf"));
     }

@@ -40,7 +40,10 @@ internal static class Arguments
         }
 
         if (name is null || (epoch is null && !IsQemu(arguments[0]))) return null;
-        return new VmProcess(new VmName(name), epoch, pid, epoch is null ? null : qmp, Images(arguments));
+        return new VmProcess(new VmName(name), epoch, pid, epoch is null ? null : qmp, Images(arguments))
+        {
+            CameByMigration = arguments.Contains("-incoming"),
+        };
     }
 
     /// <summary>Whether a program, or a process by its name, is QEMU.</summary>

@@ -16,6 +16,9 @@ internal sealed record VmProcess(VmName Vm, Epoch? Epoch, int Pid, string? QmpSo
     /// <summary>Its hypervisor made it, and the cluster does not know it: it is no VM of ours, whatever it is called.</summary>
     internal bool IsNobodys { get; init; }
 
+    /// <summary>It was created to receive a guest (<c>-incoming</c>), however long ago.</summary>
+    internal bool CameByMigration { get; init; }
+
     /// <summary>Only the beginning of its name is known: it may be any VM that begins so.</summary>
     internal bool NameIsCut { get; init; }
 

@@ -58,6 +58,12 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>Done soon after the end: whether the VM may have been migrated. True where that cannot be told.</summary>
     internal Task<bool> MayHaveMoved => _moved.Task;
 
+    /// <summary>Whether its QMP line shows a guest that runs: not paused, and not being migrated.</summary>
+    internal bool IsKnownToRun => !_signs.MayHaveMoved;
+
+    /// <summary>Hears the name of each event on its QMP line, on that line's thread.</summary>
+    internal event Action<string>? Heard;
+
     /// <summary>Done with QEMU's first answer to a command, or with null when it ended without one.</summary>
     internal Task<Qmp?> Greeted => _greeted.Task;
 
@@ -92,6 +98,7 @@ internal sealed class WatchedVm : IDisposable
         // QEMU's holds it.
         await Task.WhenAny(_listening, Task.Delay(LastWords));
         var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
+        var task = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.EndedByAsync(Process), null) : null;
         var moved = await AskWhetherMovedAsync(young);
         _moved.TrySetResult(moved);
         // The end of a start that failed is that start's answer and no news.
@@ -103,7 +110,11 @@ internal sealed class WatchedVm : IDisposable
             null => (VmNoticeKind.Exited, how ?? "the process has ended"),
             var s => (VmNoticeKind.Exited, $"QEMU ended: {s}"),
         };
-        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why) { MayHaveMoved = moved });
+        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why)
+        {
+            MayHaveMoved = moved,
+            EndedBy = task is null ? null : await task,
+        });
     }
 
     private Task<bool> AskWhetherMovedAsync(bool young)
@@ -244,6 +255,7 @@ internal sealed class WatchedVm : IDisposable
     private void Hear(string name, JsonElement data)
     {
         _signs.HearEvent(name, data);
+        Heard?.Invoke(name);
         switch (name)
         {
             case "SHUTDOWN" when data.ValueKind == JsonValueKind.Object:

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
 
@@ -18,12 +19,16 @@ internal sealed class QemuBackend : IHypervisorBackend
     internal QemuBackend(QemuOptions options)
     {
         _options = options;
+        Migration = new QemuMigration(vm => PlanOf(vm, default).Directory, vm => _processes.Watched(vm), StartAsync);
         _binary = Programs.OnPath(options.Binary);
         if (options.UseScopes ?? Directory.Exists("/run/systemd/system")) _systemdRun = Programs.OnPath("systemd-run");
     }
 
     /// <inheritdoc/>
     public string Driver => "qemu";
+
+    /// <inheritdoc/>
+    public IMigrationBackend Migration { get; }
 
     /// <inheritdoc/>
     public void Begin(IVmProcessMonitor processes) => _processes = processes;
@@ -34,13 +39,18 @@ internal sealed class QemuBackend : IHypervisorBackend
         process is { Epoch: not null, QmpSocket: not null } ? process with { Driver = Driver } : null;
 
     /// <inheritdoc/>
-    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public Task<bool> IsInertAsync(WatchedVm vm) => QemuMigration.IsInertAsync(vm);
+
+    /// <inheritdoc/>
+    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn) => StartAsync(order, [], mayGoOn);
+
+    private async Task<StartAnswer> StartAsync(StartOrder order, IReadOnlyList<string> more, CancellationToken mayGoOn)
     {
         var asked = Stopwatch.GetTimestamp();
         if (_binary is null) return No(order, $"{_options.Binary} is not installed");
         var plan = PlanOf(order.Vm, order.Epoch);
         if (plan.QmpSocket.Length > 107) return No(order, $"{plan.QmpSocket} is too long for a socket's path (107)");
-        var arguments = CommandLine.Build(plan, order.Definition);
+        List<string> arguments = [.. CommandLine.Build(plan, order.Definition), .. more];
         Prepare(plan);
         string program = _binary;
         if (_systemdRun is not null)
@@ -83,6 +93,9 @@ internal sealed class QemuBackend : IHypervisorBackend
     public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
     {
         if (await vm.Greeted.WaitAsync(cancel) is not { } qmp) return false;
+        // A paused guest cannot shut down, and would be killed after its grace period. Not so one that has been migrated away.
+        if (!vm.IsKnownToRun && await QemuMigration.StatusAsync(qmp, cancel) == "paused")
+            await qmp.AskAsync("cont", cancel);
         await qmp.AskAsync("system_powerdown", cancel);
         return true;
     }

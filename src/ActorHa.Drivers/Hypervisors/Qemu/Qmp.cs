@@ -12,6 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 internal sealed class Qmp : IDisposable
 {
     private const int MostLine = 1 << 20;
+    private static readonly JsonSerializerOptions Names = new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseLower };
     private readonly Socket _socket;
     private readonly LineReader _reader;
     private readonly ConcurrentDictionary<long, TaskCompletionSource<JsonElement?>> _asked = new();
@@ -76,13 +77,27 @@ internal sealed class Qmp : IDisposable
         if (root.TryGetProperty("event", out var name))
             heard(name.GetString() ?? "", root.TryGetProperty("data", out var data) ? data : default);
         else if (root.TryGetProperty("id", out var id) && _asked.TryRemove(id.GetInt64(), out var waiting))
-            waiting.TrySetResult(root.TryGetProperty("return", out var value) ? value.Clone() : null);
+            waiting.TrySetResult(root.Clone());
     }
 
     /// <summary>Gives a command without arguments; its return value, or null where it was refused or the line has ended.</summary>
-    internal async Task<JsonElement?> AskAsync(string command, CancellationToken cancel)
+    internal async Task<JsonElement?> AskAsync(string command, CancellationToken cancel) =>
+        await ReplyAsync(command, null, cancel) is { } reply && reply.TryGetProperty("return", out var value) ? value : null;
+
+    /// <summary>Gives a command with these arguments, which are serialized as JSON; its return value.</summary>
+    /// <exception cref="IOException">It was refused, in QEMU's words, or the line has ended.</exception>
+    internal async Task<JsonElement> ExecuteAsync(string command, object? arguments = null)
+    {
+        var reply = await ReplyAsync(command, arguments, CancellationToken.None) ?? throw new IOException("its process has ended");
+        return reply.TryGetProperty("return", out var value)
+            ? value
+            : throw new IOException($"QEMU: {reply.GetProperty("error").GetProperty("desc").GetString()}");
+    }
+
+    private async Task<JsonElement?> ReplyAsync(string command, object? arguments, CancellationToken cancel)
     {
         var id = Interlocked.Increment(ref _number);
+        var given = arguments is null ? "" : $",\"arguments\":{JsonSerializer.Serialize(arguments, Names)}";
         var answer = new TaskCompletionSource<JsonElement?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _asked[id] = answer;
         try
@@ -90,7 +105,7 @@ internal sealed class Qmp : IDisposable
             await _writing.WaitAsync(cancel);
             try
             {
-                await _socket.SendAsync(Encoding.UTF8.GetBytes($"{{\"execute\":\"{command}\",\"id\":{id}}}\n"), cancel);
+                await _socket.SendAsync(Encoding.UTF8.GetBytes($"{{\"execute\":\"{command}\",\"id\":{id}{given}}}\n"), cancel);
             }
             finally
             {

@@ -1,0 +1,34 @@
+using ActorHa.Agent.Api;
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Hooks;
+
+/// <summary>Answers a hook that asks whether somebody else may start a managed VM. Such a request is never forwarded to another member.</summary>
+/// <param name="hypervisor">Says who wants the start; null on a witness.</param>
+/// <param name="decide">Has the decision loop decide a command.</param>
+/// <param name="time">The clock.</param>
+public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, Task<AnswerCommand>> decide, TimeProvider time)
+{
+    /// <summary>The hypervisor holds the VM's lock meanwhile, and Proxmox VE's other tasks wait ten seconds for it.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(8);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Accepted when the journal has granted the start. What usually passes within seconds is waited for.</summary>
+    /// <exception cref="TimeoutException">The outcome is not known. The hook then refuses.</exception>
+    public async Task<CommandResult> AnswerAsync(HookRequestCommand request)
+    {
+        if (hypervisor is null) return new(false, "this member is not a host");
+        if (request.Call is not { Driver: "libvirt" or "proxmox", Purpose: "start" or "restore" or "migrate" })
+            throw new BadCommandException("call: expected the driver libvirt or proxmox, and the purpose start, restore or migrate");
+        var command = hypervisor.Identify(new VmName(request.Vm), request.Call);
+        for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time))
+        {
+            var answer = await decide(command);
+            if (!answer.IsTemporary || time.GetElapsedTime(began) > Longest) return CommandGateway.ResultOf(answer);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Commands;
+
+/// <summary>Orders a move and follows it. Interrupting this does not cancel the move.</summary>
+/// <param name="call">The command's run.</param>
+/// <param name="order">The move.</param>
+/// <param name="toTheEnd">Follow it until it is over; otherwise only until it is known to be live.</param>
+internal sealed class MoveWatcher(Call call, VmCommand order, bool toTheEnd)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>An agent that restarts is back within this time. The move itself has no limit here: it may wait for a backup.</summary>
+    private static readonly TimeSpan AgentAway = TimeSpan.FromMinutes(1);
+
+    private long _told;
+    private bool _hasProgressLine;
+
+    /// <summary>Exit code 0: it has moved, or is being migrated. 1: it was refused, or has stayed.</summary>
+    public async Task<int> RunAsync()
+    {
+        var (before, site) = await Words.WithStatusAsync(call);
+        var isOlder = IsOlderAgent(site, before.Member);
+        if (order.Live == true && isOlder)
+            return await call.RefuseAsync(new(false, $"{order.Vm} cannot be moved live: the agent of this member is older than 0.3.0"));
+        var result = await call.Agent.PostAsync(ApiContract.Vm, order, call.Cancel);
+        var code = await call.TellAsync(result);
+        if (code != ExitCodes.Ok || isOlder || result.Index is not { } index) return code;
+        var source = before.Vms.FirstOrDefault(vm => vm.Name == order.Vm);
+        _told = index;
+        try
+        {
+            return await FollowAsync(index, source);
+        }
+        catch (OperationCanceledException)
+        {
+            await call.Terminal.Error.WriteLineAsync($"\nactorha: the move goes on; to abort it: actorha vm move --cancel {order.Vm}");
+            return ExitCodes.NoAnswer;
+        }
+    }
+
+    /// <summary>An agent before 0.3.0 ignores <see cref="VmCommand.Live"/>, and would stop the VM. Nor does its status show moves.</summary>
+    private static bool IsOlderAgent(SiteDto? site, string member) =>
+        site?.Members.FirstOrDefault(m => m.Name == member)?.Version is not { } text
+        || (Version.TryParse(text, out var version) && version < new Version(0, 3, 0));
+
+    private async Task<int> FollowAsync(long index, VmDto? before)
+    {
+        var clock = call.Terminal.Clock;
+        for (var heard = clock.GetTimestamp(); ; await Task.Delay(Pause, clock, call.Cancel))
+        {
+            try
+            {
+                var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+                await TellEntriesAsync();
+                heard = clock.GetTimestamp();
+                if (status.Index >= index && await JudgeAsync(status.Vms.FirstOrDefault(vm => vm.Name == order.Vm), before) is { } code)
+                    return code;
+            }
+            catch (NoAnswerException) when (clock.GetElapsedTime(heard) < AgentAway)
+            {
+                // It goes on with the move when it is back.
+            }
+        }
+    }
+
+    /// <summary>The exit code; null while the move goes on.</summary>
+    private async Task<int?> JudgeAsync(VmDto? vm, VmDto? before)
+    {
+        if (vm?.Move is { } move)
+        {
+            if (move.Percent is not { } percent) return null;
+            if (!toTheEnd) return ExitCodes.Ok;
+            if (call.Terminal.OutputIsTerminal) await call.Terminal.Out.WriteAsync($"\r  {percent,3} % copied");
+            _hasProgressLine = call.Terminal.OutputIsTerminal;
+            return null;
+        }
+        if (vm?.State is VmState.Assigned or VmState.Starting) return null;
+        await EndProgressLineAsync();
+        if (vm is { State: VmState.Active, Host: { } host } && host != before?.Host)
+        {
+            await call.Terminal.Out.WriteLineAsync(Terminal.Plain($"{order.Vm} runs on {host}"));
+            return ExitCodes.Ok;
+        }
+        var now = vm is null ? "it is no longer configured" : $"it is {vm.State.ToString().ToLowerInvariant()}";
+        var where = vm?.Host is { } same ? $" on {same}" : "";
+        var why = vm?.Reason is { Length: > 0 } reason ? $" ({reason})" : "";
+        await call.Terminal.Error.WriteLineAsync(Terminal.Plain($"actorha: {order.Vm} has not moved: {now}{where}{why}"));
+        return ExitCodes.Refused;
+    }
+
+    private async Task TellEntriesAsync()
+    {
+        var path = $"{ApiContract.History}?vm={Uri.EscapeDataString(order.Vm)}&after={_told}&limit=1000";
+        foreach (var entry in (await call.Agent.GetAsync<HistoryDto>(path, call.Cancel)).Entries)
+        {
+            _told = entry.Index;
+            if (!toTheEnd || entry.Command is "search" or "stray") continue;
+            await EndProgressLineAsync();
+            await call.Terminal.Out.WriteLineAsync($"  {Terminal.Plain(entry.Because)}");
+        }
+    }
+
+    private async Task EndProgressLineAsync()
+    {
+        if (_hasProgressLine) await call.Terminal.Out.WriteLineAsync();
+        _hasProgressLine = false;
+    }
+}

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Commands;
+
+/// <summary><c>actorha vm</c>.</summary>
+internal static class VmCommands
+{
+    /// <summary>What is typed for it.</summary>
+    /// <param name="act">Makes a command do something.</param>
+    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var (started, stopped, force) = (Vm(), Vm(), Force());
+        var start = new Command("start", "Start a VM on a host with enough free memory") { started };
+        var stop = new Command("stop", "Stop a VM and keep it stopped") { stopped, force };
+        act(start, (call, parsed) => call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(started), VmAction.Start)));
+        act(stop, (call, parsed) =>
+            call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
+        return new("vm", "Start, stop and move VMs") { start, stop, Move(act) };
+    }
+
+    /// <summary>The option of all commands that would wait for a task of the hypervisor.</summary>
+    public static Option<bool> Force() => new("--force") { Description = "Do not wait for a backup or another task; it will fail" };
+
+    private static Command Move(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var (vm, force) = (Vm(), Force());
+        var host = new Argument<string?>("HOST") { Description = "Target host; chosen automatically if omitted", Arity = ArgumentArity.ZeroOrOne };
+        var live = new Option<bool>("--live") { Description = "Refuse if it cannot be migrated live" };
+        var offline = new Option<bool>("--offline") { Description = "Stop it, then start it on the target" };
+        var wait = new Option<bool>("--wait") { Description = "Wait until it has moved, as on a terminal; exits with code 1 if it has not" };
+        var cancel = new Option<bool>("--cancel") { Description = "Abort its move; it keeps running where it is" };
+        var move = new Command("move", "Move a VM to another host, live if possible") { vm, host, live, offline, wait, force, cancel };
+        move.Validators.Add(result =>
+        {
+            if (result.GetValue(live) && result.GetValue(offline)) result.AddError("--live and --offline exclude each other");
+            var hasMore = result.GetValue(host) is not null || new[] { live, offline, wait, force }.Any(result.GetValue);
+            if (result.GetValue(cancel) && hasMore) result.AddError("--cancel takes only the VM");
+        });
+        act(move, (call, parsed) =>
+        {
+            var order = Order(call, parsed.GetRequiredValue(vm), parsed.GetValue(cancel) ? VmAction.CancelMove : VmAction.Move);
+            if (order.Action == VmAction.CancelMove) return call.SendAsync(ApiContract.Vm, order);
+            bool? isLive = parsed.GetValue(live) || parsed.GetValue(offline) ? parsed.GetValue(live) : null;
+            order = order with { Target = parsed.GetValue(host), Live = isLive, Force = parsed.GetValue(force) };
+            var waits = parsed.GetValue(wait) || call.Terminal.OutputIsTerminal;
+            return waits || isLive == true ? new MoveWatcher(call, order, waits).RunAsync() : call.SendAsync(ApiContract.Vm, order);
+        });
+        return move;
+    }
+
+    private static Argument<string> Vm() => new("VM") { Description = "VM name" };
+
+    private static VmCommand Order(Call call, string vm, VmAction action) => new(vm, action, null, call.Terminal.Operator);
+}

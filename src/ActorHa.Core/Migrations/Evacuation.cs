@@ -1,0 +1,30 @@
+namespace ActorHa.Core;
+
+/// <summary>With <see cref="ShutdownPolicy.Migrate"/>, a host that is being shut down migrates its VMs away, one at a time.</summary>
+internal static class Evacuation
+{
+    /// <summary>The host orders the next live move, the most important VM first.</summary>
+    public static Decision? Next(ClusterState s, View v, Refusals no)
+    {
+        if (!s.Host(v.Self).Leaving || s.Maintenance is not null) return null;
+        var waiting = VmRules.Own(s, v).Where(own => IsPending(s, v, own)).ToList();
+        if (waiting.Count == 0 || waiting.Exists(own => own.State.MoveTo is not null || own.State.Operation is not null)) return null;
+        var vm = waiting.OrderByDescending(own => own.Config!.Priority).ThenBy(own => own.Vm).First().Vm;
+        var target = StandbyRules.Target(s, v, vm)!.Value;
+        return Decision.Record(
+            "evacuate", $"{v.Self} is being shut down: {vm} moves to {target}", MoveRules.Order(s, vm, target, MoveMode.PreferLive, "system"));
+    }
+
+    /// <summary>Whether a VM on a host that is being shut down keeps running until it has been migrated.</summary>
+    public static bool IsPending(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, _, _) = own;
+        var policies = s.Config.Policies;
+        if (policies.Shutdown != ShutdownPolicy.Migrate || !v.CanMigrate || own.Config is null) return false;
+        if (v.LeavingSince is not { } since || v.Now - since > policies.MigrationTimeout) return false;
+        if (state is not { Active: true, Wanted: true } || s.OperationOf(vm) is { IsMigration: false }) return false;
+        if (state.MoveTo is not null) return MoveRules.IsLive(state);
+        var hasFailed = state.FailedMove is { } failed && v.Learned.Of(failed.Index, v.Now) >= since;
+        return !hasFailed && StandbyRules.Target(s, v, vm) is not null;
+    }
+}

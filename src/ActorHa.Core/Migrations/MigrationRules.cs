@@ -1,0 +1,113 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// Rule 22: during a migration both hosts count as owners. The target resumes the guest only after it has committed the hand-over, and the
+/// source only after it has committed the cancellation; the journal accepts one of the two. Every migration ends with a search (rule 20).
+/// </summary>
+internal static class MigrationRules
+{
+    /// <summary>Each host takes its next step in the migrations that it is part of.</summary>
+    public static Decision? Step(ClusterState s, View v, Refusals no)
+    {
+        if (s.Derived.Operated.Length == 0 || !v.IsHost || s.Host(v.Self) is not { IsLiving: true } me || me.Boot != v.Boot) return null;
+        foreach (var found in s.Derived.Seen(v))
+        {
+            if (found.State.Operation is not { IsMigration: true } operation) continue;
+            if ((operation.IsEnding ? KillInert(s, v, found) : Next(s, v, found, operation, no)) is { } decision) return decision;
+        }
+        return null;
+    }
+
+    /// <summary>Without a hook, the target learns of a migration when it finds the process that receives the guest.</summary>
+    public static Decision? Notice(ClusterState s, View v, Refusals no)
+    {
+        if (!v.IsHost || s.Maintenance is not null) return null;
+        foreach (var found in s.Derived.Seen(v))
+        {
+            var (vm, state, seen, owned) = found;
+            if (owned || seen is not { Condition: VmCondition.Running, Activity.CameByMigration: true }) continue;
+            if (found.Config is not { HasOtherStarters: true } config || s.HasStray(vm)) continue;
+            // A search decides about what a migration has left. A migration that is under way ends with a search of its own.
+            if (s.OperationOf(vm) is { } open ? open.Migration is not null : state.Search is not null) continue;
+            if (!OperationRules.CanRecord(s) || StartGrants.WhyNotHere(s, v, vm, config) is not null) continue;
+            var task = seen.Activity.Task ?? new HypervisorTask(OperationKind.Migration, config.Driver, "");
+            var begun = StartGrants.Migration(s, v, new RequestStart(vm, task with { Kind = OperationKind.Migration }));
+            if (begun.Acts) return begun with { Rule = "operation", Events = begun.Events.RemoveAll(e => e is VmStartGranted) };
+        }
+        return null;
+    }
+
+    /// <summary>Whether the source can no longer have run the guest since a complete copy on the target was made.</summary>
+    public static bool MayHandOver(ClusterState s, VmOperation operation)
+    {
+        if (operation is not { IsEnding: false, Migration: { Failure: null } m }) return false;
+        if (m.Phase == MigrationPhase.Sent) return true;
+        if (m.Phase != MigrationPhase.Sending || !s.IsOver(operation.Host, operation.Incarnation)) return false;
+        // libvirt resumes the source by itself if the target's last answer is lost: a paused copy there may be out of date.
+        return m.SourceWaits || m.IsCommittedByHypervisor;
+    }
+
+    /// <summary>Whether a process without permission belongs to a migration that is under way. It is left alone until that ends.</summary>
+    public static bool IsPartOfOne(ClusterState s, View v, in SeenVm found) =>
+        found.State.Operation is { IsMigrating: true } operation
+        && (operation.Involves(s, v.Self) || (operation.Migration is null && found.Seen.Activity.CameByMigration));
+
+    /// <summary>Whether a process is what a migration has left behind. It is killed, and never adopted.</summary>
+    public static bool IsLeftOver(View v, in SeenVm found)
+    {
+        if (found.Seen.Activity.IsInert == true) return true;
+        if (found.State.Operation is not { Migration: { IsCommittedByHypervisor: false } m } operation) return false;
+        return v.Self == (m.Phase == MigrationPhase.HandedOver ? operation.Host : m.Target);
+    }
+
+    /// <summary>Whether the search that ends a migration must wait for this host: a process may still appear here, or is not understood.</summary>
+    public static bool IsUnsettled(in SeenVm found)
+    {
+        var (_, state, seen, _) = found;
+        if (state.Operation is not { IsMigration: true } operation) return false;
+        if (!operation.IsEnding) return true;
+        return seen.Condition == VmCondition.Running ? seen.Activity.IsInert is null : seen.Activity.IsBusy;
+    }
+
+    /// <summary>The entry after which nobody works on the migration. It settles the move that was ordered.</summary>
+    public static Decision End(ClusterState s, VmName vm, string because)
+    {
+        var (state, migration) = (s.Vm(vm), s.Vm(vm).Operation!.Migration);
+        List<Event> events = [new VmMigrationEnded(vm), new VmSearchBegan(vm, AfterMaintenance: false)];
+        if (migration is not { IsOurs: true } || state.Move?.Index != migration.Id || state.MoveTo is null)
+            return Decision.Record("migration-end", because, events);
+        if (migration.Failure is not { } failure)
+            return Decision.Record("migration-end", because, [.. events, new VmMoveDropped(vm, "its migration is over")]);
+        var outcome = MoveRules.GiveUp(s, vm, failure, migration.IsImpossible);
+        return Decision.Record("migration-end", outcome.Because, [.. events, .. outcome.Events]);
+    }
+
+    private static Decision? Next(ClusterState s, View v, in SeenVm found, VmOperation operation, Refusals no)
+    {
+        var (vm, m) = (found.Vm, operation.Migration);
+        var isHandedOver = m?.Phase == MigrationPhase.HandedOver;
+        if (m?.Target == v.Self && operation.Involves(s, v.Self)) return new MigrationTarget(s, v, found, operation, m).Next(no);
+        if (operation.Host == v.Self && operation.Involves(s, v.Self) && !isHandedOver)
+        {
+            if (m is { IsOurs: true }) return new MigrationSource(s, v, found, operation, m).Next();
+            return OperationRules.IsIdle(found.Seen, operation) ? End(s, vm, $"{vm} on {v.Self}: {operation} is over: all hosts search") : null;
+        }
+        var isTargetLost = m is null || !operation.Involves(s, m.Target);
+        var isSourceDone = isHandedOver || !operation.Involves(s, operation.Host);
+        return isTargetLost && isSourceDone ? End(s, vm, $"{vm}: a host was lost during {operation}: all hosts search") : null;
+    }
+
+    /// <summary>The owner's process has sent its guest away, and the task that would end it is gone.</summary>
+    private static Decision? KillInert(ClusterState s, View v, in SeenVm found)
+    {
+        var (vm, state, seen, owned) = found;
+        if (!owned || s.Maintenance is not null || seen is not { Condition: VmCondition.Running, Activity.IsInert: true }) return null;
+        if (seen.SearchedSince < state.Search?.Index || state.Stop is not null) return null;
+        if (s.HasStray(vm) && (state.Stray!.Host != v.Self || state.Stray.Run == v.Run)) return null;
+        return Decision.Record(
+            "stray",
+            $"the process of {vm} on {v.Self} no longer has its guest (pid {seen.Pid}): stopping it",
+            new VmExited(vm, state.Epoch, ByGuest: false),
+            new VmStrayFound(vm, v.Self, s.Host(v.Self).Joined, v.Run, seen.Pid));
+    }
+}

@@ -1,0 +1,183 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// What people and tools do to a VM through its hypervisor is recorded as an operation, and is not undone. The owner follows it: it adopts
+/// the process that the operation starts, and records what is left when the task is over. For migrations see <see cref="MigrationRules"/>.
+/// </summary>
+internal static class OperationRules
+{
+    /// <summary>Members of earlier versions cannot read operations.</summary>
+    public static bool CanRecord(ClusterState s) => s.AllRead(new VmOperationEnded(default, default));
+
+    /// <summary>The owner records a task that its hypervisor is running.</summary>
+    public static Decision? Begin(ClusterState s, View v, Refusals no)
+    {
+        if (s.Maintenance is not null) return null;
+        foreach (var own in VmRules.Own(s, v))
+        {
+            var (vm, state, seen, _) = own;
+            if (seen.Activity.Task is not { } task || own.Config is null) continue;
+            // Our own start or stop is under way, and waits for the task by itself.
+            if (state.Phase is VmPhase.Starting or VmPhase.Stopping) continue;
+            if (s.OperationOf(vm) is { } open && !IsFollowedBy(open, task, own)) continue;
+            if (CanRecord(s))
+                return Decision.Record("operation", $"{vm} on {v.Self}: {task} has begun", Began(s, v, vm, task)).On(task.Id);
+        }
+        return null;
+    }
+
+    /// <summary>The owner adopts what an operation has started, and ends the operation when its task is over.</summary>
+    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    {
+        if (s.Derived.Operated.Length == 0) return null;
+        foreach (var vm in s.Derived.Operated) Warn(s, v, vm, no);
+        if (s.Maintenance is not null) return null;
+        foreach (var own in VmRules.Own(s, v))
+        {
+            var (vm, state, seen, _) = own;
+            if (s.OperationOf(vm) is not { IsMigration: false } operation || state.Stop is not null) continue;
+            if (IsToAdopt(s, own)) return Adopt(v, own, operation);
+            if (IsIdle(seen, operation)) return End(v, own, operation);
+        }
+        return null;
+    }
+
+    /// <summary>A stopped VM that was migrated offline belongs to the host that has its definition now.</summary>
+    public static Decision? Relocate(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (vm, told) in v.Described)
+        {
+            if (!told.WasDefinedHere || s.PhaseOf(vm) != VmPhase.Stopped || s.Maintenance is not null) continue;
+            if (s.Vm(vm) is not { SavedOn: null } state || state.LastHost == v.Self) continue;
+            if (s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(v.Self) == true && CanRecord(s))
+                return Decision.Record("relocate", $"{vm} was migrated offline to {v.Self}", new VmRelocated(vm, v.Self));
+        }
+        return null;
+    }
+
+    /// <summary>Whether a process on the owner was started by its open operation. During a search, the search decides.</summary>
+    public static bool IsToAdopt(ClusterState s, in SeenVm found)
+    {
+        var (vm, state, seen, owned) = found;
+        if (!owned || seen.Condition != VmCondition.Running || seen.Epoch == state.Epoch) return false;
+        return s.OperationOf(vm) is { IsMigration: false } && state.Search is null && !s.HasStray(vm);
+    }
+
+    /// <summary>Whether this host has found its hypervisor idle, and searched its processes, since it learned of the operation.</summary>
+    public static bool IsIdle(VmObservation seen, VmOperation operation)
+    {
+        if (seen.SearchedSince < operation.Index || seen.Activity.IsBusy) return false;
+        return seen.Condition is not (VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping);
+    }
+
+    /// <summary>The end of the owner's process, if it is no failure; otherwise null.</summary>
+    public static Decision? Exit(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, seen, _) = own;
+        var open = s.OperationOf(vm);
+        var exited = new VmExited(vm, state.Epoch, ByGuest: false);
+        if (open is { IsMigration: true }) return Decision.Record("exit", $"the process of {vm} on {v.Self} has ended", exited);
+        if (seen.Condition == VmCondition.StartFailed || own.Config is not { } config) return null;
+        // Absent is what ended while no agent was watching.
+        var isUnwatched = seen.Condition == VmCondition.Absent;
+        var by = seen.EndedBy ?? (isUnwatched ? open?.Task : null);
+        if (by is null && open is null) return GuestPoweredOff(s, v, own, config);
+        if (!CanRecord(s)) return null;
+        var search = isUnwatched || (by is null && seen.MayHaveMoved) ? SearchRules.Begin(s, v, vm) : [];
+        if (by is null) return Decision.Record("exit", $"{vm} has ended on {v.Self} during {open} ({seen.Detail})", [exited, .. search]);
+        List<Event> events = open?.Task == by ? [exited, .. search] : [Began(s, v, vm, by), exited, .. search];
+        if (!StaysStopped(s, v, by, config)) return Decision.Record("exit", $"{vm} was shut down on {v.Self} for {by}", events).On(by.Id);
+        events.Add(new VmWanted(vm, false, by.User));
+        if (by.Kind == OperationKind.Hibernate) events.Add(new VmHibernated(vm, v.Self));
+        var how = by.Kind switch
+        {
+            OperationKind.Stop => $"stopped by {by.User}",
+            OperationKind.Hibernate => $"hibernated by {by.User}",
+            _ => $"stopped for {by}",
+        };
+        return Decision.Record("exit", $"{vm} was {how} on {v.Self}", events).On(by.Id);
+    }
+
+    /// <summary>The event that opens an operation on this host.</summary>
+    public static VmOperationBegan Began(ClusterState s, View v, VmName vm, HypervisorTask task) =>
+        new(vm, v.Self, s.Host(v.Self).Joined, task);
+
+    /// <summary>What an operator's command records so that it does not wait for the operations of these VMs.</summary>
+    public static IEnumerable<Event> Override(ClusterState s, IEnumerable<VmName> vms, string person) => vms
+        .Where(vm => s.OperationOf(vm) is { IsMigration: false, IsOverridden: false })
+        .Select(vm => new VmOperationOverridden(vm, person));
+
+    /// <summary>Why the owner may not stop and release the VM yet; null if it may.</summary>
+    public static string? WhyNotRelease(ClusterState s, View v, VmName vm)
+    {
+        if (s.OperationOf(vm) is not { IsEnding: false, IsOverridden: false } operation) return null;
+        if (operation.IsMigration) return $"waits for {operation}";
+        return s.Host(v.Self).Leaving ? null : $"waits for {operation} (--force does not wait)";
+    }
+
+    /// <summary>One task has followed another without a pause. An operation that has started no process yet keeps its purpose.</summary>
+    private static bool IsFollowedBy(VmOperation open, HypervisorTask task, in SeenVm own)
+    {
+        if (open.IsMigration || open.IsOverridden || open.Task.Kind == task.Kind) return false;
+        return own.State.Active && own.Seen.Epoch == own.State.Epoch && own.Seen.SearchedSince >= open.Index;
+    }
+
+    private static bool StaysStopped(ClusterState s, View v, HypervisorTask by, VmConfig config)
+    {
+        if (s.Host(v.Self).Leaving) return false;
+        if (by.Kind == OperationKind.Stop) return config.OnHypervisorStop == HypervisorStopPolicy.StayOff;
+        return by.Kind is OperationKind.Hibernate or OperationKind.Rollback;
+    }
+
+    private static Decision? GuestPoweredOff(ClusterState s, View v, in SeenVm own, VmConfig config)
+    {
+        var (vm, state, seen, _) = own;
+        if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved || !CanRecord(s)) return null;
+        var what = $"the guest of {vm} has powered itself off on {v.Self}";
+        if (config.OnGuestShutdown == GuestShutdownPolicy.Restart || s.Host(v.Self).Leaving)
+            return Decision.Record("exit", what, new VmExited(vm, state.Epoch, ByGuest: true));
+        return Decision.Record(
+            "exit", $"{what}: it stays off", new VmExited(vm, state.Epoch, ByGuest: false), new VmWanted(vm, false, "its guest"));
+    }
+
+    private static Decision Adopt(View v, in SeenVm own, VmOperation operation)
+    {
+        var (vm, state, seen, _) = own;
+        Event[] wanted = operation is { WasStopped: true, Task.Kind: not (OperationKind.Backup or OperationKind.Reboot) } && !state.Wanted
+            ? [new VmWanted(vm, true, operation.Task.User)]
+            : [];
+        return Decision.Record(
+            "operation-adopt",
+            $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid}) after {operation}",
+            [new VmProcessAdopted(vm, state.Epoch, seen.Pid), .. wanted]);
+    }
+
+    private static Decision End(View v, in SeenVm own, VmOperation operation)
+    {
+        var (vm, state, _, _) = own;
+        // A backup of a stopped VM ends the process that it has started, unless somebody has started the guest meanwhile.
+        var isStarted = state is { Active: true, Wanted: false, StartedByHand: false }
+            && operation is { WasStopped: true, Task.Kind: OperationKind.Backup };
+        Event[] wanted = isStarted ? [new VmWanted(vm, true, operation.Task.User)] : [];
+        var outcome = state.Active ? "it is running" : "it is not running";
+        return Decision.Record(
+            "operation-end", $"{vm} on {v.Self}: {operation} is over, and {outcome}", [new VmOperationEnded(vm, v.Self), .. wanted]);
+    }
+
+    private static void Warn(ClusterState s, View v, VmName vm, Refusals no)
+    {
+        var operation = s.OperationOf(vm)!;
+        var usual = operation.Task.Kind switch
+        {
+            OperationKind.Start or OperationKind.Stop or OperationKind.Reboot => TimeSpan.FromMinutes(15),
+            OperationKind.Backup or OperationKind.Other => TimeSpan.FromHours(12),
+            _ => TimeSpan.FromHours(1),
+        };
+        if (v.SinceLearned(operation.Index) > usual)
+            no.Alarm(
+                AlarmKind.LongOperation,
+                vm.Value,
+                $"{vm} on {operation.Host}: {operation} has been running for more than {Spans.Of(usual)}, "
+                + "and the VM is not restarted or moved until it ends");
+    }
+}

@@ -1,0 +1,85 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+// What people and tools do to VMs through their hypervisors, and live migration.
+public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
+{
+    /// <summary>A search waits no longer for what a hypervisor is doing. It takes milliseconds, unless something hangs.</summary>
+    private static readonly TimeSpan ActivityTimeout = TimeSpan.FromMilliseconds(500);
+
+    private static readonly VmActivity Busy = new() { IsBusy = true };
+
+    private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = new Dictionary<VmName, VmDefinition>();
+
+    /// <inheritdoc/>
+    public IReadOnlyDictionary<VmName, int> Progress => _migrations.Progress;
+
+    /// <inheritdoc/>
+    public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order)
+    {
+        // A VM that has left the configuration may still be in a migration.
+        var backend = Of(order.Driver) ?? Alive(vm).FirstOrDefault()?.Backend;
+        return _migrations.RunAsync(vm, order, backend?.Migration, QueueOf(vm));
+    }
+
+    /// <inheritdoc/>
+    public RequestStart Identify(VmName vm, HookCall hook) =>
+        Of(hook.Driver)?.Identify(vm, hook) ?? throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
+
+    /// <inheritdoc/>
+    public void Know(IReadOnlyDictionary<VmName, VmPlace> places)
+    {
+        foreach (var one in _backends) one.KnowPlaces(places);
+    }
+
+    /// <inheritdoc/>
+    async Task<HostSearch> IFollowsOperations.SearchAsync(CancellationToken cancel)
+    {
+        var activities = (await Task.WhenAll(_backends.Select(TasksAsync))).SelectMany(all => all).DistinctBy(a => a.Key).ToDictionary();
+        var found = await FindAsync(cancel);
+        var running = found.Select(vm => _watched.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
+        var inert = await Task.WhenAll(running.Select(IsInertAsync));
+        foreach (var (vm, isInert) in running.Zip(inert))
+            activities[vm.Process.Vm] = activities.GetValueOrDefault(vm.Process.Vm, VmActivity.None) with
+            {
+                CameByMigration = vm.Process.CameByMigration,
+                IsInert = isInert,
+                EndedBy = null,
+            };
+        return new HostSearch(found, activities);
+    }
+
+    private async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> TasksAsync(IHypervisorBackend backend)
+    {
+        List<VmName> vms = [.. _managed.Where(vm => vm.Value.Driver == backend.Driver).Select(vm => vm.Key)];
+        if (vms.Count == 0) return [];
+        async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync())
+            .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
+            .ToList();
+        return await WithinAsync(ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Busy)));
+    }
+
+    private static Task<bool?> IsInertAsync(WatchedVm vm) =>
+        vm.Backend is { } backend ? WithinAsync<bool?>(async () => await backend.IsInertAsync(vm), null) : Task.FromResult<bool?>(false);
+
+    private static async Task<T> WithinAsync<T>(Func<Task<T>> ask, T unknown)
+    {
+        try
+        {
+            return await Task.Run(ask).WaitAsync(ActivityTimeout);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return unknown;
+        }
+    }
+
+    /// <summary>A host that is being shut down stops its guests through the hypervisor. Nobody wants them to stay stopped.</summary>
+    private HypervisorTask? Judge(HypervisorTask? task) =>
+        task is { Kind: OperationKind.Stop or OperationKind.Hibernate } && _options.IsShuttingDown()
+            ? task with { Kind = OperationKind.Other, User = "the host's shutdown" }
+            : task;
+}

@@ -1,0 +1,243 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Migration;
+
+/// <summary>Executes the steps of live migrations on this host, with what all hypervisors share: the tunnel and the processor check.</summary>
+/// <param name="options">This host's addresses.</param>
+/// <param name="runtimeDirectory">Where this host's VMs have their folders.</param>
+/// <param name="processes">Finds and kills VM processes.</param>
+internal sealed class LiveMigrations(MigrationOptions options, string runtimeDirectory, IVmProcessMonitor processes) : IDisposable
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>A hypervisor answers these questions within milliseconds, unless it hangs.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<(VmName Vm, long Id), Session> _sessions = [];
+    private readonly ConcurrentDictionary<VmName, int> _progress = new();
+
+    /// <summary>See <see cref="Ports.IMigratesVms.Progress"/>.</summary>
+    internal IReadOnlyDictionary<VmName, int> Progress => _progress;
+
+    /// <summary>Begins one step, and returns at once. It must be called in the order of the steps; they may then overlap.</summary>
+    /// <param name="vm">Which.</param>
+    /// <param name="order">The step.</param>
+    /// <param name="backend">The VM's hypervisor; null if this version does not know it.</param>
+    /// <param name="queue">The VM's starts and stops. Receiving counts as a start.</param>
+    internal Task<MigrationAnswer> RunAsync(VmName vm, MigrationOrder order, IMigrationBackend? backend, VmOperationQueue queue)
+    {
+        var session = SessionOf(vm, order);
+        if (order.Step == MigrationStep.Finish) session.IsFinishing = true;
+        var step = Task.Run(() => StepAsync(vm, order, session, backend, queue));
+        if (order.Step == MigrationStep.Send) session.Sending = step;
+        return step;
+    }
+
+    private async Task<MigrationAnswer> StepAsync(
+        VmName vm, MigrationOrder order, Session session, IMigrationBackend? backend, VmOperationQueue queue)
+    {
+        try
+        {
+            if (order.Step == MigrationStep.Close) return await CloseAsync(vm, session, backend);
+            if (backend is null) return Impossible($"driver \"{order.Driver}\" cannot migrate");
+            return order.Step switch
+            {
+                MigrationStep.Check => await CheckAsync(vm, order, session, backend).WaitAsync(Timeout),
+                MigrationStep.Receive => await queue.StartAsync(
+                    cancel => ReceiveAsync(vm, order, session, backend, cancel), () => Failed("it is being stopped"), session.Aborted),
+                MigrationStep.Send => await SendAsync(vm, order, session, backend),
+                MigrationStep.Finish => await backend.FinishAsync(await ProcessOfAsync(vm)),
+                MigrationStep.Await => await AwaitAsync(vm, order, backend),
+                MigrationStep.Resume => await ResumeAsync(vm, backend),
+                _ => await CancelAsync(vm, session, backend),
+            };
+        }
+        catch (Exception e) when (e is IOException or SocketException or TimeoutException or OperationCanceledException or JsonException
+            or FormatException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
+        {
+            return Failed(e is TimeoutException ? "its hypervisor does not answer" : e.Message);
+        }
+    }
+
+    private static MigrationAnswer Failed(string why) => new(MigrationOutcome.Failed, why);
+
+    private static MigrationAnswer Impossible(string why) => new(MigrationOutcome.Impossible, why);
+
+    private Session SessionOf(VmName vm, MigrationOrder order)
+    {
+        lock (_sessions)
+        {
+            if (!_sessions.TryGetValue((vm, order.Id), out var session)) _sessions[(vm, order.Id)] = session = new Session();
+            if (order.Step == MigrationStep.Close) _sessions.Remove((vm, order.Id));
+            return session;
+        }
+    }
+
+    private async Task<WatchedVm> ProcessOfAsync(VmName vm) =>
+        processes.Watched(vm) ?? await processes.FindAsync(vm, CancellationToken.None) ?? throw new IOException("its process has ended");
+
+    private async Task<MigrationAnswer> CheckAsync(VmName vm, MigrationOrder order, Session session, IMigrationBackend backend)
+    {
+        var process = await ProcessOfAsync(vm);
+        if (process.Process.Driver != order.Driver) return Impossible("it is running under another driver than its definition names");
+        var check = await backend.CheckAsync(process, order);
+        if (check.Obstacle is { } why) return Impossible(why);
+        var fingerprint = backend.UsesTunnel ? session.OpenTunnel().Fingerprint : "";
+        var offer = new Offer(fingerprint, check.NeedsSameProcessor ? options.Processor() : "", check.Machine);
+        return new(MigrationOutcome.Done, JsonSerializer.Serialize(offer));
+    }
+
+    private async Task<MigrationAnswer> ReceiveAsync(
+        VmName vm, MigrationOrder order, Session session, IMigrationBackend backend, CancellationToken cancel)
+    {
+        var offer = JsonSerializer.Deserialize<Offer>(order.Offer) ?? throw new FormatException("the source has made no offer");
+        if (offer.Processor.Length > 0 && options.Processor() is var own && own != offer.Processor)
+            return Impossible($"its guest uses the host's processor ({offer.Processor}), and the target has another ({own})");
+        if (await processes.FindAsync(vm, cancel) is { } there) return Failed($"the target already has its process {there.Process.Pid}");
+        var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
+        if (answer.HasFailed || !backend.UsesTunnel) return answer;
+        var tunnel = session.OpenTunnel();
+        var port = tunnel.Receive(options.Address, offer.Fingerprint, answer.Text);
+        var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
+        return new(MigrationOutcome.Done, JsonSerializer.Serialize(new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint)));
+    }
+
+    private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, Session session, IMigrationBackend backend)
+    {
+        var process = await ProcessOfAsync(vm);
+        var socket = backend.UsesTunnel ? Connect(vm, order, session) : "";
+        _progress[vm] = 0;
+        try
+        {
+            var answer = await backend.SendAsync(process, order, socket, percent => _progress[vm] = percent, session.Aborted);
+            // A move worked without these ports before it was live.
+            return answer.HasFailed && session.Tunnel?.Failure is { } unreachable ? Impossible(unreachable) : answer;
+        }
+        finally
+        {
+            _progress.TryRemove(vm, out _);
+        }
+    }
+
+    private string Connect(VmName vm, MigrationOrder order, Session session)
+    {
+        var tunnel = session.Tunnel ?? throw new IOException("the agent was restarted");
+        var endpoint = JsonSerializer.Deserialize<Endpoint>(order.Endpoint) ?? throw new FormatException("the target has named no endpoint");
+        var address = endpoint.Address.Length > 0 ? IPAddress.Parse(endpoint.Address) : options.AddressOf(order.Peer);
+        var folder = Path.Combine(runtimeDirectory, vm.Value);
+        Directory.CreateDirectory(folder);
+        if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(folder = Path.Combine(folder, "out"), (UnixFileMode)0b111_000_000);
+        var socket = Path.Combine(folder, "sock");
+        tunnel.Send(socket, new(address ?? throw new IOException($"{order.Peer} has no known address"), endpoint.Port), endpoint.Fingerprint);
+        return socket;
+    }
+
+    private async Task<MigrationAnswer> AwaitAsync(VmName vm, MigrationOrder order, IMigrationBackend backend)
+    {
+        var process = await ProcessOfAsync(vm);
+        for (var began = Stopwatch.GetTimestamp(); !process.Ended.IsCompleted; await Task.Delay(Poll))
+        {
+            if (await backend.IsCompleteAsync(process).WaitAsync(Timeout))
+                return MigrationAnswer.Done with { Pid = process.Process.Pid, Epoch = process.Process.Epoch };
+            if (Stopwatch.GetElapsedTime(began) > order.Timeout) return Failed("the target has not received all of it");
+        }
+        return Failed("its process on the target has ended");
+    }
+
+    private async Task<MigrationAnswer> ResumeAsync(VmName vm, IMigrationBackend backend)
+    {
+        var process = await ProcessOfAsync(vm);
+        try
+        {
+            await backend.ResumeAsync(process).WaitAsync(Timeout);
+            return MigrationAnswer.Done;
+        }
+        catch (Exception e) when (e is IOException or TimeoutException)
+        {
+            // It would stay paused for ever. Its end is noticed, and it is started anew.
+            process.Kill();
+            throw;
+        }
+    }
+
+    private async Task<MigrationAnswer> CancelAsync(VmName vm, Session session, IMigrationBackend backend)
+    {
+        session.Abort();
+        // The copy may hang in a connection to a dead host. libvirt's call, too, ends only when that is broken.
+        if (await Task.WhenAny(session.Sending, Task.Delay(TimeSpan.FromSeconds(2))) != session.Sending) session.CloseTunnel();
+        await session.Sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (processes.Watched(vm) is { } process) await backend.AbortAsync(process, mayResume: true).WaitAsync(Timeout);
+        return MigrationAnswer.Done;
+    }
+
+    private async Task<MigrationAnswer> CloseAsync(VmName vm, Session session, IMigrationBackend? backend)
+    {
+        // Without an entry, a hypervisor that commits by itself is left to go on.
+        if (backend is not { UsesTunnel: true }) return MigrationAnswer.Done;
+        var isCopying = session.Sending is Task<MigrationAnswer> sending
+            && (!sending.IsCompleted || sending is { IsCompletedSuccessfully: true, Result.Outcome: MigrationOutcome.AtSwitchover });
+        session.Abort();
+        // libvirt may still be confirming a migration that has succeeded.
+        await Task.WhenAny(session.Sending, Task.Delay(TimeSpan.FromSeconds(2)));
+        session.CloseTunnel();
+        if (isCopying && !session.IsFinishing && processes.Watched(vm) is { } process)
+            await backend.AbortAsync(process, mayResume: false).WaitAsync(Timeout);
+        return MigrationAnswer.Done;
+    }
+
+    /// <summary>Breaks all tunnels.</summary>
+    public void Dispose()
+    {
+        lock (_sessions)
+            foreach (var session in _sessions.Values) session.CloseTunnel();
+    }
+
+    /// <param name="Fingerprint">Of the source's end of the tunnel; empty without one.</param>
+    /// <param name="Processor">The source's, if the target must have the same; else empty.</param>
+    /// <param name="Machine">See <see cref="MigrationCheck.Machine"/>.</param>
+    private sealed record Offer(string Fingerprint, string Processor, string Machine);
+
+    /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
+    /// <param name="Port">Its TCP port.</param>
+    /// <param name="Fingerprint">Of the target's end of the tunnel.</param>
+    private sealed record Endpoint(string Address, int Port, string Fingerprint);
+
+    /// <summary>What the steps of one migration share on this host.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The token source has no timer; CloseTunnel ends the rest.")]
+    private sealed class Session
+    {
+        private readonly CancellationTokenSource _abort = new();
+        private readonly Lock _gate = new();
+        private bool _isClosed;
+
+        internal MigrationTunnel? Tunnel { get; private set; }
+
+        internal Task Sending { get; set; } = Task.CompletedTask;
+
+        internal bool IsFinishing { get; set; }
+
+        internal CancellationToken Aborted => _abort.Token;
+
+        internal void Abort() => _abort.Cancel();
+
+        internal MigrationTunnel OpenTunnel()
+        {
+            lock (_gate) return _isClosed ? throw new IOException("the migration is over") : Tunnel ??= new MigrationTunnel();
+        }
+
+        internal void CloseTunnel()
+        {
+            lock (_gate)
+            {
+                if (!_isClosed) Tunnel?.Dispose();
+                _isClosed = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,198 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ActorHa.Drivers.Hypervisors.Migration;
+
+/// <summary>
+/// One end of the encrypted connection for one migration: Unix socket, source's agent, TLS, target's agent, Unix socket. Each end makes a
+/// key for this migration alone, and accepts only the fingerprint that the other has written to the journal. So only members can connect.
+/// </summary>
+internal sealed class MigrationTunnel : IDisposable
+{
+    /// <summary>The range that libvirt uses for migrations, which firewalls know.</summary>
+    internal const int FirstPort = 49152, LastPort = 49215;
+
+    /// <summary>Connections that have not proven themselves yet, and those that carry the stream.</summary>
+    private const int MostConnections = 16;
+
+    private const int BufferSize = 64 * 1024;
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly X509Certificate2 _certificate;
+    private readonly CancellationTokenSource _closing = new();
+    private Socket? _listener;
+    private string? _socketFile;
+    private int _connections;
+
+    internal MigrationTunnel()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var now = DateTimeOffset.UtcNow;
+        _certificate = new CertificateRequest("CN=actorha-migration", key, HashAlgorithmName.SHA256).CreateSelfSigned(now, now.AddDays(1));
+    }
+
+    /// <summary>What the other end must be told.</summary>
+    internal string Fingerprint => _certificate.GetCertHashString(HashAlgorithmName.SHA256);
+
+    /// <summary>Why the last connection to the other end could not be made; null = none has failed.</summary>
+    internal string? Failure { get; private set; }
+
+    /// <summary>Target: passes what the source sends on to a Unix socket. Returns the port.</summary>
+    /// <exception cref="IOException">No port is free, or the address is not this host's.</exception>
+    internal int Receive(IPAddress address, string sourceFingerprint, string socket)
+    {
+        var listener = _listener = Bind(address);
+        var options = new SslServerAuthenticationOptions
+        {
+            ServerCertificate = _certificate,
+            ClientCertificateRequired = true,
+            EnabledSslProtocols = SslProtocols.Tls13,
+            RemoteCertificateValidationCallback = Pinned(sourceFingerprint),
+        };
+        _ = AcceptAsync(listener, async (incoming, handshake) =>
+        {
+            await using var tls = new SslStream(incoming);
+            await tls.AuthenticateAsServerAsync(options, handshake);
+            await using var local = await ConnectAsync(new UnixDomainSocketEndPoint(socket), handshake);
+            await RelayAsync(tls, incoming.Socket, local);
+        });
+        return ((IPEndPoint)listener.LocalEndPoint!).Port;
+    }
+
+    /// <summary>Source: passes what is written to a new Unix socket on to the target. Only this user may open the socket's folder.</summary>
+    internal void Send(string socket, IPEndPoint target, string targetFingerprint)
+    {
+        File.Delete(_socketFile = socket);
+        var listener = _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(new UnixDomainSocketEndPoint(socket));
+        listener.Listen(MostConnections);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = "actorha-migration",
+            ClientCertificates = [_certificate],
+            EnabledSslProtocols = SslProtocols.Tls13,
+            RemoteCertificateValidationCallback = Pinned(targetFingerprint),
+        };
+        _ = AcceptAsync(listener, async (local, handshake) =>
+        {
+            Failure = $"no connection to {target}: are TCP ports {FirstPort} to {LastPort} open between the hosts?";
+            var outgoing = await ConnectAsync(target, handshake);
+            await using var tls = new SslStream(outgoing);
+            await tls.AuthenticateAsClientAsync(options, handshake);
+            Failure = null;
+            await RelayAsync(tls, outgoing.Socket, local);
+        });
+    }
+
+    private static RemoteCertificateValidationCallback Pinned(string fingerprint) =>
+        (_, certificate, _, _) => certificate?.GetCertHashString(HashAlgorithmName.SHA256) == fingerprint;
+
+    private static Socket Bind(IPAddress address)
+    {
+        for (var port = FirstPort; ; port++)
+        {
+            var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                listener.Bind(new IPEndPoint(address, port));
+                listener.Listen(MostConnections);
+                return listener;
+            }
+            catch (SocketException e)
+            {
+                listener.Dispose();
+                if (e.SocketErrorCode != SocketError.AddressAlreadyInUse || port == LastPort)
+                    throw new IOException($"it cannot listen at {address}, ports {FirstPort} to {LastPort}: {e.Message}", e);
+            }
+        }
+    }
+
+    private static async Task<NetworkStream> ConnectAsync(EndPoint to, CancellationToken cancel)
+    {
+        var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(to, cancel);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private async Task AcceptAsync(Socket listener, Func<NetworkStream, CancellationToken, Task> serve)
+    {
+        var closing = _closing.Token;
+        try
+        {
+            while (true)
+            {
+                var accepted = await listener.AcceptAsync(closing);
+                if (Volatile.Read(ref _connections) >= MostConnections) accepted.Dispose();
+                else _ = ServeAsync(accepted, serve, closing);
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
+        {
+            // The migration is over.
+        }
+    }
+
+    private async Task ServeAsync(Socket accepted, Func<NetworkStream, CancellationToken, Task> serve, CancellationToken closing)
+    {
+        Interlocked.Increment(ref _connections);
+        try
+        {
+            await using var stream = new NetworkStream(accepted, ownsSocket: true);
+            using var handshake = CancellationTokenSource.CreateLinkedTokenSource(closing);
+            handshake.CancelAfter(HandshakeTimeout);
+            await serve(stream, handshake.Token);
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException
+            or ObjectDisposedException)
+        {
+            // A stranger, or a broken connection. The hypervisor notices the second by itself.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _connections);
+        }
+    }
+
+    /// <summary>Each direction passes its own end on, so that what is still on its way in the other arrives.</summary>
+    private async Task RelayAsync(SslStream tls, Socket network, NetworkStream local)
+    {
+        network.NoDelay = true;
+        var closing = _closing.Token;
+        async Task OutAsync()
+        {
+            await local.CopyToAsync(tls, BufferSize, closing);
+            await tls.ShutdownAsync();
+        }
+
+        async Task InAsync()
+        {
+            await tls.CopyToAsync(local, BufferSize, closing);
+            local.Socket.Shutdown(SocketShutdown.Send);
+        }
+
+        Task[] both = [OutAsync(), InAsync()];
+        await await Task.WhenAny(both);
+        await Task.WhenAll(both);
+    }
+
+    /// <summary>Breaks all its connections.</summary>
+    public void Dispose()
+    {
+        _closing.Cancel();
+        _listener?.Dispose();
+        if (_socketFile is not null) File.Delete(_socketFile);
+        _certificate.Dispose();
+    }
+}
