@@ -12,7 +12,8 @@ namespace ActorHa.FaultyAgent;
 /// The parts that ship, each with a place to die before and after what it does. Steps:
 /// <c>before-append:EVENT</c>, <c>after-append:EVENT</c> (committed, and nobody was told), <c>before-set</c>,
 /// <c>after-set</c>, <c>before-second-reading</c>, <c>before-start</c>, <c>after-start</c>; and <see cref="StickyLog.Step"/>.
-/// At <c>freeze-before-set</c> it stands still as a whole, until it is told to go on. On a host of the lab its watchdog is the lab's.
+/// With <c>freeze-</c> before <c>before-set</c> or an append's step it stands still as a whole, until it is told to go on.
+/// On a host of the lab its watchdog is the lab's.
 /// </summary>
 public static class Faulty
 {
@@ -38,11 +39,17 @@ internal sealed class MortalJournal(IJournalStore inner, DeathWish wish) : IJour
     public async Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan timeout, CancellationToken cancel)
     {
         var events = JournalCodec.Decode(entry.Span).Events.Select(e => e.GetType().Name).ToList();
-        foreach (var name in events) wish.At($"before-append:{name}");
+        foreach (var name in events) Step($"before-append:{name}");
         var outcome = await inner.AppendAsync(expected, next, entry, timeout, cancel);
         if (outcome is AppendCommitted)
-            foreach (var name in events) wish.At($"after-append:{name}");
+            foreach (var name in events) Step($"after-append:{name}");
         return outcome;
+    }
+
+    private void Step(string step)
+    {
+        wish.FreezeAt($"freeze-{step}");
+        wish.At(step);
     }
 
     public Task<JournalTail> ReadAsync(long after, TimeSpan timeout, CancellationToken cancel) => inner.ReadAsync(after, timeout, cancel);
@@ -88,8 +95,18 @@ internal sealed class MortalDevice(IFenceDevice inner, DeathWish wish) : IFenceD
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }
 
-internal sealed class MortalHypervisor(IHypervisor inner, DeathWish wish) : IHypervisor
+internal sealed class MortalHypervisor(IHypervisor inner, DeathWish wish) : IHypervisor, IFollowsOperations, IMigratesVms
 {
+    public IReadOnlyDictionary<VmName, int> Progress => ((IMigratesVms)inner).Progress;
+
+    public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order) => ((IMigratesVms)inner).MigrateAsync(vm, order);
+
+    public Task<HostSearch> SearchAsync(CancellationToken cancel) => ((IFollowsOperations)inner).SearchAsync(cancel);
+
+    public RequestStart Identify(VmName vm, HookCall hook) => ((IFollowsOperations)inner).Identify(vm, hook);
+
+    public void Know(IReadOnlyDictionary<VmName, VmPlace> places) => ((IFollowsOperations)inner).Know(places);
+
     public ChannelReader<VmNotice> Notices => inner.Notices;
 
     public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => inner.FindAsync(cancel);

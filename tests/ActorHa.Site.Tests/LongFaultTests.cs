@@ -103,7 +103,9 @@ public sealed class LongFaultTests(ShippedSite site, ITestOutputHelper output) :
         var events = await EventsAsync("witness");
         foreach (var e in events) Say($"    #{e.Index} {e.Name} {e.Json}");
         // The next one is ordered away when the one before runs again.
-        Assert.Equal(Recovery.Vms.Select(_ => "VmMoveOrdered,VmActive"), events.Where(e => e.Name is "VmMoveOrdered" or "VmActive").Chunk(2).Select(two => string.Join(',', two.Select(e => e.Name))));
+        Assert.Equal(
+            Recovery.Vms.SelectMany(_ => new[] { "VmMoveOrdered", "VmHandedOver" }),
+            events.Select(e => e.Name).Where(name => name is "VmMoveOrdered" or "VmHandedOver"));
         Say((await Lab.PowerCycleAsync("applejack")).Text);
         await UntilAsync("its new boot to be admitted", async () => (await EventsAsync("witness")).Any(e => e is { Name: "HostAdmitted", Host: "applejack" }));
         await Site.CommandAsync(ApiContract.Standby, new StandbyCommand("applejack", false, "test"));

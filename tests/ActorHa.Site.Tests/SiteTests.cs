@@ -123,6 +123,9 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
     protected async Task<IReadOnlyList<Fact>> EventsAsync(string member) =>
         [.. (await Running.HistoryAsync(member, _before)).SelectMany(entry => entry.Events.Select(e => Fact.Parse(entry.Index, e)))];
 
+    /// <summary>The entries since the test began.</summary>
+    protected Task<IReadOnlyList<HistoryEntryDto>> HistoryAsync() => Running.HistoryAsync("witness", _before);
+
     /// <summary>VMs' processes of a host, from the machine's process table.</summary>
     protected async Task<SortedDictionary<string, int>> VmProcessesAsync(string host) =>
         new((await Lab.StatusAsync())[host].Processes.Where(p => p.Role.StartsWith("vm:", StringComparison.Ordinal)).ToDictionary(p => p.Role[3..], p => p.Pid));

@@ -105,8 +105,8 @@ public abstract class SiteUnderTest : IAsyncLifetime
     public virtual Task PowerOnAsync(string host) => Running.Lab.PowerOnAsync(host);
 
     /// <summary>
-    /// Moves a VM, if it is not there already, and waits until it runs there. On a busy machine that host may be silent just as the VM has
-    /// stopped: then it rightly starts where it was, and is moved once more.
+    /// Moves a VM offline, if it is not there already, and waits until it runs there. On a busy machine that host may be silent just as the
+    /// VM has stopped: then it rightly starts where it was, and is moved once more.
     /// </summary>
     public async Task MoveAsync(string vm, string host)
     {
@@ -117,7 +117,7 @@ public abstract class SiteUnderTest : IAsyncLifetime
             Assert.True(moves < MostMoves, $"{vm} was moved to {host} {moves} times, and is on {before.Host}");
             // A guest that still boots does not hear its power button.
             if (moves > 0) await Running.AwaitAsync("the guests to speak", Running.IsReadyAsync, TimeSpan.FromSeconds(90));
-            await CommandAsync(ApiContract.Vm, new VmCommand(vm, VmAction.Move, host, "test"));
+            await CommandAsync(ApiContract.Vm, new VmCommand(vm, VmAction.Move, host, "test") { Live = false });
             async Task<bool> RunsAnewAsync() => await VmAsync(vm) is { State: VmState.Active } now && now.Epoch > before.Epoch;
             await Running.AwaitAsync($"{vm} to run on {host}", RunsAnewAsync, TimeSpan.FromSeconds(90));
         }

@@ -44,6 +44,17 @@ public class JudgeTests
     public void The_target_of_a_migration_may_wait_beside_its_source() =>
         Assert.Empty(Try(processes: [Life("A", 1, 100, 500), Life("B", 2, 300, 900, incoming: true)]).Violations);
 
+    [Theory]
+    [InlineData(7, false)]
+    [InlineData(6, true)]
+    public void The_source_of_a_migration_must_not_count_beyond_where_its_target_goes_on(long targetsFirst, bool isTwice)
+    {
+        var verdict = Try(
+            [Line(200, 1, "A", 1, 5), Line(400, 1, "A", 1, 6), Line(450, 2, "A", 1, targetsFirst)],
+            processes: [Life("A", 1, 100, 500, 520), Life("B", 1, 300, 900, incoming: true)]);
+        Assert.Equal(isTwice ? [Witness.Serial] : [], Witnesses(verdict));
+    }
+
     [Fact]
     public void Processes_of_different_vms_do_not_meet() =>
         Assert.True(Judge.Try(new Evidence([], [], [Life("A", 1, 100, 500), Life("B", 2, 200, 900) with { Vm = "lists" }])).Clean);

@@ -11,6 +11,7 @@ public static class Bench
     public static readonly string Usage = $"""
         usage: bench failover [--runs N] [--fault {string.Join('|', FailoverBench.Faults)}] [--json]
                               [--driver {string.Join('|', SiteDescription.Drivers)}]
+               bench move [--runs N] [--driver {string.Join('|', SiteDescription.Drivers)}] [--json]
                bench rest [--for 60s] [--json]
                bench busy [--for 10m] [--json]
         """;
@@ -30,7 +31,7 @@ public static class Bench
         try
         {
             var running = await RunningSite.UpAsync(site, paths, Progress);
-            var result = await MeasureAsync(options, running);
+            var result = await MeasureAsync(options, running, paths);
             result = result with { Clean = (await running.Lab.RefereeAsync()).Clean };
             if (options.Json) await output.WriteLineAsync(JsonSerializer.Serialize<object>(result, Indented));
             else await output.WriteAsync($"{result.ToText()}referee: {(result.Clean ? "no VM ran twice" : "A VM RAN TWICE")}\n");
@@ -45,8 +46,9 @@ public static class Bench
     /// <summary>For whoever waits: on the error output, for the result may be JSON.</summary>
     internal static void Progress(string text) => Console.Error.WriteLine($"  {text}");
 
-    private static async Task<BenchResult> MeasureAsync(BenchOptions options, RunningSite site) => options.What switch
+    private static async Task<BenchResult> MeasureAsync(BenchOptions options, RunningSite site, LabPaths paths) => options.What switch
     {
+        "move" => await MoveBench.RunAsync(site, paths, options),
         "failover" => await FailoverBench.RunAsync(site, options),
         "rest" => await RestBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(1)),
         _ => await BusyBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(10)),
@@ -64,7 +66,7 @@ public abstract record BenchResult
 }
 
 /// <summary>The words of a bench.</summary>
-/// <param name="What"><c>failover</c>, <c>rest</c> or <c>busy</c>.</param>
+/// <param name="What"><c>failover</c>, <c>move</c>, <c>rest</c> or <c>busy</c>.</param>
 /// <param name="Runs">How often.</param>
 /// <param name="Fault">Which fault.</param>
 /// <param name="For">How long; null = its own default.</param>
@@ -79,15 +81,16 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     public static BenchOptions Parse(IReadOnlyList<string> words)
     {
         var options = new BenchOptions(words.Count > 0 ? words[0] : "", 20, "power", null, false);
-        if (options.What is not ("failover" or "rest" or "busy")) throw new LabException(Bench.Usage);
+        if (options.What is not ("failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
         for (var rest = words.Skip(1).ToList(); rest.Count > 0;)
         {
             (options, var taken) = (options.What, rest) switch
             {
                 (_, ["--json", ..]) => (options with { Json = true }, 1),
-                ("failover", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs) && runs > 0 => (options with { Runs = runs }, 2),
+                ("failover" or "move", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs) && runs > 0 =>
+                    (options with { Runs = runs }, 2),
                 ("failover", ["--fault", var fault, ..]) when FailoverBench.Faults.Contains(fault) => (options with { Fault = fault }, 2),
-                ("failover", ["--driver", var driver, ..]) when SiteDescription.Drivers.Contains(driver) =>
+                ("failover" or "move", ["--driver", var driver, ..]) when SiteDescription.Drivers.Contains(driver) =>
                     (options with { Driver = driver }, 2),
                 ("rest" or "busy", ["--for", var time, ..]) when Time(time) is { } t => (options with { For = t }, 2),
                 _ => throw new LabException($"'{string.Join(' ', rest)}' is not understood\n{Bench.Usage}"),

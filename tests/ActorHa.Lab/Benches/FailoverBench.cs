@@ -68,7 +68,7 @@ public static class FailoverBench
         await site.AwaitAsync("applejack to rejoin", site.IsReadyAsync, Patience + new Core.Timers().SetLifetime);
         foreach (var vm in Recovery.Vms)
         {
-            await site.PostAsync("witness", ApiContract.Vm, new VmCommand(vm, VmAction.Move, "applejack", "bench"));
+            await site.PostAsync("witness", ApiContract.Vm, new VmCommand(vm, VmAction.Move, "applejack", "bench") { Live = false });
             await site.AwaitAsync($"{vm} to be back", async () => (await site.StatusAsync("witness"))?.Vms.Any(v => v.Name == vm && v is { Host: "applejack", State: VmState.Active }) == true, Patience);
         }
         await site.PostAsync("witness", ApiContract.HostRelease, new HostReleaseCommand("applejack", "bench"));

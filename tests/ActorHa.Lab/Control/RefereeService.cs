@@ -29,14 +29,15 @@ public sealed class RefereeService : IAsyncDisposable
     {
         _serial.MustListen();
         // Read once: the logs of a long session are long, and this is asked again and again.
-        var serial = SiteFiles.Vms.ToDictionary(vm => vm, vm => SerialLine.ReadLog(SerialRecorder.LogOf(_paths.Dir, vm)));
+        var serial = SiteFiles.Vms.ToDictionary(vm => vm, vm => GuestMarks.Read(_paths.Dir, vm).Lines);
         var lives = _processes.Lives;
         var verdict = Referee.Judge.Try(new Evidence([.. serial.Values.SelectMany(l => l)], [.. _disks.SelectMany(d => d.Advances)], lives));
         return new RefereeReport(
             verdict.Clean,
             LabClock.Now,
             [.. verdict.Vms.Select(v => new RefereedVm(v.Key,
-                [.. v.Value.Runs.Select(r => new RefereedRun(r.Host, r.Epoch, r.FromMs, r.ToMs, FirstWord(serial.GetValueOrDefault(v.Key, []), r), Started(lives, v.Key, r)))],
+                [.. v.Value.Runs.Select(r => new RefereedRun(
+                    r.Host, r.Epoch, r.FromMs, r.ToMs, FirstWord(serial.GetValueOrDefault(v.Key, []), r, lives), Started(lives, v.Key, r)))],
                 [.. v.Value.Violations.Select(b => b.Story)]))]);
     }
 
@@ -48,8 +49,13 @@ public sealed class RefereeService : IAsyncDisposable
         await _serial.DisposeAsync();
     }
 
-    private static double? FirstWord(ImmutableArray<SerialLine> serial, Run run) =>
-        serial.FirstOrDefault(l => l.Host == run.Host && l.Epoch == run.Epoch && l.ArrivalMs >= run.FromMs - 1000)?.ArrivalMs;
+    private static double? FirstWord(ImmutableArray<SerialLine> serial, Run run, ImmutableArray<ProcessLife> lives)
+    {
+        if (!lives.Any(l => l.Incoming && (l.Host, l.Epoch, l.StartedByMs) == (run.Host, run.Epoch, run.FromMs)))
+            return serial.FirstOrDefault(l => l.Host == run.Host && l.Epoch == run.Epoch && l.ArrivalMs >= run.FromMs - 1000)?.ArrivalMs;
+        // A migrated guest keeps its first host and epoch, and is known by its new connection.
+        return serial.DistinctBy(l => l.Connection).FirstOrDefault(l => l.ArrivalMs >= run.FromMs && l.ArrivalMs < run.ToMs + 100)?.ArrivalMs;
+    }
 
     private static double? Started(IEnumerable<ProcessLife> lives, string vm, Run run) =>
         lives.FirstOrDefault(l => l.Vm == vm && l.Host == run.Host && l.Epoch == run.Epoch && l.StartedByMs >= run.FromMs - 1000)?.StartedByMs;

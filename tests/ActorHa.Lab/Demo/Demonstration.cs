@@ -71,10 +71,19 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
         await site.AwaitAsync("applejack to rejoin, and what waited for it to run", site.IsReadyAsync, TimeSpan.FromSeconds(90));
         Table(await site.StatusAsync("witness"));
 
+        Title("mail moves back by live migration");
+        var (began, entry) = (LabClock.Now, (await site.StatusAsync("witness"))!.Index);
+        await site.MigrateAsync("mail", "applejack");
+        foreach (var e in await site.HistoryAsync("witness", entry)) await output.WriteLineAsync($"  #{e.Index} {e.Who}: {e.Because}");
+        var marks = GuestMarks.Read(paths.Dir, "mail").Since(began);
+        var outcome = marks.HasRebooted ? "THE GUEST HAS REBOOTED" : "the guest kept running";
+        await output.WriteLineAsync(string.Create(
+            CultureInfo.InvariantCulture, $"  {outcome}; its longest silence was {marks.LongestPauseMs:0} ms (it writes a line every 55 ms)"));
+
         Title("The referee, from disks, serial lines and process tables");
         var report = await site.Lab.RefereeAsync();
         await output.WriteAsync(report.ToText());
-        return report.Clean;
+        return report.Clean && !marks.HasRebooted;
     }
 
     private async Task TellAsync(RunningSite site, long after, double fromMs, CancellationToken end)

@@ -92,6 +92,19 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             : throw new LabException($"{member}: {await answer.Content.ReadAsStringAsync()}");
     }
 
+    /// <summary>Migrates a VM live, and waits until that is over.</summary>
+    /// <exception cref="LabException">The move is refused or given up.</exception>
+    public async Task MigrateAsync(string vm, string host)
+    {
+        var answer = await PostAsync("witness", ApiContract.Vm, new VmCommand(vm, VmAction.Move, host, "lab") { Live = true });
+        if (!answer.Accepted) throw new LabException($"the move of {vm} is refused: {answer.Because}");
+        VmDto? now = null;
+        async Task<bool> IsOverAsync() => (now = (await StatusAsync("witness"))?.Vms.Single(v => v.Name == vm)) is { Move: null };
+        await AwaitAsync($"the move of {vm} to end", IsOverAsync, TimeSpan.FromSeconds(90));
+        if (now!.Host != host) throw new LabException($"{vm} is on {now.Host}, not on {host}: {now.Reason}");
+        await GuestMarks.AwaitNextAsync(paths.Dir, vm);
+    }
+
     /// <summary>Waits for a condition.</summary>
     /// <exception cref="LabException">It did not come true in time.</exception>
     public static async Task AwaitConditionAsync(string what, Func<Task<bool>> condition, TimeSpan patience)

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Lab.Referee;
 
 /// <summary>
-/// Says from outside evidence whether any VM ever ran twice. Pure: the same evidence, the same verdict. Three witnesses,
+/// Says from outside evidence whether any VM ever ran twice. Pure: the same evidence, the same verdict. Four witnesses,
 /// each enough for a conviction:
 /// <list type="bullet">
 /// <item><b>Process table</b>: a process certainly lived after another one of the same VM certainly existed. No tolerance:
@@ -16,6 +16,7 @@ namespace ActorHa.Lab.Referee;
 /// before the newer's first line, its late lines are no evidence. Where the table does not say (no process of that host
 /// and epoch was seen, or never its end, or both instances are of one host and epoch), lines later than
 /// <see cref="LateMs"/> after the newer's first line convict.</item>
+/// <item><b>Counter</b>: a migrated guest goes on counting. Its source must not have said a number that its target says too.</item>
 /// </list>
 /// </summary>
 public static class Judge
@@ -88,18 +89,25 @@ public static class Judge
             {
                 var (a, b) = (instances[i], instances[j][0]);
                 var convicts = BelievedUntil(a[0], b, e.Processes);
-                var late = Array.FindAll(a, l => l.ArrivalMs > convicts);
+                var isMigrated = j == i + 1 && IsMigration(a, b, e.Processes);
+                var late = Array.FindAll(a, l => l.ArrivalMs > convicts || (isMigrated && l.Counter >= b.Counter));
                 if (late.Length > 0)
                     yield return new Violation(Witness.Serial, b.ArrivalMs, late[^1].ArrivalMs,
                         $"{Who(a[0].Host, a[0].Epoch)} (connection {a[0].Connection}) said {late[0].Counter} at {late[0].ArrivalMs:0.0}, {Who(b.Host, b.Epoch)} (connection {b.Connection}) spoke first at {b.ArrivalMs:0.0} ({late.Length} such lines)");
             }
     }
 
+    /// <summary>Whether the newer instance's process was waiting for a migration while the older one still spoke.</summary>
+    private static bool IsMigration(SerialLine[] older, SerialLine newer, ImmutableArray<ProcessLife> lives) => lives.Any(l =>
+        l.Incoming && l.StartedByMs > older[0].ArrivalMs && l.StartedByMs < older[^1].ArrivalMs && !(l.GoneByMs < newer.ArrivalMs)
+        && lives.Any(source => source.StartedByMs < older[0].ArrivalMs && source.LastAliveMs > l.StartedByMs));
+
     /// <summary>Lines of the older instance convict from this moment on (see the class).</summary>
     private static double BelievedUntil(SerialLine older, SerialLine newer, ImmutableArray<ProcessLife> lives)
     {
         if ((older.Host, older.Epoch) == (newer.Host, newer.Epoch)) return newer.ArrivalMs + LateMs;
-        var its = lives.Where(l => (l.Host, l.Epoch) == (older.Host, older.Epoch)).ToArray();
+        // A migrated guest still names the host where it was started.
+        var its = lives.Where(l => l.Epoch == older.Epoch && (l.Host == older.Host || l.Incoming)).ToArray();
         if (its.Length == 0) return newer.ArrivalMs + LateMs;
         if (its.Max(l => l.LastAliveMs) > newer.ArrivalMs) return newer.ArrivalMs;
         return its.All(l => l.GoneByMs is not null) ? double.PositiveInfinity : newer.ArrivalMs + LateMs;

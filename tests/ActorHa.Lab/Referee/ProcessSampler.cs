@@ -128,9 +128,12 @@ public sealed partial class ProcessSampler : IAsyncDisposable
             var words = File.ReadAllText($"{_table}/{pid}/cmdline");
             if (!words.Contains("qemu", StringComparison.Ordinal) || Daemons.IsOnTheWay(_table, pid, words.Split('\0'))) return null;
             var line = words.Replace('\0', ' ');
-            return Value(Vm().Match(line)) is { } vm && Value(Host().Match(line)) is { } host && long.TryParse(Value(Number().Match(line)), out var epoch)
-                ? new ProcessLife(vm, host, epoch, pid, 0, 0, null, line.Contains(" -incoming ", StringComparison.Ordinal))
-                : null;
+            if (Value(Vm().Match(line)) is not { } vm || Value(Host().Match(line)) is not { } host) return null;
+            var isIncoming = line.Contains(" -incoming ", StringComparison.Ordinal);
+            // libvirt gives the target of a migration the source's arguments.
+            if (isIncoming && File.Exists($"{_table}/{pid}/cgroup"))
+                host = Value(LabHost().Match(File.ReadAllText($"{_table}/{pid}/cgroup"))) ?? host;
+            return long.TryParse(Value(Number().Match(line)), out var epoch) ? new(vm, host, epoch, pid, 0, 0, null, isIncoming) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -159,6 +162,9 @@ public sealed partial class ProcessSampler : IAsyncDisposable
 
     [GeneratedRegex(@"ah\.host=([^\s,]+)")]
     private static partial Regex Host();
+
+    [GeneratedRegex(@"/actorha-lab[^/\s]*/([^/\s]+)")]
+    private static partial Regex LabHost();
 
     [GeneratedRegex(@"ah\.epoch=(\d+)")]
     private static partial Regex Number();
