@@ -139,6 +139,7 @@ public static class Directed
         .. DirectedPeople.All,
         .. DirectedDisks.All,
         .. DirectedPower.All,
+        .. DirectedOperations.All,
     ];
 
     /// <summary>Plays those whose name holds a part; exit code 1 where something was found.</summary>

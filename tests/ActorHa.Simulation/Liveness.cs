@@ -65,6 +65,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         // "another host's MAC is in its slot": somebody puts the cables right.
         world.Chassis.Swapped = false;
         world.Journal.Heal();
+        world.BusyGuests.Clear();
         foreach (var m in world.Members)
         {
             (m.Watchdog.Refuses, m.Watchdog.Broken, m.Watchdog.Looked) = (false, false, null);
@@ -125,6 +126,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             }
         }
         FollowTheAlarms(s);
+        foreach (var m in world.Members.Where(m => m.Machine.Runs)) m.Hypervisor.ResumeWhatPeopleLeftPaused();
         // Whose disk was missing starts by itself once that is there.
         bool StartsByItself(VmName vm) =>
             s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm);
@@ -176,6 +178,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             var h = s.Host(m.Name);
             if (!h.IsFit || h.Boot != m.Machine.Boot) return $"{m.Name} is not admitted";
+            if (m.Hypervisor.IsBusy) return $"the hypervisor of {m.Name} has a task";
+            if (m.Machine.Processes.Find(p => !p.Guest.IsExecuting) is { } idle) return $"{idle.Vm} is {idle.Guest.State} on {m.Name}";
             if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.IsDeclaredOver(m.Machine)) is { } stray)
                 return $"{stray.Vm} runs on {m.Name} without permission";
             foreach (var vm in s.Vms.Keys)
@@ -185,6 +189,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             var v = s.Vm(vm);
             if (stays && !v.Wanted) continue;
+            if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             var allowed = Placer.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.

@@ -48,6 +48,11 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         if (variant.People is not null) faults.AddRange(PeopleFaults.Draw(new Random(seed ^ 0x18e4f), within));
         faults.AddRange(DiskFaults.Draw(new Random(seed ^ 0x44c1d), within));
         if (new Random(seed ^ 0x51717) is var network && network.Next(8) == 0) faults.Add(NetworkFaults.DrawRestart(network, within));
+        if (new Random(seed ^ 0x1d7f3) is var tasks && tasks.Next(3) > 0)
+        {
+            variant = OperationFaults.Vary(variant, tasks);
+            faults.AddRange(OperationFaults.Draw(tasks, within, [.. faults]));
+        }
         return new Plan(seed, variant, safety, core, fate, [.. faults.OrderBy(f => f.At)]);
     }
 

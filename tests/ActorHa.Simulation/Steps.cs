@@ -41,13 +41,18 @@ public static class Steps
         foreach (var (vm, config) in b.Vms.ToList()) b.Vms[vm] = config with { Hosts = [new("rainbowdash"), new("applejack")], Failover = true };
     }
 
+    private static ImmutableArray<Base> AllBases => [.. Bases, .. DirectedOperations.Bases];
+
     /// <summary>Every pair of a fault and a step.</summary>
-    public static IEnumerable<Meeting> Pairs()
+    public static IEnumerable<Meeting> Pairs() => Pairs(AllBases);
+
+    /// <summary>Every pair of a fault and a step of these stories.</summary>
+    public static IEnumerable<Meeting> Pairs(IEnumerable<Base> bases)
     {
         var seed = 1;
-        foreach (var at in Bases)
+        foreach (var at in bases)
             foreach (var step in Of(at))
-                foreach (var kind in Catalogue.OfSteps)
+                foreach (var kind in KindsFor(at))
                     yield return new Meeting(at, seed++, [new(step, new Fault(0, kind.Name, Target(kind, step, seed), seed % 2 == 0 ? 3 : 14, seed * 7919 % 9973))]);
     }
 
@@ -55,11 +60,11 @@ public static class Steps
     public static IEnumerable<Meeting> Triples(int count, int from)
     {
         var random = new Random(from);
-        var steps = Bases.ToDictionary(b => b, b => Of(b).ToList());
-        var kinds = Catalogue.OfSteps;
+        var steps = AllBases.ToDictionary(b => b, b => Of(b).ToList());
         for (var i = 0; i < count; i++)
         {
-            var at = Bases[random.Next(Bases.Length)];
+            var at = AllBases[random.Next(AllBases.Length)];
+            var kinds = KindsFor(at);
             AtStep Draw()
             {
                 var (step, kind) = (steps[at][random.Next(steps[at].Count)], kinds[random.Next(kinds.Length)]);
@@ -82,6 +87,9 @@ public static class Steps
         });
         return steps;
     }
+
+    private static ImmutableArray<FaultKind> KindsFor(Base at) =>
+        at.Variant?.Operations is null ? Catalogue.OfSteps.RemoveAll(OperationFaults.All.Contains) : Catalogue.OfSteps;
 
     private static int Target(FaultKind kind, Step step, int seed) => kind.Whom == Whom.Host && step.Member == 2 ? seed % 2 : kind.Whom == Whom.Host && seed % 3 == 0 ? 1 - step.Member : step.Member;
 }
@@ -114,7 +122,9 @@ public sealed record Base(
 public sealed record Step(int Member, StepKind Kind, bool Before, string What, int Occurrence)
 {
     /// <summary>Its row in the table.</summary>
-    public string Row => $"{(Before ? "before" : "after")} {Kind.ToString().ToLowerInvariant()}{(Kind == StepKind.Append ? " " + What : "")}";
+    public string Row => $"{(Before ? "before" : "after")} {Kind.ToString().ToLowerInvariant()}{(IsNamed ? " " + What : "")}";
+
+    private bool IsNamed => Kind is StepKind.Append or StepKind.Migrate or StepKind.Task;
 }
 
 /// <summary>A fault at a step.</summary>

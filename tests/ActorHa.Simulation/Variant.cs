@@ -37,6 +37,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// </summary>
     public int? People { get; init; }
 
+    /// <summary>The driver of its VMs, which then follows its hypervisor's tasks and migrates live; null = it does neither.</summary>
+    public string? Operations { get; init; }
+
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
@@ -76,7 +79,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
                 Failover = i < Vms - 1,
                 StopGrace = TimeSpan.FromSeconds(3),
                 SteadyAfter = TimeSpan.FromMinutes(2),
-                Driver = People is null ? "qemu" : "libvirt",
+                Driver = People is null ? Operations ?? "qemu" : "libvirt",
                 Definition = SimStorage.Definition([$"disk{i}"]),
             };
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = Roomy ? 64 * Vms : Math.Max(2, Vms * 6 / 10) * 64 };
@@ -92,6 +95,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         if (Protected == Protected.CanSleep)
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         world.Chassis.Swapped = Protected == Protected.Swapped;
+        world.Operations = Operations is not null;
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);
         Watchdogs?.Prepare(world);
         if (Copies is { } dice) world.Copies = new Random(dice);

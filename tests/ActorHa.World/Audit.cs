@@ -93,13 +93,9 @@ public sealed partial class Audit(WorldModel world)
     /// <summary>I1: a VM runs on at most one host. A copy started by hand is not our act.</summary>
     internal void Spawned(SimMachine machine, SimProcess process)
     {
-        Checks++;
-        CheckDisks(machine, process);
-        if (process.ByHand) return;
-        if (!IsDeclaredOver(machine) && Running(process.Vm, process) is { } other)
-            Breach("I1", $"{process.Vm} runs on {machine.Name} ({process.Epoch}) and on {other.Name}");
-        if (process.ByRight) return;
-        world.Starts.Add((world.Time.Now, machine.Name, process.Vm));
+        if (process.Guest.IsExecuting) Executes(machine, process);
+        if (process.ByHand || process.ByRight) return;
+        if (process.Guest is { IsExecuting: true }) world.Starts.Add((world.Time.Now, machine.Name, process.Vm));
         Unarmed(machine, process);
     }
 
@@ -187,7 +183,7 @@ public sealed partial class Audit(WorldModel world)
         if (Invariants.Breach(before, entry, world.Journal.State) is { } breach) Breach(breach[..2], breach[4..]);
         if (world.Journal.State.Config.Hosts.Keys.Count(h => world.Journal.State.Host(h).IsClosed) > 1) Breach("I4", "two hosts are closed at once");
         Rules[entry.Command] = Rules.GetValueOrDefault(entry.Command) + 1;
-        if (entry.Events.Any(e => e is VmWanted or VmMoveOrdered or MaintenanceBegan or ConfigurationApplied or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null })) Orders++;
+        if (entry.Events.Any(e => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null })) Orders++;
         if (world.Time.Now - _decidedAt[sender.Number] > LateAfter) Late++;
         var s = before;
         foreach (var e in entry.Events)
@@ -213,7 +209,7 @@ public sealed partial class Audit(WorldModel world)
             case VmStopping t when s.Maintenance is not null:
                 Breach("I2", $"{t.Vm} is stopped under maintenance");
                 break;
-            case VmStrayFound t when world.Member(t.Host).Machine.Processes.Exists(p => p.Vm == t.Vm && p.Epoch == s.Vm(t.Vm).Epoch) && s.Owns(t.Host, t.Vm):
+            case VmStrayFound t when world.Member(t.Host).Machine.Processes.Exists(p => IsPermittedGuest(s, p, t.Vm)) && s.Owns(t.Host, t.Vm):
                 Breach("I2", $"{t.Host} is about to kill {t.Vm}, which it may run");
                 break;
             // A journal that was put back may know the VM as it was before people took it out.
@@ -252,7 +248,7 @@ public sealed partial class Audit(WorldModel world)
             case VmReleased r when s.Vm(r.Vm).Owner is { } owner && s.Vm(r.Vm).Epoch == r.Epoch:
                 if (r.GaveUp) GivenUp(s, r.Vm);
                 var left = world.Member(owner.Host).Machine;
-                if (left.Powered && left.Boot == s.Host(owner.Host).Boot && left.Processes.Exists(p => p.Vm == r.Vm && !p.ByHand))
+                if (left.Powered && left.Boot == s.Host(owner.Host).Boot && left.Processes.Exists(p => p.Vm == r.Vm && !p.ByHand && !p.Guest.IsInert))
                     Breach("I2", $"{r.Vm} is given up by {owner.Host}, where its process still runs");
                 break;
             case VmAssigned a:
@@ -291,6 +287,8 @@ public sealed partial class Audit(WorldModel world)
         }
     }
 
+    private static bool IsPermittedGuest(ClusterState s, SimProcess p, VmName vm) => p.Vm == vm && p.Epoch == s.Vm(vm).Epoch && !p.Guest.IsInert;
+
     /// <summary>Memory of all that a host owns, counted here and not by the placer.</summary>
     private static long Used(ClusterState s, MemberName host)
     {
@@ -307,7 +305,7 @@ public sealed partial class Audit(WorldModel world)
         {
             if (!m.Machine.Powered || m.Name == except || IsDeclaredOver(m.Machine)) continue;
             foreach (var p in m.Machine.Processes)
-                if (p.Vm == vm && !p.ByHand && p != besides) return m.Machine;
+                if (p.Vm == vm && !p.ByHand && p.Guest.IsExecuting && p.Guest != besides?.Guest) return m.Machine;
         }
         return null;
     }

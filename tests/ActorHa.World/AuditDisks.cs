@@ -30,14 +30,16 @@ public sealed partial class Audit
 
     private static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
 
-    /// <summary>I1 and I8 at a process that appears.</summary>
+    private static bool IsWriter(SimGuest guest) => guest is { IsExecuting: true, IsOfLostEntries: false };
+
+    /// <summary>I1 and I8 at a guest that begins to run.</summary>
     private void CheckDisks(SimMachine machine, SimProcess process)
     {
         var disks = world.Storage.DisksOf(process);
         if (!process.ByHand && !process.ByRight && !IsDeclaredOver(machine))
         {
             foreach (var m in world.Members.Where(m => m.Machine.Powered && !IsDeclaredOver(m.Machine)))
-                foreach (var other in m.Machine.Processes.Where(p => p != process && !p.ByHand && !p.Guest.IsOfLostEntries))
+                foreach (var other in m.Machine.Processes.Where(p => p.Guest != process.Guest && !p.ByHand && IsWriter(p.Guest)))
                     if (world.Storage.DisksOf(other).Names.FirstOrDefault(disks.Has) is { } both)
                         Breach("I1", $"{process.Vm} on {machine.Name} and {other.Vm} on {m.Name} both write to {both}");
             if (_replacements.Find(r => disks.Has(r.Old) && (r.IsKnown || r.WasAnnounced)) is { } old)
@@ -68,10 +70,13 @@ public sealed partial class Audit
                 Witnessed(s, sender, r.Vm);
                 break;
             case VmAdopted a:
-                _toFind.RemoveAll(copy => copy.Vm == a.Vm && copy.Pid == a.Pid && copy.Host.Name == a.Host);
-                _copies.RemoveAll(copy => copy.Vm == a.Vm && copy.Pid == a.Pid && copy.Host == a.Host);
-                if (Running(a.Vm, null, except: a.Host) is { } other) Breach("I1", $"{a.Host} adopts {a.Vm} while it runs on {other.Name}");
-                world.Member(a.Host).Machine.Own(a.Pid);
+                TookOver(a.Host, a.Vm, a.Pid);
+                break;
+            case VmHandedOver h:
+                TookOver(h.Host, h.Vm, h.Pid);
+                break;
+            case VmProcessAdopted p:
+                TookOver(entry.Who, p.Vm, p.Pid);
                 break;
             case HostReported reported:
                 foreach (var process in world.Member(reported.Host).Machine.Processes.Where(p => reported.Running.Any(r => r.Pid == p.Pid)))

@@ -39,4 +39,10 @@ public enum StepKind
 
     /// <summary>A stop of a VM process: what a release rests on.</summary>
     Stop,
+
+    /// <summary>A step that the agent executes for a live migration.</summary>
+    Migrate,
+
+    /// <summary>A step that a hypervisor takes by itself, in a task or a migration.</summary>
+    Task,
 }

@@ -112,6 +112,12 @@ public sealed class Player
             case "storage": w.Member.Machine.StorageStalls = w.Is(2, "stalls", "answers"); break;
             case "hand-start": w.Member.Machine.Spawn(new VmName(w[2]), null); break;
             case "hand-migrate": HandMigration.Begin(_world, w.Member, w.MemberAt(2), new VmName(w[3]), w.Seconds(4), w.OneOf<MigrationEnd>(5), marked: true); break;
+            case "operations": _world.Operations = true; break;
+            case "task": HypervisorTasks.Begin(_world, w.Member, new(w[2]), w.OneOf<TaskScript>(3), w.Count > 4 ? w.Seconds(4) : TimeSpan.FromSeconds(1)); break;
+            case "copy-takes": _world.CopyTakes = w.Seconds(1); break;
+            case "busy-guest": _world.BusyGuests.Add(new(w[1])); break;
+            case "host-device": _world.HostDevices.Add(new(w[1])); break;
+            case "at": At(w); break;
             case "snapshot": _world.Storage.Replace(w.Member, new VmName(w[2]), w[3]); break;
             case "block-copy": _world.Storage.BeginCopy(w.Member, new VmName(w[2]), w[3]); break;
             case "locks": _world.Storage.Lease = w.Seconds(1); break;
@@ -153,6 +159,20 @@ public sealed class Player
         _world.Journal.Plant(called, $"{called.Name} joined as {life}", joined, started);
     }
 
+    /// <summary>Has the rest of the line done once, just before or after an append of that rule or a step of that name.</summary>
+    private void At(Words w)
+    {
+        var (isBefore, step, then) = (w.Is(1, "before", "after"), w[2], string.Join(' ', w.Rest[2..]));
+        var isDone = false;
+        _world.OnStep += (_, _, before, what) =>
+        {
+            if (isDone || before != isBefore || what != step) return;
+            isDone = true;
+            _world.Say("story", then);
+            Do(then);
+        };
+    }
+
     private void Apply(Words w)
     {
         const string Allow = "allow-old-disks=";
@@ -167,7 +187,12 @@ public sealed class Player
     {
         "start" => new WantVm(new(w[2]), true, "operator"),
         "stop" => new WantVm(new(w[2]), false, "operator"),
-        "move" => new MoveVm(new(w[2]), new(w[3]), "operator"),
+        "move" => new MoveVm(new(w[2]), new(w[3]), "operator")
+        {
+            Mode = w.Count > 4 ? w.OneOf<MoveMode>(4) : MoveMode.Offline,
+            Force = w.Count > 5 && w.Is(5, "force", "wait"),
+        },
+        "cancel" => new CancelMove(new(w[2]), "operator"),
         _ => throw w.Unknown(),
     });
 
@@ -215,7 +240,10 @@ public sealed class Player
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;
-                case "driver": foreach (var name in b.Vms.Keys.ToList()) b.Vms[name] = b.Vms[name] with { Driver = value }; break;
+                case "driver": ForAllVms(b, vm => vm with { Driver = value }); break;
+                case "on-guest-shutdown": ForAllVms(b, vm => vm with { OnGuestShutdown = w.OneOf<GuestShutdownPolicy>(value) }); break;
+                case "on-hypervisor-stop": ForAllVms(b, vm => vm with { OnHypervisorStop = w.OneOf<HypervisorStopPolicy>(value) }); break;
+                case "migration-timeout": b.Policies = b.Policies with { MigrationTimeout = TimeSpan.FromSeconds(w.Number(value)) }; break;
                 case "rename" when value.Split(':') is [var from, var to] && b.Vms.Remove(new(from), out var renamed):
                     b.Vms[new(to)] = renamed with { Hosts = [.. renamed.Hosts.Reverse()] };
                     break;
@@ -228,6 +256,11 @@ public sealed class Player
         }
     }
 
+    private static void ForAllVms(Site.Builder b, Func<VmConfig, VmConfig> change)
+    {
+        foreach (var (name, vm) in b.Vms.ToList()) b.Vms[name] = change(vm);
+    }
+
     private void Expect(Words w)
     {
         bool met;
@@ -237,6 +270,11 @@ public sealed class Player
             case [var vm, "on", var host]: found = string.Join(",", _world.RunsOn(vm)); met = found == host; break;
             case [var vm, "nowhere"]: found = string.Join(",", _world.RunsOn(vm)); met = found.Length == 0; break;
             case ["definition", var vm, var text]: found = string.Join(",", _world.Members.SelectMany(m => m.Machine.Processes).Where(p => p.Vm.Value == vm).Select(p => p.Definition)); met = found == text; break;
+            case ["guest", var vm, var state]:
+                found = string.Join(",", _world.Members.Select(m => m.Hypervisor.ProcessOf(new(vm))?.Guest.State).OfType<GuestState>());
+                met = found.Equals(state, StringComparison.OrdinalIgnoreCase);
+                break;
+            case ["failures", var n]: found = $"{_world.Audit.Events.GetValueOrDefault(nameof(VmFailed))}"; met = found == n; break;
             case ["fences", var n]: found = _world.Hits.Count.ToString(CultureInfo.InvariantCulture); met = found == n; break;
             case ["starts", var vm, var n]: found = _world.Starts.Count(s => s.Vm.Value == vm).ToString(CultureInfo.InvariantCulture); met = found == n; break;
             case ["power", _, var on]: found = w.MemberAt(2).Machine.Powered ? "on" : "off"; met = found == on; break;

@@ -119,10 +119,11 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     {
         if (!Powered) return;
         (Powered, Frozen, CutByFence, Booted, DarkAt) = (false, false, fence, false, world.Time.Now);
-        foreach (var process in Processes) world.Outages.Gone(process.Vm, withHost: true);
+        foreach (var process in Processes.Where(p => p.Guest.IsExecuting)) world.Outages.Gone(process.Vm, withHost: true);
         Processes.ForEach(world.Storage.Abandon);
         Processes.Clear();
         _onWake.Clear();
+        world.Member(name).Hypervisor.PowerLost();
         world.Member(name).Watchdog.PowerLost();
         world.Member(name).KillAgent();
     }
@@ -166,11 +167,32 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>People start a VM that the cluster does not have.</summary>
     public void SpawnByRight(VmName vm) => Appears(new SimProcess(vm, null, ++_pids, ByHand: false, ""));
 
-    private void Appears(SimProcess process)
+    /// <summary>A task of the hypervisor creates a process: with the journal's grant, or past a hook that lets everything pass.</summary>
+    internal SimProcess SpawnByHypervisor(VmName vm, bool isGranted, SimGuest guest, Epoch? epoch = null)
+    {
+        guest.Disks ??= world.Storage.Configured(vm);
+        return Appears(new SimProcess(vm, epoch, ++_pids, ByHand: !isGranted, "") { Guest = guest, IsGranted = true });
+    }
+
+    /// <summary>Our driver creates a process with this guest.</summary>
+    internal SimProcess Appear(VmName vm, Epoch epoch, string definition, SimGuest guest) =>
+        Appears(new SimProcess(vm, epoch, ++_pids, ByHand: false, definition) { Guest = guest });
+
+    /// <summary>A guest that does not run is resumed.</summary>
+    internal void Resume(SimProcess process)
+    {
+        if (process.Guest.IsExecuting || Processes.Find(p => p.Pid == process.Pid) is not { } current) return;
+        process.Guest.State = GuestState.Executing;
+        world.Outages.Back(process.Vm);
+        world.Audit.Executes(this, current);
+    }
+
+    private SimProcess Appears(SimProcess process)
     {
         Processes.Add(process);
-        world.Outages.Back(process.Vm);
+        if (process.Guest.IsExecuting) world.Outages.Back(process.Vm);
         world.Audit.Spawned(this, process);
+        return process;
     }
 
     /// <summary>A person has said that this machine is without power, and the journal knows no life of it: what runs is no act of ours.</summary>
@@ -195,7 +217,8 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>The process of a VM is gone: it ended, or was killed.</summary>
     public void End(VmName vm)
     {
-        if (Processes.RemoveAll(p => p.Vm == vm) > 0) world.Outages.Gone(vm, withHost: false);
+        if (Processes.Exists(p => p.Vm == vm && p.Guest.IsExecuting)) world.Outages.Gone(vm, withHost: false);
+        Processes.RemoveAll(p => p.Vm == vm);
     }
 
     /// <summary>Everything that can be killed is.</summary>
@@ -216,8 +239,11 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
 public sealed record SimProcess(VmName Vm, Epoch? Epoch, int Pid, bool ByHand, string Definition)
 {
     /// <summary>What changes while it runs.</summary>
-    public SimGuest Guest { get; } = new();
+    public SimGuest Guest { get; init; } = new();
+
+    /// <summary>A task of the hypervisor has created it, behind the hook.</summary>
+    public bool IsGranted { get; init; }
 
     /// <summary>People started it before the cluster had its VM.</summary>
-    public bool ByRight => Epoch is null && !ByHand;
+    public bool ByRight => Epoch is null && !ByHand && !IsGranted;
 }

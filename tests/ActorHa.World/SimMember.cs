@@ -11,6 +11,7 @@ public sealed class SimMember : ILetterBox
 {
     private readonly WorldModel _world;
     private readonly Mail _letters;
+    private readonly Dictionary<long, Action<AnswerCommand>> _asked = [];
     private static readonly MindTick Tick = new();
     private SimTimer? _turn;
     private bool _draining;
@@ -28,6 +29,7 @@ public sealed class SimMember : ILetterBox
         Heart = new SimHeart(world, this);
         Fencers = new SimFencers(world, this);
         Supervisors = new SimSupervisors(world, this);
+        Hypervisor = new SimHypervisor(world, this);
         Watchdog = new SimWatchdog(world, this);
         Copy = new SimCopy(world, this);
     }
@@ -52,6 +54,9 @@ public sealed class SimMember : ILetterBox
 
     /// <summary>Its supervisors of VMs.</summary>
     internal SimSupervisors Supervisors { get; }
+
+    /// <summary>Its hypervisor's tasks and hook.</summary>
+    public SimHypervisor Hypervisor { get; }
 
     /// <summary>Its watchdog; it does nothing where none is configured.</summary>
     public SimWatchdog Watchdog { get; }
@@ -152,6 +157,7 @@ public sealed class SimMember : ILetterBox
             Macs = IsHost ? [_world.Chassis.Mac(Machine)] : [],
             CanSleep = _world.CanSleep.Contains(Name) ? "sleep targets are not masked" : "",
             DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
+            CanMigrate = IsHost && _world.Operations,
             Started = now,
             Now = now,
         }, _seen);
@@ -199,6 +205,13 @@ public sealed class SimMember : ILetterBox
     {
         _world.Audit.Ordered(this, command);
         Tell(new Commanded(++_tickets, command));
+    }
+
+    /// <summary>A hook's request. The answer never comes if the agent dies.</summary>
+    internal void Ask(Command command, Action<AnswerCommand> then)
+    {
+        _asked[++_tickets] = then;
+        Tell(new Commanded(_tickets, command));
     }
 
     /// <summary>A message to the mind.</summary>
@@ -295,6 +308,9 @@ public sealed class SimMember : ILetterBox
             case CopyJudged j: Copy.Judged(j); break;
             case HoldWatchdog h: Watchdog.Obey(h.Order); break;
             case RefusalsChanged r: _world.Refused(Name, r.Refusals); break;
+            case AnswerCommand a when _asked.Remove(a.Ticket, out var then):
+                then(a);
+                break;
             case AnswerCommand a:
                 Answers.Add(a);
                 if (!a.Accepted) _world.Say(Name.Value, $"refused: {a.Because}");

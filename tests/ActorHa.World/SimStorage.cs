@@ -74,22 +74,6 @@ public sealed class SimStorage(WorldModel world)
     {
         if (!host.Machine.Runs || world.Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver != "libvirt") return null;
         if (world.Members.Sum(m => m.Machine.Processes.Count(p => p.Vm == vm)) != 1) return null;
-        return host.Machine.Processes.Find(p => p.Vm == vm && !DisksOf(p).IsEmpty);
+        return host.Machine.Processes.Find(p => p.Vm == vm && !DisksOf(p).IsEmpty && p.Guest is { IsExecuting: true, IsMigrating: false });
     }
-}
-
-/// <summary>What changes of a VM process while it runs.</summary>
-public sealed class SimGuest
-{
-    /// <summary>The disks that it writes to; null until the cluster has the VM that people started.</summary>
-    public DiskSet? Disks { get; set; }
-
-    /// <summary>The block job that may exchange a disk; empty = none.</summary>
-    public string BlockJob { get; set; } = "";
-
-    /// <summary>It has handed its guest over to another host, and its hypervisor says so at its end.</summary>
-    public bool HasMoved { get; set; }
-
-    /// <summary>It ran when the journal was restored from a backup, which may know nothing of its name and disks.</summary>
-    public bool IsOfLostEntries { get; set; }
 }

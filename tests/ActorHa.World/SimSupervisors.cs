@@ -57,11 +57,18 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void Ended(SimProcess process, bool byGuest)
     {
         world.Audit.Failed(process.Vm);
+        member.Hypervisor.Ended(process.Vm);
         member.Machine.WaitForDisk.Remove(process.Vm);
         if (!_boxes.TryGetValue(process.Vm, out var box)) return;
         var how = byGuest ? "the guest shut itself down" : "killed by signal 9";
         var moved = process.Guest.HasMoved;
         member.Post(box, new VmEnded(process.Pid, byGuest, moved ? "its process has ended" : how) { MayHaveMoved = moved });
+    }
+
+    /// <summary>A task of the hypervisor has ended a VM process.</summary>
+    public void Ended(SimProcess process, HypervisorTask by)
+    {
+        if (_boxes.TryGetValue(process.Vm, out var box)) member.Post(box, new VmEnded(process.Pid, false, "it was stopped") { By = by });
     }
 
     /// <summary>The hypervisor says that a VM's disks have changed.</summary>
@@ -80,10 +87,12 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     /// <summary>What Proxmox VE's own configuration would say.</summary>
     private void Describe()
     {
-        if (!world.TwoVotes && world.Storage.Local.Count == 0) return;
+        var defined = member.Hypervisor.Defined;
+        if (!world.TwoVotes && world.Storage.Local.Count == 0 && defined.Count == 0) return;
+        defined.RemoveWhere(vm => member.Mind?.State.Vm(vm) is { } state && (state.Owner is not null || state.LastHost == member.Name));
         member.Tell(new VmsDescribed([.. _boxes.Keys.Select(vm => world.Storage.Local.TryGetValue(vm, out var home)
             ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared" }
-            : new VmDescription(vm, 0, null, "") { LocalDisk = "", NeedsOthersOff = LacksVotes() })]));
+            : new VmDescription(vm, 0, null, "") { LocalDisk = "", NeedsOthersOff = LacksVotes(), WasDefinedHere = defined.Contains(vm) })]));
     }
 
     /// <summary>Whether the disks of VMs that failed here are there again.</summary>
@@ -117,145 +126,9 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         foreach (var (vm, box) in _boxes.ToArray())
         {
             var found = member.Machine.Processes.Find(p => p.Vm == vm);
-            var looked = new VmLooked(found?.Pid, found?.Epoch, asked);
+            var looked = new VmLooked(found?.Pid, found?.Epoch, asked) { Activity = member.Hypervisor.ActivityOf(vm) };
             if (world.Cadence.SearchTakes == TimeSpan.Zero) member.Post(box, looked);
             else member.PostLater(world.UpTo(world.Cadence.SearchTakes) + member.Machine.SearchLag, box, looked);
         }
-    }
-}
-
-/// <summary>The hands of <see cref="VmLifecycle"/> for one VM on one host.</summary>
-internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLifecycle watch) : ILetterBox
-{
-    private static readonly VmTick Tick = new();
-    private readonly SimMachine _machine = member.Machine;
-    private long _order;
-    private long _asked;
-    private long _voidUpTo;
-    private SimProcess? _newest;
-
-    public void Take(object message)
-    {
-        if (message is VmOrdered o) _order = o.Order.Index;
-        foreach (var effect in watch.Receive((VmMessage)message, _machine.Now, Disks()))
-        {
-            switch (effect)
-            {
-                case SayVm s: member.Tell(new VmSaid(vm, s.Seen)); break;
-                case LookForVm: LookSoon(); break;
-                case WakeVm w: member.PostLater(w.After, this, Tick); break;
-                case StartVm s: Start(s); break;
-                case StopVm s: Stop(s.Grace); break;
-            }
-        }
-    }
-
-    /// <summary>No start asked before this can take effect any more.</summary>
-    public void Void() => _voidUpTo = _asked;
-
-    /// <summary>What libvirt's driver knows of the disks of the newest process, also after its end.</summary>
-    private LiveDisks? Disks()
-    {
-        _newest = _machine.Processes.Find(p => p.Vm == vm) ?? _newest;
-        if (_newest?.Guest.Disks is not { } disks) return null;
-        if (member.Mind?.State.Config.Vms.GetValueOrDefault(vm) is not { Driver: "libvirt", Definition: var known }) return null;
-        var now = disks.Equals(world.Storage.DisksOf(known)) ? known : SimStorage.Definition(disks.Names);
-        return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
-    }
-
-    private void LookSoon()
-    {
-        var life = member.Life;
-        Later(TimeSpan.FromMilliseconds(1), () =>
-        {
-            if (life == member.Life) member.Supervisors.Look();
-        });
-    }
-
-    private void Start(StartVm start)
-    {
-        _newest = null;
-        var number = ++_asked;
-        var life = member.Life;
-        world.Audit.StartOrdered(member, vm, start.Epoch, _order);
-        world.Step(member, StepKind.Start, vm.Value, () => Start(start, number, life));
-    }
-
-    private void Start(StartVm start, long number, int life)
-    {
-        var epoch = start.Epoch;
-        // The process comes up whatever becomes of the agent meanwhile: the order outlives it (case 52).
-        Later(world.StartTakes(), () =>
-        {
-            var alive = life == member.Life;
-            if (alive && number <= _voidUpTo) { Answer(life, new VmStarted(epoch, false, 0, "a stop was given after this start")); return; }
-            _machine.WaitForDisk.Remove(vm);
-            var runs = _machine.Processes.Exists(p => p.Vm == vm);
-            if (runs || _machine.Lacks(vm) || _machine.HangsAtStart.Contains(vm) || _machine.StorageStalls) world.Audit.Failed(vm);
-            if (runs) { Answer(life, new VmStarted(epoch, false, 0, $"{vm} runs already")); return; }
-            if (_machine.Lacks(vm))
-            {
-                _machine.WaitForDisk.Add(vm);
-                Answer(life, new VmStarted(epoch, false, 0, "disk is missing"));
-                return;
-            }
-            if (_machine.StorageStalls) { Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer"))); return; }
-            if (Blocked(start) is { } blocked)
-            {
-                Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
-                return;
-            }
-            var process = _machine.Spawn(vm, epoch, definition: start.Definition);
-            if (!_machine.HangsAtStart.Contains(vm)) { Answer(life, new VmStarted(epoch, true, process.Pid, "started")); return; }
-            Later(SimSupervisors.Patience, () =>
-            {
-                if (!_machine.Unkillable.Contains(vm)) _machine.End(vm);
-                Answer(life, new VmStarted(epoch, false, 0, "no answer by QMP: killed"));
-            });
-        });
-    }
-
-    private string? Blocked(StartVm start)
-    {
-        if (member.Supervisors.LacksVotes()) return "its hypervisor has no quorum";
-        return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
-    }
-
-    private void Stop(TimeSpan grace)
-    {
-        Void();
-        var life = member.Life;
-        world.Step(member, StepKind.Stop, vm.Value, () => Stop(grace, life));
-    }
-
-    private void Stop(TimeSpan grace, int life)
-    {
-        // A guest that hears the power button needs a second; a kill is quick.
-        Later(grace > TimeSpan.Zero ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(20), () =>
-        {
-            if (_machine.Unkillable.Contains(vm) || _machine.StorageStalls)
-            {
-                Later(SimSupervisors.Patience, () => Answer(life, new VmStopped(false, "it was killed and does not end")));
-                return;
-            }
-            if (life != member.Life) return;
-            world.Audit.Stopped(_machine, vm);
-            var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
-            _machine.End(vm);
-            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved });
-        });
-    }
-
-    private void Later(TimeSpan delay, Action action)
-    {
-        var boot = _machine.Boot;
-        world.Time.After(delay, () => _machine.OnRunning(() => { if (_machine.Boot == boot) action(); }));
-    }
-
-    private void Answer(int life, VmMessage answer)
-    {
-        if (life != member.Life) return;
-        member.Post(this, answer);
-        if (life == member.Life) world.Stepped(member, answer is VmStarted ? StepKind.Start : StepKind.Stop, vm.Value);
     }
 }

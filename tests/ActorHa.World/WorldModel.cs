@@ -61,6 +61,27 @@ public sealed class WorldModel
     /// <summary>The hypervisor has a quorum of its own with two votes: it starts nothing while the other host is down and not proven off.</summary>
     public bool TwoVotes { get; set; }
 
+    /// <summary>
+    /// Its drivers report their hypervisors' tasks, and migrate live. Otherwise they do neither, like a driver that has only
+    /// <c>IHypervisor</c>.
+    /// </summary>
+    public bool Operations { get; set; }
+
+    /// <summary>How long our live migrations copy.</summary>
+    public TimeSpan CopyTakes { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>VMs whose guest writes memory faster than the network carries it.</summary>
+    public HashSet<VmName> BusyGuests { get; } = [];
+
+    /// <summary>VMs that cannot be migrated live.</summary>
+    public HashSet<VmName> HostDevices { get; } = [];
+
+    /// <summary>The ends of tunnels that agent processes hold open.</summary>
+    internal HashSet<(int Member, int Life, long Migration)> Tunnels { get; } = [];
+
+    /// <summary>Tasks of people so far.</summary>
+    internal int TasksBegun { get; set; }
+
     /// <summary>The checks.</summary>
     public Audit Audit { get; }
 
@@ -156,6 +177,9 @@ public sealed class WorldModel
 
     /// <summary>Hosts on which a VM runs, whoever started it.</summary>
     public ImmutableArray<string> RunsOn(string vm) => [.. Members.Where(m => m.Machine.Powered && m.Machine.Processes.Exists(p => p.Vm.Value == vm)).Select(m => m.Name.Value)];
+
+    /// <summary>The hypervisor of a VM; empty if the cluster does not have it.</summary>
+    public string DriverOf(VmName vm) => Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver ?? "";
 
     /// <summary>A line of the story.</summary>
     public void Say(string who, string what) => Story.Add(string.Create(CultureInfo.InvariantCulture, $"{Time.Now.Seconds,8:0.00} {who,-11} {what}"));

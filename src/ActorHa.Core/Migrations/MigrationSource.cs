@@ -16,7 +16,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
     /// <summary>What to record; null while it waits.</summary>
     public Decision? Next()
     {
-        // Even if it was cancelled meanwhile: libvirt has ended the process here, and the target has the only copy.
+        // Even if it has failed or was cancelled meanwhile: the target has the only copy, which may still be paused.
         if (HasLeft && !m.WasSent) return Sent();
         if (m.Failure is not null) return Cancel();
         if (WhyFail() is var (why, isImpossible))
@@ -30,11 +30,18 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
         if (m.Phase != MigrationPhase.Sending) return null;
         if (!m.IsCommittedByHypervisor) return _report.IsDone(MigrationStep.Finish) ? Sent() : null;
         // A task that an earlier agent process has begun goes on without it.
-        var isOver = _isPermitted ? _report.IsDone(MigrationStep.Send) : OperationRules.IsIdle(found.Seen, operation);
+        var isOver = _isPermitted ? _report.IsDone(MigrationStep.Send) : IsIdle;
         return isOver ? MigrationRules.End(s, _vm, $"the hypervisor has finished migrating {_vm} to {m.Target}: all hosts search") : null;
     }
 
-    private bool HasLeft => !m.IsCommittedByHypervisor && _report.IsDone(MigrationStep.Send);
+    /// <summary>A hypervisor that commits by itself has resumed the target if its task succeeded.</summary>
+    private bool HasLeft => m.IsCommittedByHypervisor
+        ? m.Phase >= MigrationPhase.Sending && IsIdle && !_report.IsDone(MigrationStep.Send) && HasNoGuest
+        : _report.IsDone(MigrationStep.Send);
+
+    private bool IsIdle => OperationRules.IsIdle(found.Seen, operation);
+
+    private bool HasNoGuest => VmRules.IsGone(found.Seen) || found.Seen.Activity.IsInert == true;
 
     private bool HasProcess => !HasLeft && !VmRules.IsGone(found.Seen);
 
@@ -45,7 +52,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
     {
         if (m.Phase != MigrationPhase.Cancelling || !_isPermitted)
             return Decision.Record("migration-cancel", $"{v.Self} aborts the migration of {_vm}", Advance(MigrationPhase.Cancelling));
-        return _report[MigrationStep.Cancel] is null || _report.IsWorking
+        return _report[MigrationStep.Cancel] is null || _report.IsWorking || (m.IsCommittedByHypervisor && !IsIdle)
             ? null
             : MigrationRules.End(s, _vm, $"the migration of {_vm} to {m.Target} was aborted: {m.Failure}");
     }

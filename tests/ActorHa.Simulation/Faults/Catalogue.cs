@@ -18,6 +18,7 @@ public static class Catalogue
         .. StoreFaults.All,
         .. PeopleFaults.All,
         .. DiskFaults.All,
+        .. OperationFaults.All,
     ];
 
     /// <summary>Those that the enumeration lets begin at steps: its sites have no watchdogs.</summary>

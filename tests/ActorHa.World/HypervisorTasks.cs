@@ -1,0 +1,153 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>What a person or a tool can do to a VM through Proxmox VE or libvirt.</summary>
+public enum TaskScript
+{
+    /// <summary>Starts it, from saved memory if there is any.</summary>
+    Start,
+
+    /// <summary>Shuts it down.</summary>
+    Shutdown,
+
+    /// <summary>Asks a guest to shut down that does not.</summary>
+    ShutdownTimesOut,
+
+    /// <summary>Ends its process. The hypervisor's cleanup starts another.</summary>
+    Reboot,
+
+    /// <summary>Backs it up as it runs. A stopped VM gets a paused process for that time.</summary>
+    Backup,
+
+    /// <summary>Shuts it down, and backs it up while it starts again.</summary>
+    StopBackup,
+
+    /// <summary>Takes a snapshot.</summary>
+    Snapshot,
+
+    /// <summary>Rolls it back to a snapshot with memory: its process is replaced.</summary>
+    Rollback,
+
+    /// <summary>Saves its memory, and ends its process.</summary>
+    Hibernate,
+
+    /// <summary>Migrates it to the other host: live if it runs, else offline.</summary>
+    Migrate,
+}
+
+/// <summary>One task of a person on one host, step by step.</summary>
+public sealed class HypervisorTasks
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(700);
+
+    private readonly WorldModel _world;
+    private readonly SimMember _host;
+    private readonly VmName _vm;
+    private readonly TimeSpan _takes;
+    private readonly HypervisorTask _task;
+
+    private HypervisorTasks(WorldModel world, SimMember host, VmName vm, OperationKind kind, TimeSpan takes) =>
+        (_world, _host, _vm, _takes, _task) = (world, host, vm, takes, new(kind, "ann", $"task{++world.TasksBegun}"));
+
+    private SimHypervisor Hypervisor => _host.Hypervisor;
+
+    /// <summary>Begins a task, unless the VM is locked by another one or its hypervisor has no tasks.</summary>
+    public static void Begin(WorldModel world, SimMember host, VmName vm, TaskScript script, TimeSpan takes)
+    {
+        if (!world.Operations || host.Machine is not { Runs: true, Booted: true } || world.DriverOf(vm) is not ("proxmox" or "libvirt")) return;
+        var run = new HypervisorTasks(world, host, vm, KindOf(script), takes);
+        if (host.Hypervisor.ProcessOf(vm) is { Guest: { IsExecuting: false } or { IsMigrating: true } or { BlockJob.Length: > 0 } }) return;
+        if (host.Hypervisor.Lock(vm, run._task)) run.Run(script, host.Hypervisor.ProcessOf(vm));
+    }
+
+    private static OperationKind KindOf(TaskScript script) => script switch
+    {
+        TaskScript.Shutdown or TaskScript.ShutdownTimesOut => OperationKind.Stop,
+        TaskScript.StopBackup => OperationKind.Backup,
+        TaskScript.Migrate => OperationKind.Migration,
+        _ => Enum.Parse<OperationKind>($"{script}"),
+    };
+
+    private void Run(TaskScript script, SimProcess? process)
+    {
+        switch (script, process)
+        {
+            case (TaskScript.Start, null):
+                Start(_ => Finish(Moment));
+                break;
+            case (TaskScript.Backup or TaskScript.StopBackup, null):
+                Start(paused => End(paused, _takes, () => Finish(Moment)), isPaused: true);
+                break;
+            case (TaskScript.Migrate, null):
+                Hypervisor.Step("move definition", Moment, MoveDefinition);
+                break;
+            case (TaskScript.Shutdown, not null):
+                End(process, _takes, () => Finish(Moment));
+                break;
+            case (TaskScript.Reboot, not null):
+                End(process, _takes, CleanUpAndStart);
+                break;
+            case (TaskScript.StopBackup or TaskScript.Rollback, not null):
+                End(process, Moment, () => Hypervisor.Later(Moment, () => Start(_ => Finish(_takes))));
+                break;
+            case (TaskScript.Hibernate, not null):
+                Hypervisor.Step("save", _takes, () => Hibernate(process));
+                break;
+            case (TaskScript.Migrate, not null):
+                new SimMigration(_world, _host, process, _task) { Takes = _takes, Ended = _ => Hypervisor.Unlock(_vm) }.Begin();
+                break;
+            default:
+                Finish(_takes);
+                break;
+        }
+    }
+
+    private void Start(Action<SimProcess?> then, bool isPaused = false)
+    {
+        long? saved = _task.Kind == OperationKind.Start && Hypervisor.Saved.TryGetValue(_vm, out var run) ? run : null;
+        SimProcess Create(bool isGranted)
+        {
+            if (!isPaused) Hypervisor.Saved.Remove(_vm);
+            var guest = new SimGuest { State = isPaused ? GuestState.Paused : GuestState.Executing, Run = saved, IsLeftToPeople = true };
+            return _host.Machine.SpawnByHypervisor(_vm, isGranted, guest);
+        }
+
+        var request = new RequestStart(_vm, _task) { RestoresMemory = saved is not null, Disks = _world.Storage.Configured(_vm) };
+        Hypervisor.Start(request, Create, then);
+    }
+
+    private void End(SimProcess? process, TimeSpan after, Action then) => Hypervisor.Step("stop", after, () =>
+    {
+        var isThere = process is not null && _host.Machine.Has(process) && !_host.Machine.Unkillable.Contains(_vm);
+        if (isThere) Hypervisor.End(process!, _task);
+        if (isThere) then();
+        else Hypervisor.Unlock(_vm);
+    });
+
+    private void CleanUpAndStart()
+    {
+        Hypervisor.Unlock(_vm);
+        Hypervisor.Lock(_vm, null);
+        Hypervisor.Later(Moment, () => Start(_ => Finish(Moment)));
+    }
+
+    private void Hibernate(SimProcess process)
+    {
+        if (_host.Machine.Has(process) && !_host.Machine.Unkillable.Contains(_vm))
+        {
+            Hypervisor.Saved[_vm] = process.Guest.Run ?? 0;
+            Hypervisor.End(process, _task);
+        }
+        Finish(Moment);
+    }
+
+    private void MoveDefinition()
+    {
+        Hypervisor.Defined.Remove(_vm);
+        _world.Members[1 - _host.Number].Hypervisor.Defined.Add(_vm);
+        Hypervisor.Unlock(_vm);
+    }
+
+    private void Finish(TimeSpan after) => Hypervisor.Step("end", after, () => Hypervisor.Unlock(_vm));
+}

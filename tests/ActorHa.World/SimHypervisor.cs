@@ -1,0 +1,162 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>
+/// What a host's hypervisor holds: its tasks, its hook and saved memory. It outlives the agent, and all but saved memory ends with the
+/// host's power. The VM's driver says whose behaviour it has; the sources are in docs/hypervisors.md.
+/// </summary>
+public sealed class SimHypervisor(WorldModel world, SimMember host)
+{
+    private static readonly TimeSpan HookRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan HookWaits = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan HookTimeout = TimeSpan.FromSeconds(25);
+
+    private readonly Dictionary<VmName, HypervisorTask?> _tasks = [];
+    private readonly Dictionary<VmName, HypervisorTask> _endedBy = [];
+    private readonly HashSet<VmName> _starting = [];
+
+    /// <summary>Saved memory, with the <see cref="SimGuest.Run"/> that it belongs to.</summary>
+    public Dictionary<VmName, long> Saved { get; } = [];
+
+    /// <summary>Stopped VMs that somebody has migrated here offline.</summary>
+    public HashSet<VmName> Defined { get; } = [];
+
+    /// <summary>Whether any task is running.</summary>
+    public bool IsBusy => _tasks.Count > 0;
+
+    private SimMachine Machine => host.Machine;
+
+    /// <summary>The process of a VM on this host.</summary>
+    public SimProcess? ProcessOf(VmName vm) => Machine.Processes.Find(p => p.Vm == vm);
+
+    /// <summary>A person resumes a guest that the cluster shows as paused, because that person's own task has failed.</summary>
+    public void ResumeWhatPeopleLeftPaused()
+    {
+        var s = world.Journal.State;
+        foreach (var process in Machine.Processes.Where(p => p.Guest is { State: GuestState.Paused, IsLeftToPeople: true }).ToList())
+            if (Audit.IsTheOwners(s, host.Name, process) && s.OperationOf(process.Vm) is null && !_tasks.ContainsKey(process.Vm))
+                Machine.Resume(process);
+    }
+
+    /// <summary>The host has lost its power.</summary>
+    internal void PowerLost()
+    {
+        _tasks.Clear();
+        _endedBy.Clear();
+        _starting.Clear();
+    }
+
+    /// <summary>Whether a start holds the VM's lock: from the hook's question until the process exists. Our own orders wait for it.</summary>
+    internal bool IsStarting(VmName vm) => _starting.Contains(vm);
+
+    /// <summary>Begins a task, unless the VM has one. Null is one that names nobody: our own, or Proxmox VE's cleanup.</summary>
+    internal bool Lock(VmName vm, HypervisorTask? task) => _tasks.TryAdd(vm, task);
+
+    /// <summary>The VM's task is over.</summary>
+    internal void Unlock(VmName vm) => _tasks.Remove(vm);
+
+    /// <summary>What a driver would report before a search.</summary>
+    internal VmActivity ActivityOf(VmName vm)
+    {
+        if (!world.Operations) return VmActivity.None;
+        var process = ProcessOf(vm);
+        if (process is not null) _endedBy.Remove(vm);
+        return new VmActivity
+        {
+            Task = _tasks.GetValueOrDefault(vm),
+            IsBusy = _tasks.ContainsKey(vm) || _starting.Contains(vm),
+            CameByMigration = process?.Guest.CameByMigration == true,
+            IsInert = process?.Guest.IsInert == true,
+            EndedBy = _endedBy.GetValueOrDefault(vm),
+        };
+    }
+
+    /// <summary>A task ends a process. Proxmox VE's hook leaves a note for an agent that is not running; libvirt's event is lost.</summary>
+    internal void End(SimProcess process, HypervisorTask by)
+    {
+        if (!Machine.Has(process)) return;
+        if (world.DriverOf(process.Vm) == "proxmox") _endedBy[process.Vm] = by;
+        world.Audit.Left++;
+        Machine.End(process.Vm);
+        host.Supervisors.Ended(process, by);
+    }
+
+    /// <summary>A process ends for another reason.</summary>
+    internal void Ended(VmName vm) => _endedBy.Remove(vm);
+
+    /// <summary>Asks the hook, and creates the process if that lets it pass. The answer is null after a refusal.</summary>
+    internal void Start(RequestStart request, Func<bool, SimProcess> create, Action<SimProcess?> then)
+    {
+        var vm = request.Vm;
+        if (!Machine.Booted || ProcessOf(vm) is not null || !_starting.Add(vm))
+        {
+            then(null);
+            return;
+        }
+        void Done(SimProcess? process)
+        {
+            _starting.Remove(vm);
+            then(process);
+        }
+
+        void Create(bool isGranted) => Step("start", world.StartTakes() * 10, () =>
+            Done(ProcessOf(vm) is null && !Machine.Lacks(vm) && !Machine.StorageStalls ? create(isGranted) : null));
+
+        var known = host.Mind?.State;
+        if (known is not null && (known.Maintenance is not null || !known.Config.Vms.ContainsKey(vm))) Create(isGranted: false);
+        else Ask(request, world.Time.Now, isGranted =>
+        {
+            if (isGranted) Create(isGranted: true);
+            else Done(null);
+        });
+    }
+
+    /// <summary>One step of a task, after a time. It never happens if the host loses its power.</summary>
+    internal void Step(string name, TimeSpan after, Action action) => Later(after, () =>
+    {
+        var boot = Machine.Boot;
+        world.OnStep?.Invoke(host, StepKind.Task, true, name);
+        Machine.OnRunning(() =>
+        {
+            if (Machine.Boot != boot) return;
+            action();
+            world.Stepped(host, StepKind.Task, name);
+        });
+    });
+
+    /// <summary>Does something later, in this boot.</summary>
+    internal void Later(TimeSpan after, Action action)
+    {
+        var boot = Machine.Boot;
+        world.Time.After(after, () => Machine.OnRunning(() =>
+        {
+            if (Machine.Boot == boot) action();
+        }));
+    }
+
+    private void Ask(RequestStart request, Instant began, Action<bool> then)
+    {
+        if (host.Mind is null)
+        {
+            world.Say(host.Name.Value, $"its hook refuses {request.Vm}: the agent does not answer");
+            then(false);
+            return;
+        }
+        var isAnswered = false;
+        void Answer(AnswerCommand? answer)
+        {
+            if (isAnswered) return;
+            isAnswered = true;
+            if (answer is { IsTemporary: true } && world.Time.Now - began < HookWaits) Later(HookRetry, () => Ask(request, began, then));
+            else
+            {
+                if (answer is { Accepted: false }) world.Say(host.Name.Value, $"its hook refuses {request.Vm}: {answer.Because}");
+                then(answer?.Accepted == true);
+            }
+        }
+
+        Later(HookTimeout, () => Answer(null));
+        host.Ask(request, Answer);
+    }
+}

@@ -1,0 +1,158 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>Carries out the effects of <see cref="VmLifecycle"/> for one VM on one host.</summary>
+internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLifecycle watch) : ILetterBox
+{
+    private static readonly VmTick Tick = new();
+    private static readonly VmPoll Poll = new();
+    private readonly SimMachine _machine = member.Machine;
+    private long _order;
+    private long _asked;
+    private long _voidUpTo;
+    private SimProcess? _newest;
+    private SimMigrationDriver? _migrations;
+
+    public void Take(object message)
+    {
+        if (message is VmOrdered o) _order = o.Order.Index;
+        foreach (var effect in watch.Receive((VmMessage)message, _machine.Now, Disks()))
+        {
+            switch (effect)
+            {
+                case SayVm s: member.Tell(new VmSaid(vm, s.Seen)); break;
+                case LookForVm: LookSoon(); break;
+                case WakeVm w: member.PostLater(w.After, this, Tick); break;
+                case PollVm p: member.PostLater(p.After, this, Poll); break;
+                case MigrateVm m: (_migrations ??= new(world, member, vm, this)).Execute(m.Order); break;
+                case StartVm s: Start(s); break;
+                case StopVm s: Stop(s.Grace); break;
+            }
+        }
+    }
+
+    /// <summary>No start asked before this can take effect any more.</summary>
+    public void Void() => _voidUpTo = _asked;
+
+    /// <summary>Numbers a start.</summary>
+    public long NextStart() => ++_asked;
+
+    /// <summary>Whether a stop was given after that start.</summary>
+    public bool IsVoid(long start) => start <= _voidUpTo;
+
+    /// <summary>What libvirt's driver knows of the disks of the newest process, also after its end.</summary>
+    private LiveDisks? Disks()
+    {
+        _newest = _machine.Processes.Find(p => p.Vm == vm) ?? _newest;
+        if (_newest?.Guest.Disks is not { } disks) return null;
+        if (member.Mind?.State.Config.Vms.GetValueOrDefault(vm) is not { Driver: "libvirt", Definition: var known }) return null;
+        var now = disks.Equals(world.Storage.DisksOf(known)) ? known : SimStorage.Definition(disks.Names);
+        return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
+    }
+
+    private void LookSoon()
+    {
+        var life = member.Life;
+        Later(TimeSpan.FromMilliseconds(1), () =>
+        {
+            if (life == member.Life) member.Supervisors.Look();
+        });
+    }
+
+    private void Start(StartVm start)
+    {
+        _newest = null;
+        var number = NextStart();
+        var life = member.Life;
+        world.Audit.StartOrdered(member, vm, start.Epoch, _order);
+        world.Step(member, StepKind.Start, vm.Value, () => Start(start, number, life));
+    }
+
+    private void Start(StartVm start, long number, int life)
+    {
+        var epoch = start.Epoch;
+        // The process comes up whatever becomes of the agent meanwhile: the order outlives it (case 52).
+        WhenUnlocked(world.StartTakes(), () =>
+        {
+            var alive = life == member.Life;
+            if (alive && IsVoid(number)) { Answer(life, new VmStarted(epoch, false, 0, "a stop was given after this start")); return; }
+            _machine.WaitForDisk.Remove(vm);
+            var runs = _machine.Processes.Exists(p => p.Vm == vm);
+            if (runs || _machine.Lacks(vm) || _machine.HangsAtStart.Contains(vm) || _machine.StorageStalls) world.Audit.Failed(vm);
+            if (runs) { Answer(life, new VmStarted(epoch, false, 0, $"{vm} runs already")); return; }
+            if (_machine.Lacks(vm))
+            {
+                _machine.WaitForDisk.Add(vm);
+                Answer(life, new VmStarted(epoch, false, 0, "disk is missing"));
+                return;
+            }
+            if (_machine.StorageStalls) { Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer"))); return; }
+            if (Blocked(start) is { } blocked)
+            {
+                Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
+                return;
+            }
+            var guest = new SimGuest { Disks = start.Definition.Length > 0 ? world.Storage.DisksOf(start.Definition) : world.Storage.Configured(vm) };
+            if (member.Hypervisor.Saved.Remove(vm, out var saved) && start.RestoresMemory) guest.Run = saved;
+            var process = _machine.Appear(vm, epoch, start.Definition, guest);
+            if (!_machine.HangsAtStart.Contains(vm)) { Answer(life, new VmStarted(epoch, true, process.Pid, "started")); return; }
+            Later(SimSupervisors.Patience, () =>
+            {
+                if (!_machine.Unkillable.Contains(vm)) _machine.End(vm);
+                Answer(life, new VmStarted(epoch, false, 0, "no answer by QMP: killed"));
+            });
+        });
+    }
+
+    private string? Blocked(StartVm start)
+    {
+        if (member.Supervisors.LacksVotes()) return "its hypervisor has no quorum";
+        return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
+    }
+
+    private void Stop(TimeSpan grace)
+    {
+        Void();
+        var life = member.Life;
+        world.Step(member, StepKind.Stop, vm.Value, () => Stop(grace, life));
+    }
+
+    private void Stop(TimeSpan grace, int life)
+    {
+        // A guest that hears the power button needs a second; a kill is quick.
+        WhenUnlocked(grace > TimeSpan.Zero ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(20), () =>
+        {
+            if (_machine.Unkillable.Contains(vm) || _machine.StorageStalls)
+            {
+                Later(SimSupervisors.Patience, () => Answer(life, new VmStopped(false, "it was killed and does not end")));
+                return;
+            }
+            if (life != member.Life) return;
+            world.Audit.Stopped(_machine, vm);
+            var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
+            _machine.End(vm);
+            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved });
+        });
+    }
+
+    /// <summary>A start by somebody else holds the VM's lock from its hook until its process exists.</summary>
+    private void WhenUnlocked(TimeSpan delay, Action action) => Later(delay, () =>
+    {
+        if (member.Hypervisor.IsStarting(vm)) WhenUnlocked(TimeSpan.FromMilliseconds(100), action);
+        else action();
+    });
+
+    private void Later(TimeSpan delay, Action action)
+    {
+        var boot = _machine.Boot;
+        world.Time.After(delay, () => _machine.OnRunning(() => { if (_machine.Boot == boot) action(); }));
+    }
+
+    private void Answer(int life, VmMessage answer)
+    {
+        if (life != member.Life) return;
+        member.Post(this, answer);
+        if (life == member.Life) world.Stepped(member, answer is VmStarted ? StepKind.Start : StepKind.Stop, vm.Value);
+    }
+}
