@@ -26,6 +26,12 @@ public sealed class JournalLeaves
         new VmDisksKept(Mail, new(["a", "b"])), new VmDisksConfigured(Mail, new(["a"])), new VmDisksUnsettled(Mail, "a block copy is running"),
         new VmDisksChanged(Mail, E(1), "@b", new(["b"]), new("digest", new(["a"])), [new("a", Mail, true)]),
         new VmSnapshotsRecorded(Mail, "records"), new VmPinned(Mail, new(A, "scsi0 is on local-zfs")),
+        new VmOperationBegan(Mail, A, I(1), Backup) { Migration = new(B, I(1)) { IsOurs = true, Offer = "offer" } },
+        new VmStartGranted(Mail, A, Backup), new VmProcessAdopted(Mail, E(1), 7), new VmExited(Mail, E(1), true), new VmHibernated(Mail, A),
+        new VmRelocated(Mail, B), new VmOperationOverridden(Mail, "operator"), new VmOperationEnded(Mail, A),
+        new VmMovePlanned(Mail, MoveMode.Live, "operator"), new VmMoveFailed(Mail, "cancelled"), new VmHandedOver(Mail, B, I(1), E(9), 7),
+        new VmMigrationAdvanced(Mail, B, RunOf(B), MigrationPhase.Ready) { Endpoint = "endpoint" },
+        new VmMigrationFailed(Mail, "it uses a host device", true), new VmMigrationEnded(Mail),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

@@ -1,3 +1,5 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 
 namespace ActorHa.Core.Tests;
@@ -16,7 +18,17 @@ public sealed partial class PurityTests
         Assert.Empty(typeof(ClusterDecider).Assembly.GetReferencedAssemblies().Select(a => a.Name).Except(Allowed));
 
     [Fact]
-    public void The_source_of_the_core_names_no_clock_file_task_or_chance()
+    public void The_core_uses_no_tasks()
+    {
+        using var file = new PEReader(File.OpenRead(typeof(ClusterDecider).Assembly.Location));
+        var metadata = file.GetMetadataReader();
+        var namespaces = metadata.TypeReferences.Select(type => metadata.GetString(metadata.GetTypeReference(type).Namespace)).ToList();
+        Assert.Contains("System.Collections.Immutable", namespaces);
+        Assert.DoesNotContain("System.Threading.Tasks", namespaces);
+    }
+
+    [Fact]
+    public void The_source_of_the_core_names_no_clock_file_or_chance()
     {
         var folder = Source();
         if (folder is null) { Assert.DoesNotContain("ActorHa.sln", Directory.GetFiles(AppContext.BaseDirectory)); return; }
@@ -38,6 +50,6 @@ public sealed partial class PurityTests
         return null;
     }
 
-    [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch|TimeProvider|Task\b|Thread\b|async |await |new Random|Random\.Shared|Guid\.NewGuid|File\.|Directory\.|Environment\.|Console\.|Socket\b|HttpClient)")]
+    [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch|TimeProvider|Thread\b|async |await |new Random|Random\.Shared|Guid\.NewGuid|File\.|Directory\.|Environment\.|Console\.|Socket\b|HttpClient)")]
     private static partial Regex Impure();
 }

@@ -105,7 +105,8 @@ public sealed class VmTakeTests
     {
         var c = Free().And(new VmAssigned(Mail, B, I(1), E(5))).AndMine(new VmStarting(Mail, E(5), I(1), RunOf(B)));
         c.Sees(Mail, VmCondition.Absent, null, order: c.Index).Decides().ThenRecordsNo<VmFailed>().ThenRecordsNo<VmStarting>();
-        c.Sees(Mail, VmCondition.GuestShutdown, 5, order: c.Index).Decides().ThenRecords<VmFailed>();
+        c.Sees(Mail, VmCondition.GuestShutdown, 5, order: c.Index).Decides().ThenRecords<VmExited>();
+        c.Sees(Mail, VmCondition.Ended, 5, order: c.Index).Decides().ThenRecords<VmFailed>();
         var other = Free().And(new VmAssigned(Mail, B, I(1), E(5))).AndMine(new VmStarting(Mail, E(5), I(1), RunOf(B, 0)));
         other.Sees(Mail, VmCondition.Ended, 5, order: other.Index).Decides().ThenRecordsNo<VmFailed>();
     }

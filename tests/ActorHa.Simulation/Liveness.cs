@@ -221,12 +221,15 @@ public sealed class Liveness(WorldModel world, Plan plan)
     {
         var s = world.Journal.State;
         if (!s.Owns(m.Name, p.Vm)) return false;
-        return s.Vm(p.Vm).Adopted == p.Pid || s.Vm(p.Vm).Epoch == p.Epoch;
+        return IsIts(p, p.Vm, s.Vm(p.Vm));
     }
 
-    /// <summary>Whether a process is the VM's under its ownership: marked with it, or taken over as it ran.</summary>
-    private static bool IsIts(SimProcess p, VmName vm, VmState v) =>
-        p.Vm == vm && (p.Epoch == v.Epoch || p.Pid == v.Adopted);
+    /// <summary>
+    /// Whether a process on the owner is the VM's: marked with its epoch, adopted, or restarted there under maintenance while the search
+    /// waits for a lost host. That host is not fenced for a VM that runs.
+    /// </summary>
+    private bool IsIts(SimProcess p, VmName vm, VmState v) => p.Vm == vm && (p.Epoch == v.Epoch || p.Pid == v.Adopted
+        || (plan.Fate != Fate.Healed && v.Active && v.Search?.Results.GetValueOrDefault(_core.Name)?.Pid == p.Pid));
 
     /// <summary>Memory of those on a host that must make room for one of this priority.</summary>
     private static long Preemptible(ClusterState s, MemberName host, int priority) =>

@@ -30,12 +30,13 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>The process of a VM on this host.</summary>
     public SimProcess? ProcessOf(VmName vm) => Machine.Processes.Find(p => p.Vm == vm);
 
-    /// <summary>A person resumes a guest that the cluster shows as paused, because that person's own task has failed.</summary>
+    /// <summary>A person resumes a guest that the cluster shows as paused, because a task of theirs has failed or the journal was restored.</summary>
     public void ResumeWhatPeopleLeftPaused()
     {
         var s = world.Journal.State;
-        foreach (var process in Machine.Processes.Where(p => p.Guest is { State: GuestState.Paused, IsLeftToPeople: true }).ToList())
-            if (Audit.IsTheOwners(s, host.Name, process) && s.OperationOf(process.Vm) is null && !_tasks.ContainsKey(process.Vm))
+        foreach (var process in Machine.Processes.Where(p => p.Guest.State == GuestState.Paused).ToList())
+            if ((process.Guest.IsLeftToPeople || process.Guest.IsOfLostEntries)
+                && Audit.IsTheOwners(s, host.Name, process) && s.OperationOf(process.Vm) is null && !_tasks.ContainsKey(process.Vm))
                 Machine.Resume(process);
     }
 

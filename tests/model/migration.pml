@@ -1,36 +1,53 @@
-/* Live migration from A to B (Core does not migrate live yet, it moves by stop and start). HAND_OVER=1: B's process
- * waits; A pauses the VM before the switch-over, appends the hand-over, then lets the last state go; B resumes after that
- * entry. While the outcome is unknown the VM stays paused; A resumes only after an append of its own, which defeats the
- * hand-over in flight (OWN_APPEND_BEFORE_EACH_START). HAND_OVER=0: the hypervisor switches over by itself, the journal follows.
+/* Rule 22: one live migration from A to B. Entries are atomic against the journal's state (rule 1), but what a host has observed may be
+ * old when its entry commits, and a permitted step may come at any later time. What is left afterwards is a search's business (rule 20).
+ *
+ * LIBVIRT=0: the source stays paused after a complete copy, whose last bytes may arrive late. LIBVIRT=1: the hypervisor ends the source
+ * when the target confirms, and resumes it by itself if that answer is lost.
+ * CANCEL_BEFORE_RESUME=0: the source resumes its guest without an entry.
+ * SENT_BEFORE_HAND_OVER=0: a target takes a complete copy from a dead source that has not recorded it as sent, also with libvirt.
  */
-#ifndef HAND_OVER
-#define HAND_OVER 1
+#include "rules.pml"
+#ifndef LIBVIRT
+#define LIBVIRT 0
 #endif
-#ifndef OWN_APPEND_BEFORE_EACH_START
-#define OWN_APPEND_BEFORE_EACH_START 1
+#ifndef CANCEL_BEFORE_RESUME
+#define CANCEL_BEFORE_RESUME 1
+#endif
+#ifndef SENT_BEFORE_HAND_OVER
+#define SENT_BEFORE_HAND_OVER 1
 #endif
 
-byte src = 1;                     /* A's process: 0 gone, 1 runs, 2 paused */
-byte dst;                         /* B's process: 0 none, 1 incoming, 2 complete and halted, 3 runs */
-bool owner_b, hand, off_a, off_b; /* hand: the hand-over entry is in flight */
+mtype = { GONE, INCOMING, PAUSED, RUNS, SENDING, SENT, HANDED_OVER, CANCELLING };
+mtype src = RUNS, dst = INCOMING, phase = SENDING;
+bool copying = 1, confirming;  /* the source's hypervisor is still at work */
+bool wire;                     /* the last of the guest is on its way */
+bool done, complete;           /* what A and B have observed: it is sent; it has arrived */
+bool may_a, may_b;             /* own entries that permit a resume */
+bool stale;                    /* the guest has run on A since the copy was made */
+bool off_a, off_b;
 
 init {
   do
-  :: d_step { src == 1 && !dst && !owner_b && !off_b -> dst = 1 }
-  :: d_step { src == 1 && dst == 1 -> src = 2 }
-  :: d_step { HAND_OVER && src == 2 && !owner_b -> hand = 1 }
-  :: d_step { hand -> owner_b = 1; hand = 0 }                            /* lands, perhaps late */
-  :: d_step { src == 2 && dst == 1 && (!HAND_OVER || owner_b) -> dst = 2 }
-  :: d_step { dst == 2 && (!HAND_OVER || owner_b) -> dst = 3 }
-  :: d_step { !HAND_OVER && dst == 3 && !owner_b -> owner_b = 1 }        /* recorded afterwards */
-  :: d_step { src != 1 && !off_a && !owner_b -> src = 1; hand = (OWN_APPEND_BEFORE_EACH_START -> 0 : hand) }  /* "it failed": resume, restart */
-  :: d_step { src -> src = 0 }
-  :: d_step { dst -> dst = 0 }                                           /* processes die */
-  :: d_step { !dst && !off_b && owner_b -> dst = 3 }                     /* started cold on B */
-  :: d_step { !off_a && !off_b -> off_a = 1; src = 0 }
-  :: d_step { !off_a && !off_b -> off_b = 1; dst = 0 }
-  :: d_step { off_a && !owner_b -> owner_b = 1; hand = 0 }               /* fenced, placed on the other host */
-  :: d_step { off_b && owner_b -> owner_b = 0; hand = 0 }
-  :: assert(!(src == 1 && dst == 3)); break                              /* it runs once */
+  /* the hypervisors */
+  :: d_step { copying && src == RUNS -> src = PAUSED; copying = 0; wire = 1; confirming = LIBVIRT; done = !LIBVIRT }
+  :: d_step { copying -> copying = 0 }
+  :: d_step { wire && dst == INCOMING -> dst = PAUSED; wire = 0 }
+  :: d_step { confirming && src == PAUSED && dst == PAUSED -> src = GONE; confirming = 0; done = 1 }
+  :: d_step { confirming && src == PAUSED -> src = RUNS; confirming = 0; stale = 1 }
+  /* the source's agent */
+  :: d_step { !off_a && done && (phase == SENDING || (LIBVIRT && phase == CANCELLING)) -> phase = SENT }
+  :: d_step { !off_a && (phase == SENDING || phase == SENT) -> phase = CANCELLING; may_a = 1 }
+  :: d_step { (may_a || !CANCEL_BEFORE_RESUME) && src == PAUSED && !confirming -> src = RUNS; stale = 1 }
+  /* the target's agent */
+  :: d_step { dst == PAUSED -> complete = 1 }
+  :: d_step { !off_b && complete && (phase == SENT || (phase == SENDING && off_a && (!LIBVIRT || !SENT_BEFORE_HAND_OVER))) ->
+              phase = HANDED_OVER; may_b = 1 }
+  :: d_step { (may_b || !HAND_OVER_BEFORE_RESUME) && dst == PAUSED -> dst = RUNS }
+  /* faults */
+  :: d_step { src != GONE -> src = GONE }
+  :: d_step { dst != GONE -> dst = GONE }
+  :: d_step { !off_a -> off_a = 1; src = GONE }
+  :: d_step { !off_b -> off_b = 1; dst = GONE }
+  :: assert(!(dst == RUNS && (src == RUNS || stale))); break
   od
 }

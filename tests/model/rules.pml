@@ -65,12 +65,15 @@
 #define NO_ADMISSION_UNDER_A_LOST_SET 1 /* 19: a restore counts as a switching against every host */
 #endif
 
-/* ---- what people do to VMs and disks: search.pml, disks.pml ---- */
+/* ---- what people do to VMs and disks: search.pml, disks.pml, migration.pml ---- */
 #ifndef SEARCH_BEFORE_START
 #define SEARCH_BEFORE_START 1           /* 20: after maintenance or a possible migration, every host searches or is proven off */
 #endif
 #ifndef ONE_WRITER_FOR_EACH_DISK
 #define ONE_WRITER_FOR_EACH_DISK 1      /* 21: a process keeps the disks that it was started with, whatever the file says since */
+#endif
+#ifndef HAND_OVER_BEFORE_RESUME
+#define HAND_OVER_BEFORE_RESUME 1       /* 22: the target of a migration resumes the guest only after it has committed the hand-over */
 #endif
 
 /* ---- not of the kernel: without them nothing is unsafe ---- */

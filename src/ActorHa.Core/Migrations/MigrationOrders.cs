@@ -7,7 +7,7 @@ internal static class MigrationOrders
     private static readonly TimeSpan RecentWrite = TimeSpan.FromSeconds(1);
 
     /// <summary>The last of the guest's state is on its way when the source reports the copy complete.</summary>
-    private static readonly TimeSpan AfterSent = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AfterSent = TimeSpan.FromSeconds(3);
 
     /// <summary>Nothing more comes from a host that is proven off, and its VM's failover waits.</summary>
     private static readonly TimeSpan AfterProof = TimeSpan.FromMilliseconds(200);

@@ -56,7 +56,7 @@ public sealed record VmExited(VmName Vm, Epoch Epoch, bool ByGuest) : Event
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Epoch != Epoch
         ? s
-        : s.With(Vm, v => v with { Active = false, Start = null, PowerOffs = ByGuest ? v.PowerOffs + 1 : v.PowerOffs, Since = index });
+        : s.With(Vm, v => v with { Active = false, Start = null, Stop = null, PowerOffs = v.PowerOffs + (ByGuest ? 1 : 0), Since = index });
 }
 
 /// <summary>The guest's memory was saved on this host. It may be restored until the VM runs again, there or elsewhere.</summary>

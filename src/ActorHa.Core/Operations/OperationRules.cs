@@ -143,9 +143,10 @@ internal static class OperationRules
     private static Decision Adopt(View v, in SeenVm own, VmOperation operation)
     {
         var (vm, state, seen, _) = own;
-        Event[] wanted = operation is { WasStopped: true, Task.Kind: not (OperationKind.Backup or OperationKind.Reboot) } && !state.Wanted
-            ? [new VmWanted(vm, true, operation.Task.User)]
-            : [];
+        // A rollback leaves the VM stopped, unless its snapshot has the guest's memory.
+        var isWanted = operation.Task.Kind == OperationKind.Rollback
+            || operation is { WasStopped: true, Task.Kind: not (OperationKind.Backup or OperationKind.Reboot) };
+        Event[] wanted = isWanted && !state.Wanted ? [new VmWanted(vm, true, operation.Task.User)] : [];
         return Decision.Record(
             "operation-adopt",
             $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid}) after {operation}",

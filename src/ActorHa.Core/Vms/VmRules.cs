@@ -282,7 +282,9 @@ internal static class VmRules
             if (WhyNotStart(s, v, own, under) is { } why) { no.Say(vm.Value, $"{vm} is not started yet: {why}"); continue; }
             if (EndedUnwatched(v, own) && SearchRules.Begin(s, v, vm) is [var search])
                 return Decision.Record(
-                    "search", $"{vm} may have run and been migrated while no agent was watching: all hosts search", search);
+                    "search",
+                    $"{vm} may have run and been migrated while no agent was watching: all hosts search",
+                    state.Stop is null ? [search] : [new VmExited(vm, state.Epoch, ByGuest: false), search]);
             return Decision.Record("start", $"{vm} is started on {v.Self} ({state.Epoch})", new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run));
         }
         return null;

@@ -17,6 +17,8 @@ internal static class Cast
 
     public static readonly Proof AProof = new("modular-server", ["power LED 0", "power LED 0"]);
 
+    public static readonly HypervisorTask Backup = new(OperationKind.Backup, "ann", "task1");
+
     /// <summary>A member that runs 0.2.0: nothing of 0.3.0 can be recorded.</summary>
     public static readonly AgentStarted OlderWitness = new(W, AgentRun.Of(new Version(0, 2, 0), "older"), "0.2.0");
 

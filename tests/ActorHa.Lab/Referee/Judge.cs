@@ -56,7 +56,8 @@ public static class Judge
 
     private static IEnumerable<Violation> ByDisk(ImmutableArray<DiskAdvance> advances)
     {
-        var sorted = advances.OrderBy(d => d.SeenMs).ToArray();
+        // A guest that a person has started has epoch 0, which says nothing about the order of its runs. The other witnesses judge it.
+        var sorted = advances.Where(d => d.Epoch > 0).OrderBy(d => d.SeenMs).ToArray();
         foreach (var older in sorted.Select(d => d.Epoch).Distinct())
         {
             if (sorted.Where(d => d.Epoch > older).MinBy(d => d.SeenMs) is not { } newer) continue;

@@ -1,0 +1,108 @@
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>Rule 22: in a live migration a guest is resumed only after an entry that excludes the other host (case 79).</summary>
+public sealed partial class KernelRules
+{
+    private static readonly VmHandedOver HandOver = new(Mail, B, I(1), E(9), 7);
+
+    private static VmMigrationAdvanced Advances(MemberName host, MigrationPhase phase) => new(Mail, host, RunOf(host), phase);
+
+    /// <summary>Mail is being copied from applejack to rainbowdash. Both permissions count as the viewer's own entries.</summary>
+    private static Case Copying(MemberName viewer, string driver = "qemu")
+    {
+        var migration = new VmMigration(B, I(1)) { IsOurs = true, SourceWaits = driver == "qemu" };
+        return SiteOf(driver).As(viewer)
+            .And(new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "operator", "")) { Migration = migration })
+            .AndMine(Advances(B, MigrationPhase.Receiving)).And(Advances(B, MigrationPhase.Ready)).AndMine(Advances(A, MigrationPhase.Sending))
+            .Sees(Mail, VmCondition.Running, 1);
+    }
+
+    private static Case Answered(Case c, MigrationStep step, MigrationAnswer answer) => c.Sees(Mail, seen => seen with
+    {
+        Migration = new(c.State.OperationOf(Mail)!.Migration!.Id, MigrationReport.None.Steps.Add(step, answer)),
+        MigrationSince = c.View.Now,
+    });
+
+    private static Case HasArrived(Case c) => Answered(c, MigrationStep.Await, MigrationAnswer.Done with { Pid = 7 });
+
+    private static MigrationStep? StepOf(Case c) => c.Orders().Vms[Mail].Migration?.Step;
+
+    [Fact]
+    public void Rule_22_the_target_resumes_only_after_its_own_hand_over()
+    {
+        var c = HasArrived(Copying(B));
+        Assert.Null(StepOf(c));
+        c.Decides().ThenRecordsNo<VmHandedOver>();
+        Assert.Equal(MigrationStep.Await, StepOf(c.And(Advances(A, MigrationPhase.Sent))));
+        c.Decides().ThenRecords<VmHandedOver>(h => h.Pid == 7);
+        // The entry is there, but this process has not learned that it is its own.
+        Assert.Null(StepOf(c.Enter(HandOver, Advances(B, MigrationPhase.HandedOver))));
+        c.Settle();
+        Assert.Equal(MigrationStep.Resume, StepOf(c));
+    }
+
+    [Fact]
+    public void Rule_22_the_source_resumes_only_after_its_own_cancellation()
+    {
+        var c = Answered(Copying(A), MigrationStep.Finish, MigrationAnswer.Done);
+        c.Settle();
+        Assert.Equal(MigrationPhase.Sent, c.State.OperationOf(Mail)!.Migration!.Phase);
+        Assert.Null(StepOf(c.Later(16)));
+        c.Decides().ThenRecords<VmMigrationFailed>().ThenBecause("rainbowdash did not take it over");
+        c.Settle();
+        Assert.Equal(MigrationStep.Cancel, StepOf(c));
+    }
+
+    [Fact]
+    public void Rule_22_a_cancellation_excludes_the_hand_over()
+    {
+        var c = HasArrived(Copying(B)).And(Advances(A, MigrationPhase.Sent))
+            .Enter(new VmMigrationFailed(Mail, "too late", false), Advances(A, MigrationPhase.Cancelling));
+        c.Decides().ThenRecordsNo<VmHandedOver>();
+        var entry = new JournalLine().Entry(B, HandOver);
+        Assert.Contains("though its source may still run it", Invariants.Breach(c.State, entry, c.State.Evolve([HandOver], c.Index + 1)));
+    }
+
+    [Fact]
+    public void Rule_22_a_hand_over_excludes_the_cancellation()
+    {
+        var c = Copying(A).And(Advances(A, MigrationPhase.Sent)).Enter(HandOver, Advances(B, MigrationPhase.HandedOver)).Later(60);
+        c.Decides().ThenRecordsNo<VmMigrationAdvanced>();
+        c.Commands(new CancelMove(Mail, "operator")).ThenNothing("it is too late");
+        Assert.Null(StepOf(c));
+    }
+
+    [Fact]
+    public void Rule_22_the_copy_of_a_lost_source_is_taken_only_if_the_source_cannot_have_run_since()
+    {
+        static Case Lost(string driver) => HasArrived(Copying(B, driver)).And(Asks(A, B), Fenced(A)).Sees(A, Verdict.PoweredOff, power: Power.Off);
+        Assert.Contains(Lost("qemu").Settle(), e => e is VmHandedOver);
+        var libvirt = Lost("libvirt");
+        Assert.DoesNotContain(libvirt.Settle(), e => e is VmHandedOver or VmAdopted);
+        Assert.Equal(VmMode.StopStray, libvirt.Orders().Vms[Mail].Mode);
+    }
+
+    [Fact]
+    public void Rule_22_a_silent_target_is_fenced_although_it_owns_nothing() =>
+        Copying(A).Sees(B, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => r.Host == B);
+
+    [Fact]
+    public void Rule_22_a_copy_completes_only_while_both_hosts_have_quorum()
+    {
+        var order = new MigrationOrder(1, MigrationStep.Send, B) { FinishBy = At(10) };
+        static IEnumerable<MigrationStep?> AtSwitchover(MigrationOrder order, double seconds)
+        {
+            var (steps, todo) = (new MigrationSteps(), new List<VmEffect>());
+            steps.Work(order, At(1), todo);
+            steps.Answer(new VmMigrated(1, MigrationStep.Send, new(MigrationOutcome.AtSwitchover)));
+            steps.Work(order, At(seconds), todo);
+            return todo.Cast<MigrateVm>().Select(effect => effect.Order.Step);
+        }
+
+        Assert.Equal([MigrationStep.Send, MigrationStep.Finish], AtSwitchover(order, 9));
+        Assert.Equal([MigrationStep.Send], AtSwitchover(order, 11));
+        Assert.Equal([MigrationStep.Send, MigrationStep.Close], AtSwitchover(order, 13));
+    }
+}

@@ -1,0 +1,107 @@
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>What people and tools do through the hypervisor is recorded, and not undone (cases 72 to 77).</summary>
+public sealed class OperationTests
+{
+    private static readonly HypervisorTask Start = new(OperationKind.Start, "ann", "task2");
+    private static readonly HypervisorTask Stop = new(OperationKind.Stop, "ann", "task3");
+
+    private static Case Stopped() => SiteOf("proxmox").And(new VmWanted(Mail, false, "operator"), new VmReleased(Mail, E(1), false)).As(B);
+
+    private static Case InBackup() => SiteOf("proxmox").And(new VmOperationBegan(Mail, A, I(1), Backup)).As(A)
+        .Sees(Mail, seen => seen with { Activity = new() { Task = Backup, IsBusy = true } });
+
+    private static Case EndedBy(Case c, HypervisorTask by) => c.As(A).Sees(Mail, VmCondition.Ended, 1).Sees(Mail, seen => seen with { EndedBy = by });
+
+    [Fact]
+    public void A_start_is_granted_where_the_cluster_can_give_the_vm_to_this_host() =>
+        Stopped().Commands(new RequestStart(Mail, Start)).ThenRecords<VmAssigned>(a => a.Host == B).ThenRecords<VmStartGranted>();
+
+    [Fact]
+    public void A_start_beside_the_owner_is_refused() =>
+        SiteOf("proxmox").Commands(new RequestStart(Mail, Start)).ThenNothing("mail is on applejack");
+
+    [Fact]
+    public void A_start_is_refused_during_a_search_beside_an_older_member_and_without_memory()
+    {
+        Stopped().And(new VmSearchBegan(Mail, false)).Commands(new RequestStart(Mail, Start)).ThenNothing("to search for it");
+        Stopped().And(OlderWitness).Commands(new RequestStart(Mail, Start)).ThenNothing("not all members run version 0.3.0");
+        Stopped().And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false)).Runs(Lists, B, 5).Runs(Tickets, B, 6)
+            .Commands(new RequestStart(Mail, Start)).ThenNothing("mail needs 96 MiB, rainbowdash has 32");
+    }
+
+    [Fact]
+    public void Saved_memory_is_restored_only_until_the_vm_has_run_again()
+    {
+        var restore = new RequestStart(Mail, Start) { RestoresMemory = true };
+        var c = Stopped().And(new VmHibernated(Mail, B));
+        c.Commands(restore).ThenRecords<VmStartGranted>();
+        c.Runs(Mail, A, 5).And(new VmReleased(Mail, E(5), false)).Commands(restore).ThenNothing("has run since its memory was saved");
+    }
+
+    [Fact]
+    public void A_stop_through_the_hypervisor_stays_stopped() =>
+        EndedBy(SiteOf("proxmox"), Stop).Decides().ThenBecause("stopped by ann").ThenRecords<VmWanted>(w => !w.Running).ThenRecordsNo<VmFailed>();
+
+    [Fact]
+    public void A_host_that_is_being_shut_down_stops_nothing_for_good() =>
+        EndedBy(SiteOf("proxmox").And(new HostLeaving(A, I(1))), Stop).Decides().ThenRecords<VmExited>().ThenRecordsNo<VmWanted>();
+
+    [Fact]
+    public void Beside_an_older_member_a_stop_is_undone_as_before() =>
+        EndedBy(SiteOf("proxmox").And(OlderWitness), Stop).Decides().ThenRecords<VmFailed>().ThenRecords<VmStarting>();
+
+    [Fact]
+    public void During_an_operation_an_end_is_no_failure_and_nothing_is_started()
+    {
+        var c = InBackup().Sees(Mail, seen => seen with { Condition = VmCondition.Ended });
+        Assert.Equal([typeof(VmExited)], c.Settle().Select(e => e.GetType()));
+        c.Decides().ThenNothing("it waits for a backup by ann");
+        Assert.Equal(
+            [typeof(VmOperationEnded), typeof(VmStarting)],
+            c.Sees(Mail, seen => seen with { Activity = VmActivity.None }).Settle().Select(e => e.GetType()));
+    }
+
+    [Fact]
+    public void An_operation_is_not_ended_by_a_search_from_before_it()
+    {
+        var c = InBackup().Sees(Mail, seen => seen with { Activity = VmActivity.None });
+        c.Decides().ThenRecords<VmOperationEnded>();
+        c.Sees(Mail, seen => seen with { SearchedSince = c.Index - 1 }).Decides().ThenRecordsNo<VmOperationEnded>();
+    }
+
+    [Fact]
+    public void A_move_waits_for_a_backup_unless_it_is_forced()
+    {
+        static Case Moved(bool force) => InBackup().After(new MoveVm(Mail, B, "operator") { Force = force })
+            .Sees(Mail, seen => seen with { SearchedSince = long.MaxValue });
+        Moved(force: false).Decides().ThenNothing("mail waits for a backup by ann (--force does not wait)");
+        Moved(force: true).Decides().ThenRecords<VmStopping>();
+    }
+
+    [Fact]
+    public void The_loss_of_its_host_ends_an_operation() =>
+        InBackup().And(Asks(A, B), Fenced(A)).As(B).Decides().ThenRecords<VmAssigned>(a => a.Vm == Mail);
+
+    [Fact]
+    public void An_operation_that_takes_unusually_long_is_an_alarm() =>
+        InBackup().Later(13 * 3600).Decides().ThenSays("a backup by ann has been running for more than", alarm: true);
+
+    [Fact]
+    public void Beside_an_older_member_a_move_is_offline_or_refused()
+    {
+        var c = SiteOf("qemu").And(OlderWitness);
+        c.Commands(new MoveVm(Mail, B, "operator") { Mode = MoveMode.PreferLive }).ThenBecause("offline: ").ThenRecordsNo<VmMovePlanned>();
+        c.Commands(new MoveVm(Mail, B, "operator") { Mode = MoveMode.Live }).ThenNothing("mail cannot be moved live");
+    }
+
+    [Fact]
+    public void A_stop_of_an_earlier_agent_process_causes_one_search_before_the_start()
+    {
+        var c = SiteOf("qemu").And(new VmFailed(Mail, E(1), "gone"), new VmStopping(Mail, E(1), RunOf(A, 0), "it runs elsewhere")).As(A);
+        Assert.Contains(c.Sees(Mail, VmCondition.Absent, sinceAgo: 60).Settle(), e => e is VmSearchBegan);
+        c.And(new VmSearched(Mail, A, I(1), 0), new VmSearched(Mail, B, I(1), 0), new VmSearchEnded(Mail)).Decides().ThenRecords<VmStarting>();
+    }
+}
