@@ -62,7 +62,7 @@ internal static class SearchRules
         var after = s.Evolve(results, s.Index + 1);
         var complete = s.Derived.Searched.Where(vm => WhyOpen(after, v, vm) is null).ToList();
         if (results.Count + complete.Count == 0) return null;
-        return Decision.Record("search", Sentence(v, results, complete), [.. results, .. complete.Select(vm => new VmSearchEnded(vm))]);
+        return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. complete.Select(vm => new VmSearchEnded(vm))]);
     }
 
     /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
@@ -192,13 +192,16 @@ internal static class SearchRules
         no.Alarm(AlarmKind.VmSearch, vm.Value, $"{vm} {after}{why}");
     }
 
-    private static string Sentence(View v, List<VmSearched> results, List<VmName> complete)
+    private static string Sentence(ClusterState s, View v, List<VmSearched> results, List<VmName> complete)
     {
         var ended = complete.Count == 0 ? "" : $"no other copy of {string.Join(", ", complete)} runs on any host";
         if (results.Count == 0) return ended;
         var copies = results.Where(result => result.Pid > 0).Select(result => $"{result.Vm} (pid {result.Pid})").ToList();
         var found = copies.Count == 0 ? "no VM" : string.Join(", ", copies);
-        var searched = $"{v.Self} has searched and found {found} running without permission";
+        var isExpected = results.TrueForAll(result => s.Vm(result.Vm).Operation is { IsMigration: true });
+        var searched = isExpected
+            ? $"{v.Self} has searched after the migration and found {(copies.Count == 0 ? "no other process" : found)}"
+            : $"{v.Self} has searched and found {found} running without permission";
         return ended.Length == 0 ? searched : $"{searched}; {ended}";
     }
 }
