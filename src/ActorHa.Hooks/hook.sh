@@ -141,6 +141,8 @@ find_entry "$1"
 # libvirt says what a start is for in a call of its own, a moment before "prepare".
 if [ "$driver/$phase" = libvirt/prepare ] && [ -f "$permits/$driver/$1.next" ]; then
     read -r next since < "$permits/$driver/$1.next"
+    # An offline migration announces itself in the same way, but only writes the definition.
+    [ "$next" = migrate ] && [ -n "$(find "$libvirt_etc/qemu/$1.xml" -newer "$permits/$driver/$1.next" 2> /dev/null)" ] && next=start
     rm -f "$permits/$driver/$1.next"
     [ $(($(date +%s) - ${since:-0})) -gt 10 ] || purpose=$next
 fi
@@ -165,6 +167,13 @@ case $vm in
 esac
 if [ "$phase" != migrate ] && [ "$purpose" != migrate ] && is_autostart "$1" 2> /dev/null; then
     refuse "ActorHa starts $vm by itself, where it belongs; if it was stopped: actorha vm start $vm"
+fi
+# The agent marks each run of a domain. Memory from an earlier run does not fit the disks any more.
+if [ "$phase" = restore ] && [ -f "$permits/$driver/$1.run" ]; then
+    read -r last < "$permits/$driver/$1.run"
+    saved=$(printf '%s\n' "$xml" | sed -n 's,^ *<actorha:run .*id="\([0-9a-f]*\)".*$,\1,p')
+    [ "${saved:-$last}" = "$last" ] ||
+        refuse "$vm has run since its memory was saved, so restoring it would corrupt its disks: start it without the saved memory"
 fi
 case $phase in
     migrate | restore)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
@@ -11,6 +12,9 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromMilliseconds(500);
 
     private static readonly VmActivity Busy = new() { IsBusy = true };
+
+    /// <summary>The processes whose end has not been told yet.</summary>
+    private readonly ConcurrentDictionary<WatchedVm, bool> _untold = new();
 
     private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = new Dictionary<VmName, VmDefinition>();
 
@@ -49,7 +53,18 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
                 IsInert = isInert,
                 EndedBy = null,
             };
-        return new HostSearch(found, activities);
+        // The hypervisor says only a moment after an end who has caused it. Missing from a search before that, it would count as a crash.
+        var ending = _untold.Keys.Where(vm => vm.Ended.IsCompleted && vm.Backend is not null).Select(vm => vm.Process).ToList();
+        foreach (var process in ending)
+            activities[process.Vm] = activities.GetValueOrDefault(process.Vm, Busy) with { IsBusy = true, IsInert = null };
+        return new HostSearch([.. ending.Select(p => new FoundVm(p.Vm, p.Epoch, p.Pid)).Union(found)], activities);
+    }
+
+    /// <summary>After our own start or stop, an earlier process must not be reported as if it were still there.</summary>
+    private void ForgetUntold(VmName vm)
+    {
+        foreach (var watched in _untold.Keys.Where(watched => watched.Process.Is(vm) && watched.Ended.IsCompleted))
+            _untold.TryRemove(watched, out _);
     }
 
     private async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> TasksAsync(IHypervisorBackend backend)

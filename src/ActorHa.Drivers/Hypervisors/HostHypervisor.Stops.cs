@@ -27,6 +27,7 @@ public sealed partial class HostHypervisor
                 answer = new StopAnswer(vm, false, e.Message);
             }
 
+            ForgetUntold(vm);
             return answer with { MayHaveMoved = await queue.MayHaveMovedAsync() };
         }, cancel);
     }

@@ -161,6 +161,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             if ((await SearchAsync(mayGoOn)).Find(p => p.Is(order.Vm)) is { } leftover)
                 return No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
             QueueOf(order.Vm).ForgetEnds();
+            ForgetUntold(order.Vm);
             return await backend.StartAsync(order, mayGoOn);
         }
         catch (OperationCanceledException)
@@ -216,6 +217,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     async Task<bool> IVmProcessMonitor.KillAsync(WatchedVm vm)
     {
+        _untold.TryRemove(vm, out _);
         vm.Order();
         vm.Kill();
         await Task.WhenAny(vm.Ended, Task.Delay(_options.KillPatience));
@@ -294,11 +296,12 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
             vm.End(how);
         });
+        _untold[vm] = true;
         _ = FollowAsync(vm, young);
         return vm;
     }
 
-    private static async Task FollowAsync(WatchedVm vm, bool young)
+    private async Task FollowAsync(WatchedVm vm, bool young)
     {
         try
         {
@@ -307,6 +310,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
         {
             // The driver is closed: nobody is left to be told.
+        }
+        finally
+        {
+            _untold.TryRemove(vm, out _);
         }
     }
 

@@ -13,18 +13,16 @@ namespace ActorHa.Drivers.Tests.Hooks;
 public sealed class LibvirtHookTests
 {
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task It_starts_by_the_clusters_order_alone()
+    public async Task It_starts_by_the_clusters_order_or_with_the_agents_grant()
     {
         await using var bench = new LibvirtBench();
-        var hook = new OwnHook("libvirt", bench.Daemon.Dir, bench.RuntimeDirectory);
-        await hook.SetAsync(Path.Combine(bench.Daemon.Dir, "etc", "hooks", "qemu.d", "actorha"), bench.Vm, bench.Vm.Value);
-        // It looks for hooks when it starts.
-        await bench.Daemon.KillAsync();
-        bench.Daemon.Begin();
+        var hook = await bench.HookAsync();
+        hook.Refuse("it is on hostb");
         var agent = bench.Agent();
 
         var refused = Assert.Throws<LibvirtException>(() => Create(bench, bench.Vm.Value));
-        await hook.RefusedAsync(refused.Message, bench.Vm);
+        Assert.Contains($"ActorHa does not let {bench.Vm} start here: it is on hostb", refused.Message);
+        Assert.Equal("start", hook.Purpose);
         Assert.Equal(0, await bench.PidAsync(agent));
 
         var started = await agent.StartAsync(bench.Order(7), None);
@@ -38,6 +36,58 @@ public sealed class LibvirtHookTests
             domain.Destroy();
             return true;
         });
+
+        Assert.True((await agent.StopAsync(bench.Vm, TimeSpan.Zero, None)).Drained);
+        hook.Grant();
+        Create(bench, bench.Vm.Value);
+        Assert.NotEqual(0, await bench.PidAsync(agent));
+    }
+
+    /// <summary>Until then no process and no file of libvirt's shows the start, and the VM could be given to another host.</summary>
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_start_is_busy_from_the_hooks_question_until_libvirt_shows_it_to_be_over()
+    {
+        await using var bench = new LibvirtBench();
+        var hook = await bench.HookAsync();
+        var agent = bench.Agent();
+        Assert.False((await bench.ActivityAsync(agent)).IsBusy);
+
+        hook.Hold();
+        var start = Task.Run(() => Create(bench, bench.Vm.Value));
+        await UntilAsync(() => hook.Purpose is not null);
+        Assert.True((await bench.ActivityAsync(agent)).IsBusy);
+        bench.Daemon.Freeze();
+        hook.Grant();
+        await UntilAsync(() => hook.HasEnded);
+        Assert.True((await bench.ActivityAsync(agent)).IsBusy);
+        Assert.Contains("may still be starting it", (await agent.StopAsync(bench.Vm, TimeSpan.Zero, None)).Detail);
+
+        bench.Daemon.Thaw();
+        await bench.ActivityAsync(agent, activity => !activity.IsBusy);
+        Assert.NotEqual(0, await bench.PidAsync(agent));
+        await start;
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task Only_the_memory_of_the_last_run_reaches_the_agent_as_a_restore()
+    {
+        await using var bench = new LibvirtBench();
+        var hook = await bench.HookAsync();
+        var agent = bench.Agent();
+        var (first, second) = (Path.Combine(bench.Daemon.Dir, "first"), Path.Combine(bench.Daemon.Dir, "second"));
+        foreach (var (epoch, file) in new[] { (7, first), (7, second) })
+        {
+            await bench.StartAsync(agent, epoch);
+            await UntilAsync(() => bench.VirshAsync("dumpxml").Result.Contains("<actorha:run ", StringComparison.Ordinal));
+            await agent.DescribeAsync(None);
+            await bench.VirshAsync("save", file);
+        }
+
+        var refused = await Assert.ThrowsAnyAsync<Exception>(() => bench.Daemon.VirshAsync("restore", first));
+        Assert.Contains("has run since its memory was saved", refused.Message);
+        await bench.Daemon.VirshAsync("restore", second);
+        Assert.Equal("restore", hook.Purpose);
+        Assert.True(agent.Identify(bench.Vm, new Ports.HookCall("libvirt", hook.Purpose!, 0, Domain.Empty())).RestoresMemory);
     }
 
     [NeedsFact($"{OwnLibvirtd.Programs} virsh", root: true)]
@@ -46,10 +96,11 @@ public sealed class LibvirtHookTests
         await using var bench = new LibvirtBench();
         var other = $"{bench.Vm}-other";
         foreach (var name in new[] { bench.Vm.Value, other }) DefineForBoot(bench, name);
-        var hook = new OwnHook("libvirt", bench.Daemon.Dir, bench.RuntimeDirectory);
+        var hook = new AnsweredHook(bench);
+        hook.Refuse("it is on hostb");
         var uptime = Path.Combine(bench.Daemon.Dir, "uptime");
         await File.WriteAllTextAsync(uptime, "20.25 31.07\n");
-        await hook.SetAsync(Path.Combine(bench.Daemon.Dir, "etc", "hooks", "qemu.d", "actorha"), uptime);
+        hook.Install(uptime);
 
         await bench.Daemon.BootAsync();
         var waiting = Path.Combine(hook.Permits, "later");
@@ -58,7 +109,7 @@ public sealed class LibvirtHookTests
         Assert.False(IsActive(bench, other));
 
         // The agent has read what happened meanwhile.
-        hook.Manage(bench.Vm, bench.Vm.Value);
+        hook.Manage();
         StartPermits.TrustList(hook.Permits);
         await UntilAsync(() => IsActive(bench, other));
         await UntilAsync(() => Directory.GetDirectories(waiting).Length == 0);

@@ -19,6 +19,12 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
 
     public string RuntimeDirectory => Path.Combine(Daemon.Dir, "agent");
 
+    /// <summary>The libvirt backend of the newest agent.</summary>
+    public LibvirtBackend Backend { get; private set; } = null!;
+
+    /// <summary>See <see cref="LibvirtOptions.ShutdownTimeout"/>.</summary>
+    public TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromMinutes(3);
+
     /// <summary>Another life of the agent.</summary>
     /// <param name="manages">Whether the cluster manages the VM.</param>
     /// <param name="definition">As the journal has it.</param>
@@ -28,9 +34,11 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
         var options = new HypervisorOptions
         {
             Qemu = new QemuOptions { Host = new MemberName("hostA"), RuntimeDirectory = RuntimeDirectory, UseScopes = false },
-            Libvirt = Daemon.Options,
+            Libvirt = Daemon.Options with { ShutdownTimeout = ShutdownTimeout },
         };
-        var agent = new HostHypervisor(options, BackendRegistry.Make(options), Bench.Kernel);
+        var backends = BackendRegistry.Make(options);
+        Backend = backends.OfType<LibvirtBackend>().Single();
+        var agent = new HostHypervisor(options, backends, Bench.Kernel);
         Manage(agent, manages, definition);
         agent.Confirm(isCurrent);
         _agents.Add(agent);
@@ -43,6 +51,34 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
         var managed = new Dictionary<VmName, VmDefinition>();
         if (manages) managed[Vm] = new VmDefinition("libvirt", definition ?? Domain.Empty());
         agent.Know(managed);
+    }
+
+    /// <summary>The journal says that the VM belongs here, or elsewhere.</summary>
+    public void Place(HostHypervisor agent, bool isHere, bool isSettled = true) =>
+        agent.Know(new Dictionary<VmName, VmPlace> { [Vm] = new(isHere, HasSavedMemory: false, isSettled) });
+
+    /// <summary>Installs the real hook for the VM.</summary>
+    public async Task<AnsweredHook> HookAsync()
+    {
+        var hook = new AnsweredHook(this);
+        hook.Install();
+        hook.Manage();
+        // It looks for hooks when it starts.
+        await Daemon.KillAsync();
+        Daemon.Begin();
+        return hook;
+    }
+
+    /// <summary>What a search says that libvirt is doing to the VM.</summary>
+    public async Task<VmActivity> ActivityAsync(HostHypervisor agent) =>
+        (await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None)).Activities.GetValueOrDefault(Vm, VmActivity.None);
+
+    /// <summary>Waits until a search says that.</summary>
+    public async Task<VmActivity> ActivityAsync(HostHypervisor agent, Func<VmActivity, bool> isExpected)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        for (; ; await Task.Delay(20, patience.Token))
+            if (await ActivityAsync(agent) is var activity && isExpected(activity)) return activity;
     }
 
     public StartOrder Order(long epoch, string? definition = null) =>

@@ -58,6 +58,8 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         StateDirectory = Path.Combine(Dir, "taken"),
         RuntimeDirectory = Path.Combine(Dir, "run", "qemu"),
         QemuConfig = Path.Combine(Dir, "etc", "qemu.conf"),
+        HookFile = Path.Combine(Dir, "etc", "hooks", "qemu.d", "actorha"),
+        SaveDirectory = Path.Combine(Dir, "lib", "qemu", "save"),
         DaemonRuns = () => Runs,
     };
 

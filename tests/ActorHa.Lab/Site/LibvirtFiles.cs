@@ -1,7 +1,7 @@
 namespace ActorHa.Lab;
 
 /// <summary>A libvirt of each host's own: its settings, and what starts it (see init.sh).</summary>
-internal sealed class LibvirtFiles(LabPaths paths)
+public sealed class LibvirtFiles(LabPaths paths)
 {
     /// <summary>What the daemon has of its own; all but the last is on the host's disk.</summary>
     private static readonly IReadOnlyList<(string Folder, string Place)> Places =
@@ -9,12 +9,21 @@ internal sealed class LibvirtFiles(LabPaths paths)
         ("etc", "/etc/libvirt"), ("lib", "/var/lib/libvirt"), ("cache", "/var/cache/libvirt"), ("log", "/var/log/libvirt"),
     ];
 
+    /// <summary>The URI at which other hosts reach a host's daemon. It stands for <c>qemu+ssh://HOST/system</c>.</summary>
+    public static string UriOf(LabPaths paths, string host) => $"qemu+unix:///system?socket={SocketOf(paths, host)}";
+
+    /// <summary>The definition of the lab's domains, with its placeholders.</summary>
+    public static string Domain(LabPaths paths) =>
+        SiteFiles.Resource("lab-libvirt.conf").Split("\"\"\"")[1].Replace(LabPaths.DefaultDir, paths.Dir);
+
+    private static string SocketOf(LabPaths paths, string host) => Path.Combine(paths.Disk(host), "libvirt", "libvirt-sock");
+
     /// <summary>Writes them for one host.</summary>
     public void Write(MemberDescription member)
     {
         var disk = Path.Combine(paths.Disk(member.Name), "libvirt");
         foreach (var (folder, _) in Places) Directory.CreateDirectory(Path.Combine(disk, folder));
-        File.WriteAllText(Path.Combine(disk, "etc", "libvirtd.conf"), $"host_uuid = \"{Guid.NewGuid()}\"\n");
+        File.WriteAllText(Path.Combine(disk, "etc", "libvirtd.conf"), $"host_uuid = \"{Guid.NewGuid()}\"\nunix_sock_dir = \"{disk}\"\n");
         // Images belong to both hosts: no daemon may give them another owner, or write on them who has them. The power of a host is a
         // control group, which its VMs must not leave.
         File.WriteAllText(Path.Combine(disk, "etc", "qemu.conf"),
@@ -30,6 +39,8 @@ internal sealed class LibvirtFiles(LabPaths paths)
 
             """);
         var mounts = Places.Select(p => $"mountpoint -q {p.Place} || mount --bind {disk}/{p.Folder} {p.Place} || exit 1\n");
-        File.WriteAllText(Path.Combine(paths.Etc(member.Name), "start-libvirtd"), $"{string.Concat(mounts)}exec libvirtd\n");
+        // A host's /run is its own, so the socket lies where the other hosts see it too.
+        var link = $"mkdir -p /run/libvirt && ln -sf {SocketOf(paths, member.Name)} /run/libvirt/libvirt-sock || exit 1\n";
+        File.WriteAllText(Path.Combine(paths.Etc(member.Name), "start-libvirtd"), $"{string.Concat(mounts)}{link}exec libvirtd\n");
     }
 }

@@ -1,15 +1,18 @@
 using System.Collections.Concurrent;
 using ActorHa.Core;
+using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Sees to it that libvirt on this host keeps no definition of a VM that the cluster manages: it could be started from it, by people or
-/// with the host, while it runs elsewhere. What libvirt had it gets back when the VM leaves the cluster.
+/// Takes libvirt's own definition of a VM out when the cluster begins to manage it: it could be started from that, by people or with the
+/// host, while it runs elsewhere. libvirt gets it back when the VM leaves the cluster. For the time between, see
+/// <see cref="DefinitionKeeper"/>.
 /// </summary>
 internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName host, DomainIds ids, DomainFollower follower)
 {
     private readonly TakenDefinitions? _taken = options.StateDirectory is { } folder ? new(folder) : null;
+    private readonly DefinitionKeeper _keeper = new(options, host, follower);
     private readonly LibvirtPreflight _preflight = new(host);
     private readonly ConcurrentDictionary<VmName, string> _newest = new();
     private readonly ConcurrentDictionary<VmName, string?> _obstacles = new();
@@ -23,6 +26,9 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
 
     /// <summary>Takes in what the cluster manages.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> vms) => Note(_managed with { Vms = vms });
+
+    /// <summary>See <see cref="DefinitionKeeper.Know"/>.</summary>
+    internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places) => _keeper.Know(places) && _managed.IsCurrent;
 
     /// <summary>Takes in whether that list is the newest: an agent that starts, or was cut off, reads lists of the past first.</summary>
     internal void Confirm(bool isCurrent) => Note(_managed with { IsCurrent = isCurrent });
@@ -71,7 +77,8 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
 
     private string CannotStart(string why) => $"it cannot be started on {host}: {why}";
 
-    private static VmDescription Describe(VmName vm, string trouble) => new(vm, 0, null, trouble) { IsOfThisHost = true };
+    private VmDescription Describe(VmName vm, string trouble) =>
+        new(vm, 0, null, trouble) { IsOfThisHost = true, WasDefinedHere = _keeper.HasArrived(vm) };
 
     private string Look(LibvirtConnection connection, VmName vm, string definition, string? definedAs)
     {
@@ -79,20 +86,22 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         {
             if (_taken is null) return "";
             var taken = _taken.Of(vm);
-            if (taken is { IsOut: true })
-            {
-                if (Newest(vm, taken) is var newest && newest != taken) _taken.Keep(vm, newest);
-                return definedAs is null ? "" : SayChanged(connection, vm, definedAs);
-            }
-
-            if (IsSurelyManaged(vm, true)) TakeOut(connection, vm, taken, _newest.GetValueOrDefault(vm, definition), definedAs);
+            if (taken is { IsOut: true }) return Keep(connection, vm, taken, definedAs);
+            if (!IsSurelyManaged(vm, true)) return "";
+            TakeOut(connection, vm, taken, _newest.GetValueOrDefault(vm, definition), definedAs);
+            return _taken.Of(vm) is { IsOut: true, IsDefined: false } now ? Keep(connection, vm, now, null) : "";
+        }
+        catch (FormatException)
+        {
+            // The check of its start reports a definition that is no domain.
             return "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             if (!connection.IsAlive) throw;
+            if (definedAs is null) return $"its definition could not be written on {host} ({e.Message}), so virsh start does not work";
             return $"{host} keeps a definition of its own beside the cluster's ({e.Message}): "
-                + $"see what \"virsh undefine --keep-nvram {definedAs ?? vm.Value}\" says";
+                + $"see what \"virsh undefine --keep-nvram {definedAs}\" says";
         }
     }
 
@@ -113,22 +122,35 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
             var xml = domain.Definition();
             // Its end without a definition would take the TPM's store along: it is taken out when it does not run.
             if (domain.IsActive && DomainText.MayLoseTpm(xml)) return;
-            domain.Undefine(DomainText.HasTpm(xml));
+            // Replaced, it keeps its snapshots and its saved memory.
+            var isReplaced = definedAs == vm.Value && _keeper.IsToKeep(vm) && _keeper.Write(connection, vm, definition);
+            if (isReplaced) taken = taken with { IsDefined = true };
+            else domain.Undefine(DomainText.HasTpm(xml));
         }
 
         _taken!.Keep(vm, taken with { IsOut = true });
     }
 
-    /// <summary>
-    /// People have changed it in libvirt. That is theirs: nothing of it is undone, but that it would start beside ours with the host.
-    /// </summary>
-    private string SayChanged(LibvirtConnection connection, VmName vm, string definedAs)
+    private string Keep(LibvirtConnection connection, VmName vm, TakenDefinition taken, string? definedAs)
     {
-        using var domain = connection.Find(definedAs);
-        if (domain is null) return "";
-        if (domain.StartsWithHost && IsSurelyManaged(vm, true)) domain.StartsWithHost = false;
-        return $"it was defined in libvirt on {host} (virsh edit, virsh define), which has no effect while ActorHa manages it: "
-            + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
+        var now = Newest(vm, taken) with { Records = _keeper.RecordsOf(vm) ?? taken.Records };
+        var trouble = "";
+        if (IsSurelyManaged(vm, true))
+        {
+            if (definedAs is not null && !taken.IsDefined) _keeper.NoteArrival(vm);
+            if (definedAs is not null) trouble = _keeper.Tend(connection, vm, now.Definition, definedAs, now.Records);
+            else _keeper.Add(connection, vm, now.Definition, now.Records);
+            now = now with { IsDefined = IsDefined(connection, definedAs ?? vm.Value) && (definedAs is not null || _keeper.IsToKeep(vm)) };
+        }
+
+        if (now != taken) _taken!.Keep(vm, now);
+        return trouble;
+    }
+
+    private static bool IsDefined(LibvirtConnection connection, string name)
+    {
+        using var domain = connection.Find(name);
+        return domain?.IsPersistent == true;
     }
 
     /// <summary>It is not made to start with this host again: nobody knows here whether it still runs elsewhere.</summary>
@@ -143,6 +165,7 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
             // Where it was never defined, and does not run now, it is as unknown as before.
             var isToKeep = taken.WasDefined || domain?.IsActive == true;
             if (isToKeep && !isKept) Define(connection, vm, taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
+            else if (isKept && taken.IsOut) Unmark(connection, vm, taken, new KeptDefinition(domain!.Definition()));
             // libvirt never forgot its own, which knows nothing of what the VM did on another host.
             else if (isKept && taken is { IsOut: false, Xml: null }) Define(connection, vm, WithDisksOf(taken, vm, domain!.Definition()));
             _taken.Forget(vm);
@@ -151,6 +174,15 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         {
             // With the next look: a domain of that name may run under another identity until it ends.
         }
+    }
+
+    /// <summary>What a person has changed in the definition that ActorHa kept stays.</summary>
+    private void Unmark(LibvirtConnection connection, VmName vm, TakenDefinition taken, KeptDefinition kept)
+    {
+        if (!kept.IsMarked) return;
+        var own = DomainText.ForKeeping(kept.Domain.ToString(), vm, host);
+        if (kept.IsEdited || kept.HasOtherImages) connection.Define(own);
+        else Define(connection, vm, taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
     }
 
     private string WithDisksOf(TakenDefinition taken, VmName vm, string xml) =>

@@ -47,10 +47,32 @@ internal static class DomainDisks
     /// <summary>Whether the domain starts without this disk or device where it is missing.</summary>
     internal static bool IsOptional(XElement device) => (string?)device.Element("source")?.Attribute("startupPolicy") == "optional";
 
-    private static IEnumerable<XElement> DisksIn(XElement domain) =>
+    /// <summary>An image of <paramref name="other"/> that lies over one which <paramref name="domain"/> writes to; null = none.</summary>
+    internal static string? NewOverlay(XElement domain, XElement other)
+    {
+        var written = DisksIn(domain).Where(disk => disk.Element("readonly") is null).Select(disk => NameOf(disk.Element("source")));
+        return DisksIn(other)
+            .Where(disk => disk.Descendants("backingStore").Elements("source").Select(NameOf).Intersect(written).Any())
+            .Select(disk => NameOf(disk.Element("source")))
+            .FirstOrDefault();
+    }
+
+    /// <summary>How the guest sees a disk.</summary>
+    internal static XElement WithoutImage(XElement disk)
+    {
+        var settings = new XElement(disk);
+        settings.Elements().Where(part => ImageParts.Contains(part.Name.LocalName)).Remove();
+        settings.SetAttributeValue("type", null);
+        settings.Element("driver")?.SetAttributeValue("type", null);
+        return settings;
+    }
+
+    /// <summary>The disks that are followed.</summary>
+    internal static IEnumerable<XElement> DisksIn(XElement domain) =>
         domain.Elements("devices").Elements("disk").Where(disk => (string?)disk.Attribute("device") is not ("cdrom" or "floppy"));
 
-    private static string? TargetOf(XElement disk) => (string?)disk.Element("target")?.Attribute("dev");
+    /// <summary>What a disk is known by.</summary>
+    internal static string? TargetOf(XElement disk) => (string?)disk.Element("target")?.Attribute("dev");
 
     /// <summary>Where a definition does not spell out a backing chain, libvirt reads it from the images at each start.</summary>
     private static bool IsSameImage(XElement defined, XElement live, Func<string, string> fill)

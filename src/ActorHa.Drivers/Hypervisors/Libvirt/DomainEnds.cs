@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
@@ -7,24 +8,44 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// Why domains have ended, by what libvirt tells; in QEMU's words where it has some. A guest's own end is told while its process is still
 /// there, all others when libvirt has cleared away.
 /// </summary>
-internal sealed class DomainEnds
+/// <param name="shutdownTimeout">See <see cref="LibvirtOptions.ShutdownTimeout"/>.</param>
+internal sealed class DomainEnds(TimeSpan shutdownTimeout)
 {
+    /// <summary>Why the source of a migration has ended.</summary>
+    internal const string WasMigrated = "it was migrated by libvirt";
+
     // virDomainEventShutdownDetailType
     private const int ShutDownByHost = 2;
 
     // virDomainEventStoppedDetailType
-    private const int Migrated = 3;
+    private const int Destroyed = 1, Migrated = 3, Saved = 4, Reverted = 6;
+
+    /// <summary>QEMU reports a press of the power button within milliseconds.</summary>
+    private static readonly TimeSpan OwnPressWithin = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<VmName, End> _ends = new();
+    private readonly ConcurrentDictionary<VmName, long> _pressedByOthers = new();
+    private readonly ConcurrentDictionary<VmName, long> _pressedByUs = new();
 
     /// <summary>A new life: what was heard of the one before says nothing.</summary>
     internal void Begin(VmName vm) => _ends.TryRemove(vm, out _);
+
+    /// <summary>ActorHa is about to press the VM's power button.</summary>
+    internal void ExpectPress(VmName vm) => _pressedByUs[vm] = Stopwatch.GetTimestamp();
+
+    /// <summary>Whether somebody else has asked the guest to shut down, and it still has time to.</summary>
+    internal bool IsShuttingDown(VmName vm) =>
+        _pressedByOthers.TryGetValue(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < shutdownTimeout;
 
     /// <summary>Takes in an event.</summary>
     internal void Hear(VmName vm, DomainEvent told)
     {
         switch (told.Kind)
         {
+            case DomainEventKind.PowerButton:
+                var isOurs = _pressedByUs.TryRemove(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < OwnPressWithin;
+                if (!isOurs) _pressedByOthers[vm] = Stopwatch.GetTimestamp();
+                break;
             // A reboot, too, may be a shutdown that is followed by this.
             case DomainEventKind.Started or DomainEventKind.Resumed:
                 Begin(vm);
@@ -38,13 +59,17 @@ internal sealed class DomainEnds
             case DomainEventKind.Shutdown:
                 Of(vm).Why.TrySetResult("guest-shutdown");
                 Of(vm).Moved.TrySetResult(false);
+                Of(vm).By.TrySetResult(IsShuttingDown(vm) ? OperationKind.Stop : null);
                 break;
             case DomainEventKind.Stopped:
                 Of(vm).Why.TrySetResult(WhyStopped(told.Detail));
                 // A migration pauses the guest before the target takes it over. Whatever ends the process then, the copy may live.
                 Of(vm).Moved.TrySetResult(told.Detail == Migrated || Of(vm).IsPaused);
+                Of(vm).By.TrySetResult(TaskThatStopped(told.Detail));
                 break;
         }
+
+        if (told.Kind is DomainEventKind.Started or DomainEventKind.Stopped or DomainEventKind.Reset) _pressedByOthers.TryRemove(vm, out _);
     }
 
     /// <summary>Done when libvirt has told the end of this life; perhaps never.</summary>
@@ -53,17 +78,28 @@ internal sealed class DomainEnds
     /// <summary>Whether the events allow that it was migrated. Done when libvirt has told the end; perhaps never.</summary>
     internal Task<bool> MayHaveMovedAsync(VmName vm) => Of(vm).Moved.Task;
 
+    /// <summary>What a person or a tool has done to end it; null = nothing. Done when libvirt has told the end; perhaps never.</summary>
+    internal Task<OperationKind?> TaskAsync(VmName vm) => Of(vm).By.Task;
+
+    private static OperationKind? TaskThatStopped(int detail) => detail switch
+    {
+        Destroyed => OperationKind.Stop,
+        Saved => OperationKind.Hibernate,
+        Reverted => OperationKind.Rollback,
+        _ => null,
+    };
+
     private End Of(VmName vm) => _ends.GetOrAdd(vm, _ => new End());
 
     // virDomainEventStoppedDetailType
     private static string? WhyStopped(int detail) => detail switch
     {
         0 => "guest-shutdown",
-        1 => "it was destroyed by libvirt (virsh destroy)",
+        Destroyed => "it was destroyed by libvirt (virsh destroy)",
         2 => "guest-panic",
-        Migrated => "it was migrated by libvirt",
-        4 => "it was saved by libvirt (virsh save)",
-        6 => "it was reverted to a snapshot",
+        Migrated => WasMigrated,
+        Saved => "it was saved by libvirt (virsh save)",
+        Reverted => "it was reverted to a snapshot",
         _ => null,
     };
 
@@ -72,6 +108,8 @@ internal sealed class DomainEnds
         internal TaskCompletionSource<string?> Why { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal TaskCompletionSource<bool> Moved { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal TaskCompletionSource<OperationKind?> By { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal bool IsPaused { get; set; }
     }

@@ -31,6 +31,12 @@ internal sealed class DomainIds
         return process with { Vm = vm, Id = process.Vm.Value };
     }
 
+    /// <summary>The hook has found that a domain is this VM.</summary>
+    internal void Learn(string domain, VmName vm)
+    {
+        if (domain != vm.Value && !_known.ContainsKey(new VmName(domain))) _calledOtherwise[domain] = vm;
+    }
+
     /// <summary>The VM that libvirt speaks of under this name.</summary>
     internal VmName VmOf(string domain) => _calledOtherwise.TryGetValue(domain, out var vm) ? vm : new VmName(domain);
 

@@ -15,8 +15,17 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <param name="Domain">The domain as it runs.</param>
 internal sealed record DomainStatus(int Pid, string State, string Reason, string Job, XElement Domain)
 {
+    /// <summary>The jobs of a migration's source and target.</summary>
+    internal const string Sending = "migration out", Receiving = "migration in";
+
+    /// <summary>How far a migration is: <c>prepare</c>, <c>finish3</c>, <c>confirm3</c>, …; empty = there is none.</summary>
+    internal string Phase { get; init; } = "";
+
+    /// <summary>The power button was pressed for <c>virsh reboot</c>: libvirt resets the guest when it has shut down.</summary>
+    internal bool IsRebooting { get; init; }
+
     /// <summary>Whether another host may have the guest, or be about to get it.</summary>
-    internal bool MayBeMoving => Job == "migration out" || (State == "paused" && Reason is not ("shutdown" or "starting up"));
+    internal bool MayBeMoving => Job == Sending || (State == "paused" && Reason is not ("shutdown" or "starting up"));
 
     /// <summary>libvirt has not let the guest run yet.</summary>
     internal bool IsStarting => (State, Reason) is ("paused", "starting up") or ("shutoff", _);
@@ -46,7 +55,11 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
             if (root.Element("domain") is not { } running) return null;
             var job = (string?)root.Element("job")?.Attribute("async") is { } name and not "none" ? name : "";
             var (state, reason) = ((string?)root.Attribute("state") ?? "", (string?)root.Attribute("reason") ?? "");
-            return new DomainStatus((int?)root.Attribute("pid") ?? 0, state, reason, job, running);
+            return new DomainStatus((int?)root.Attribute("pid") ?? 0, state, reason, job, running)
+            {
+                Phase = (string?)root.Element("job")?.Attribute("phase") ?? "",
+                IsRebooting = root.Element("fakereboot") is not null,
+            };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or XmlException or FormatException)
         {

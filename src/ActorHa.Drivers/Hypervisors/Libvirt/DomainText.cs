@@ -15,21 +15,54 @@ internal static class DomainText
 {
     private const string EpochEntry = "opt/actorha/epoch";
 
+    /// <summary>Stands where the epoch would: libvirt lets an entry of saved memory be replaced, but not added.</summary>
+    private const string KeptEntry = "opt/actorha/kept";
+
     /// <summary>For a start: the process will carry the epoch as those of other hypervisors do.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
-    internal static string ForStart(string definition, VmName vm, MemberName host, Epoch epoch)
+    internal static string ForStart(string definition, VmName vm, MemberName host, Epoch epoch) =>
+        WithEntry(KeepingTpm(Read(definition, vm, host, epoch)), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>For libvirt to keep on the host where the VM belongs. It has no epoch.</summary>
+    /// <exception cref="FormatException">The definition is no domain.</exception>
+    internal static string ForOwner(string definition, VmName vm, MemberName host) =>
+        WithEntry(KeepingTpm(Read(definition, vm, host, Epoch.None)), KeptEntry, "yes");
+
+    /// <summary>The domain of saved memory, for a start by ActorHa.</summary>
+    internal static string WithEpoch(string xml, Epoch epoch) =>
+        WithEntry(WithoutEntries(XElement.Parse(xml)), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Whether two definitions differ only in white space and in what ActorHa adds.</summary>
+    internal static bool IsSame(string one, string other, VmName vm, MemberName host) =>
+        XNode.DeepEquals(XElement.Parse(ForOwner(one, vm, host)), XElement.Parse(ForOwner(other, vm, host)));
+
+    /// <summary>Whether a domain's XML has this UUID.</summary>
+    internal static bool HasIdentity(string xml, string uuid) => LibvirtDomain.Read(xml, out _)?.Uuid == Guid.Parse(uuid);
+
+    /// <summary>libvirt writes it as <c>-fw_cfg name=NAME,string=VALUE</c>.</summary>
+    private static string WithEntry(XElement domain, string name, string value)
     {
-        var domain = Read(definition, vm, host, epoch);
-        // Written by libvirt as: -fw_cfg name=opt/actorha/epoch,string=N
         var info = domain.Elements("sysinfo").FirstOrDefault(s => (string?)s.Attribute("type") == "fwcfg");
         if (info is null) domain.Add(info = new XElement("sysinfo", new XAttribute("type", "fwcfg")));
-        info.Add(new XElement("entry", new XAttribute("name", EpochEntry), epoch.Number.ToString(CultureInfo.InvariantCulture)));
-        // libvirt removes the TPM's store of a domain whose definition it does not keep, when that ends.
-        foreach (var tpm in EmulatedTpms(domain)) tpm.SetAttributeValue("persistent_state", "yes");
+        info.Add(new XElement("entry", new XAttribute("name", name), value));
         return domain.ToString(SaveOptions.DisableFormatting);
     }
 
-    /// <summary>For libvirt to keep.</summary>
+    private static XElement WithoutEntries(XElement domain)
+    {
+        domain.Elements("sysinfo").Elements("entry").Where(e => (string?)e.Attribute("name") is EpochEntry or KeptEntry).Remove();
+        domain.Elements("sysinfo").Where(s => !s.HasElements).Remove();
+        return domain;
+    }
+
+    /// <summary>libvirt removes the TPM's store of a domain whose definition it does not keep, when that ends.</summary>
+    private static XElement KeepingTpm(XElement domain)
+    {
+        foreach (var tpm in EmulatedTpms(domain)) tpm.SetAttributeValue("persistent_state", "yes");
+        return domain;
+    }
+
+    /// <summary>For libvirt to keep when the VM has left the cluster.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal static string ForKeeping(string definition, VmName vm, MemberName host) =>
         Read(definition, vm, host, Epoch.None).ToString(SaveOptions.DisableFormatting);
@@ -58,9 +91,8 @@ internal static class DomainText
             throw new FormatException($"the definition is not a libvirt domain, but {why}");
         var domain = read.Element;
         Fill(domain, text => Filled(text, vm, host, epoch));
-        // Taken from a domain that ActorHa had started.
-        domain.Elements("sysinfo").Elements("entry").Where(e => (string?)e.Attribute("name") == EpochEntry).Remove();
-        domain.Elements("sysinfo").Where(s => !s.HasElements).Remove();
+        // Taken from a domain that ActorHa had started or defined.
+        KeptDefinition.RemoveMark(WithoutEntries(domain));
         domain.SetElementValue("name", vm.Value);
         if (domain.Element("uuid") is null) domain.Add(new XElement("uuid", new Guid(Invented(vm, "uuid").AsSpan(0, 16))));
         var card = 0;

@@ -14,6 +14,7 @@ internal sealed class FollowedDomain
     private volatile DomainStatus _status;
     private volatile LiveDisks _disks;
     private volatile bool _hasEnded;
+    private int _stamped;
     private DateTime _written;
     private (VmNoticeKind Kind, string Why)? _standstill;
 
@@ -86,6 +87,8 @@ internal sealed class FollowedDomain
         if (_hasEnded || _status.IsStarting) return false;
         using var domain = connection.Find(Name);
         if (domain is null) return false;
+        if (_status is { State: "running", Job: "" } && Interlocked.Exchange(ref _stamped, 1) == 0 && !_parts.Stamps.Stamp(domain, Name))
+            _stamped = 0;
         Records.Sync(domain, () => !_hasEnded);
         lock (_gate)
             if (Records.Known != _disks.Records) Announce(_disks.BasedOn);
@@ -132,4 +135,8 @@ internal sealed class FollowedDomain
 /// <param name="Line">This host's libvirt.</param>
 /// <param name="Tell">Hears what happens to a running VM; must not block.</param>
 internal sealed record FollowingParts(
-    MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtClient Line, Action<VmName, VmNoticeKind, string> Tell);
+    MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtClient Line, Action<VmName, VmNoticeKind, string> Tell)
+{
+    /// <summary>Marks each run.</summary>
+    internal RunStamps Stamps { get; } = new(Path.Combine(RuntimeDirectory, Permits.Folder, "libvirt"));
+}

@@ -8,10 +8,10 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// VMs that libvirt makes, from the cluster's definition and without one of libvirt's own: where they have ended, the host knows nothing of
-/// them any more, and nobody starts them there by habit.
+/// VMs that libvirt makes from the cluster's definition. libvirt keeps a definition of its own only where the VM belongs, and only behind
+/// the hook.
 /// </summary>
-internal sealed class LibvirtBackend : IHypervisorBackend
+internal sealed partial class LibvirtBackend : IHypervisorBackend
 {
     /// <summary>
     /// The daemon may still hold an order of an agent that has died. It read that before it answered this one, and begins it, to be seen by
@@ -26,12 +26,14 @@ internal sealed class LibvirtBackend : IHypervisorBackend
 
     private readonly LibvirtOptions _options;
     private readonly MemberName _host;
-    private readonly Permits _permits;
     private readonly LibvirtClient _line;
     private readonly DomainIds _ids = new();
     private readonly DomainDefinitionManager _keeper;
     private readonly DomainFollower _follower;
-    private readonly DomainEnds _ends = new();
+    private readonly DomainEnds _ends;
+    private readonly DomainStarter _starter;
+    private readonly GrantedStarts _granted;
+    private readonly LibvirtMigration _migration;
     private readonly ConcurrentDictionary<VmName, bool> _ours = new();
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string?>> _held = new();
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
@@ -45,11 +47,14 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     {
         _options = options;
         _host = host;
-        _permits = new Permits(runtimeDirectory);
+        _ends = new DomainEnds(options.ShutdownTimeout);
         _line = new LibvirtClient(options.Uri, Hear);
         _follower = new DomainFollower(
             new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, kind, why) => _processes.Tell(vm, kind, why)));
         _keeper = new DomainDefinitionManager(options, host, _ids, _follower);
+        _starter = new DomainStarter(options, host, new Permits(runtimeDirectory), _follower);
+        _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _line, _ids);
+        _migration = new LibvirtMigration(options, _line, _follower);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
     }
 
@@ -112,41 +117,22 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         _ours[order.Vm] = true;
         var xml = DomainText.ForStart(order.Definition, order.Vm, _host, order.Epoch);
         var asked = Stopwatch.GetTimestamp();
-        var answer = await _starts.RunAsync(order, () => Create(order, xml, asked, mayGoOn), mayGoOn);
+        string? blocked = null;
+        string? Start(LibvirtConnection connection)
+        {
+            // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
+            if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
+            if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
+            _ends.Begin(order.Vm);
+            return blocked = _starter.Start(connection, order, xml, mayGoOn);
+        }
+
+        var answer = await _starts.RunAsync(order, () => _line.Ask(Start), mayGoOn);
+        if (blocked is not null) return answer with { IsBlocked = true };
         if (!answer.Started) return ImageLocks.Judge(answer);
         // The guest runs: a failover does not wait for its records.
         _ = _follower.RefreshAsync(new VmProcess(order.Vm, order.Epoch, answer.Pid, null, []));
         return answer;
-    }
-
-    private string? Create(StartOrder order, string xml, long asked, CancellationToken mayGoOn) => _line.Ask(connection =>
-    {
-        // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
-        if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
-        if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
-        _ends.Begin(order.Vm);
-        _follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
-        using var permit = _permits.Lay(Driver, order.Vm.Value, order.Epoch);
-        Create(connection, xml);
-        return (string?)null;
-    });
-
-    /// <summary>The VM has no process, but libvirt may still be clearing away what it had for the last one.</summary>
-    private void Create(LibvirtConnection connection, string xml)
-    {
-        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(Soon))
-        {
-            try
-            {
-                connection.Create(xml);
-                return;
-            }
-            catch (LibvirtException e) when (e.Code is LibvirtCalls.OperationInvalid or LibvirtCalls.OperationFailed)
-            {
-                // "Already active", "already being removed". The codes mean other things as well, which do not pass.
-                if (Stopwatch.GetElapsedTime(since) >= _options.Patience) throw;
-            }
-        }
     }
 
     /// <inheritdoc/>
@@ -155,14 +141,14 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         while (true)
         {
             var name = vm.Process.Id ?? vm.Process.Vm.Value;
-            if (await LibvirtClient.OnThread(() => Press(name, cancel)).WaitAsync(cancel) is { } known) return known;
+            if (await LibvirtClient.OnThread(() => Press(vm.Process.Vm, name, cancel)).WaitAsync(cancel) is { } known) return known;
             // libvirt's daemon is away, perhaps for a moment: the guest has its grace to be asked in.
             await Task.Delay(Again, cancel);
         }
     }
 
     /// <summary>Whether libvirt knows the VM; null where it could not be asked.</summary>
-    private bool? Press(string name, CancellationToken cancel)
+    private bool? Press(VmName vm, string name, CancellationToken cancel)
     {
         try
         {
@@ -171,7 +157,10 @@ internal sealed class LibvirtBackend : IHypervisorBackend
                 using var domain = connection.Find(name);
                 if (domain is null) return false;
                 // Later it might be another life of the VM that is asked to end.
-                if (!cancel.IsCancellationRequested) domain.PressPowerButton();
+                if (cancel.IsCancellationRequested) return true;
+                Wake(domain, name);
+                _ends.ExpectPress(vm);
+                domain.PressPowerButton();
                 return true;
             });
         }
@@ -181,8 +170,22 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         }
     }
 
+    /// <summary>A paused guest does not notice its power button. One that a migration may have copied must not run again.</summary>
+    private void Wake(LibvirtDomainRef domain, string name)
+    {
+        if (DomainStatus.Read(_options.RuntimeDirectory, name)?.Job is DomainStatus.Sending or DomainStatus.Receiving) return;
+        var pause = domain.Pause;
+        if (pause == DomainPause.ByUser) domain.Resume();
+        else if (pause == DomainPause.Sleeps) domain.WakeUp();
+    }
+
     /// <inheritdoc/>
-    public Task<string?> WhyEndedAsync(VmProcess process) => _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
+    public Task<string?> WhyEndedAsync(VmProcess process)
+    {
+        // libvirt's event would come only after the target has taken the guest over.
+        if (_migration.IsConfirmed(process)) return Task.FromResult<string?>(DomainEnds.WasMigrated);
+        return _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
+    }
 
     /// <inheritdoc/>
     public Task<bool> MayHaveMovedAsync(VmProcess process)
@@ -200,6 +203,7 @@ internal sealed class LibvirtBackend : IHypervisorBackend
         // Each driver's VM is settled with all backends: libvirt must not delay those of others.
         if (!_ours.ContainsKey(vm)) return null;
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        if ((await _granted.OpenAsync(_options.Patience)).Contains(vm)) return "libvirt may still be starting it for somebody else";
         // It may have begun after the stop had looked for the last time.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
         try
@@ -292,6 +296,8 @@ internal sealed class LibvirtBackend : IHypervisorBackend
     {
         var vm = _ids.VmOf(told.Domain);
         if (!_ours.ContainsKey(vm)) return;
+        if (told.Kind == DomainEventKind.PowerButton && DomainStatus.Read(_options.RuntimeDirectory, told.Domain) is { IsRebooting: true })
+            told = told with { Kind = DomainEventKind.Reset };
         if (told.Kind == DomainEventKind.IoError) _processes.Tell(vm, VmNoticeKind.IoError, $"I/O error on {told.Text}");
         else _follower.Changed(told.Domain);
         _ends.Hear(vm, told);

@@ -18,7 +18,7 @@ internal static unsafe partial class LibvirtCalls
     internal const uint WithSecrets = 1, AsDefined = 2;
 
     // virDomainUndefineFlagsValues. 4 and 32, one beside each, remove those files.
-    internal const uint KeepNvram = 8, KeepTpm = 64;
+    internal const uint KeepNvram = 8, KeepTpm = 64, SnapshotRecords = 2, CheckpointRecords = 16;
 
     // virConnectListAllDomainsFlags
     internal const uint Persistent = 4;

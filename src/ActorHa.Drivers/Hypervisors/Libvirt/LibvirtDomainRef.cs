@@ -5,7 +5,7 @@ using System.Xml.Linq;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>A domain that libvirt knows. As with its connection, each call may hang.</summary>
-internal sealed class LibvirtDomainRef(DomainHandle handle) : IDisposable
+internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposable
 {
     private const int UuidLength = 36;
 
@@ -93,15 +93,17 @@ internal sealed class LibvirtDomainRef(DomainHandle handle) : IDisposable
     /// forgotten when it ends.
     /// </summary>
     /// <param name="hasTpm">It has an emulated TPM, whose store a libvirt before 8.9 would remove: then nothing is done.</param>
-    internal void Undefine(bool hasTpm)
+    /// <param name="withRecords">Its snapshot and checkpoint records go too; otherwise libvirt refuses if it has any. Images stay.</param>
+    internal void Undefine(bool hasTpm, bool withRecords = false)
     {
+        var records = withRecords ? LibvirtCalls.SnapshotRecords | LibvirtCalls.CheckpointRecords : 0;
         // An older libvirt, or one of its drivers, may not know the words. Without any it refuses where there is something to lose.
         uint[] words = hasTpm
             ? [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm]
             : [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm, LibvirtCalls.KeepNvram, 0];
         foreach (var flags in words)
         {
-            if (LibvirtCalls.virDomainUndefineFlags(handle, flags) == 0) return;
+            if (LibvirtCalls.virDomainUndefineFlags(handle, flags | records) == 0) return;
             var error = LibvirtException.Last();
             if (flags == words[^1] || error.Code != LibvirtCalls.InvalidArgument) throw error;
         }

@@ -26,6 +26,8 @@ internal enum DomainEventKind
     IoError = 100,
     BlockJob = 101,
     Device = 102,
+    PowerButton = 103,
+    Reset = 104,
 }
 
 /// <summary>
@@ -36,6 +38,9 @@ internal static unsafe class LibvirtEvents
 {
     // virDomainEventID
     private const int Lifecycle = 0, IoErrorWithReason = 6, DeviceRemoved = 15, BlockJob = 16, DeviceAdded = 19;
+
+    // VIR_CONNECT_DOMAIN_QEMU_MONITOR_EVENT_REGISTER_REGEX
+    private const uint ByPattern = 1;
 
     private const int TickMilliseconds = 1000;
 
@@ -77,6 +82,10 @@ internal static unsafe class LibvirtEvents
             throw error;
         }
 
+        // libvirt has no event of its own for "virsh shutdown". A connection that may not hear QEMU's gets all others.
+        delegate* unmanaged[Cdecl]<nint, nint, nint, long, uint, nint, nint, void> monitor = &OnMonitor;
+        hearing.Monitor =
+            LibvirtCalls.virConnectDomainQemuMonitorEventRegister(connection, 0, "^(POWERDOWN|RESET)$", (nint)monitor, id, 0, ByPattern);
         return hearing;
     }
 
@@ -140,15 +149,22 @@ internal static unsafe class LibvirtEvents
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void OnDevice(nint connection, nint domain, nint alias, nint hearer) => Tell(hearer, domain, DomainEventKind.Device, 0);
 
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void OnMonitor(nint connection, nint domain, nint name, long seconds, uint microseconds, nint details, nint hearer) =>
+        Tell(hearer, domain, Marshal.PtrToStringUTF8(name) == "POWERDOWN" ? DomainEventKind.PowerButton : DomainEventKind.Reset, 0);
+
     private sealed class Hearing(ConnectionHandle connection, nint id) : IDisposable
     {
         internal List<int> Callbacks { get; } = [];
+
+        internal int Monitor { get; set; } = -1;
 
         public void Dispose()
         {
             Hearers.TryRemove(id, out _);
             // Each holds the connection, also one that is lost.
             foreach (var callback in Callbacks) _ = LibvirtCalls.virConnectDomainEventDeregisterAny(connection, callback);
+            if (Monitor >= 0) _ = LibvirtCalls.virConnectDomainQemuMonitorEventDeregister(connection, Monitor);
         }
     }
 }

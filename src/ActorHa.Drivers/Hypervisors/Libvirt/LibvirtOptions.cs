@@ -24,9 +24,36 @@ public sealed record LibvirtOptions
     /// <summary>Where libvirt keeps a pid file and a status file for each QEMU process.</summary>
     internal string RuntimeDirectory
     {
-        get => field ?? (Uri.Contains("/session", StringComparison.Ordinal) ? $"{UserDirectory}/libvirt/qemu/run" : "/run/libvirt/qemu");
+        get => field ?? (IsSession ? $"{UserDirectory}/libvirt/qemu/run" : "/run/libvirt/qemu");
         init;
     }
+
+    /// <summary>A guest that powers off within this time after <c>virsh shutdown</c> has done so for that reason.</summary>
+    internal TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromMinutes(3);
+
+    /// <summary>Where <c>actorha hook on</c> puts the hook.</summary>
+    internal string HookFile { get; init; } = "/etc/libvirt/hooks/qemu.d/actorha";
+
+    /// <summary>Where <c>virsh managedsave</c> saves memory.</summary>
+    internal string SaveDirectory { get; init; } = "/var/lib/libvirt/qemu/save";
+
+    /// <summary>The Unix socket at which the daemon listens: the one that <see cref="Uri"/> names, or else its default.</summary>
+    internal string Socket
+    {
+        get
+        {
+            var named = Uri.Split('?', '&').FirstOrDefault(part => part.StartsWith("socket=", StringComparison.Ordinal));
+            if (named is not null) return System.Uri.UnescapeDataString(named["socket=".Length..]);
+            var folder = IsSession ? $"{UserDirectory}/libvirt" : "/run/libvirt";
+            return Path.Exists($"{folder}/virtqemud-sock") ? $"{folder}/virtqemud-sock" : $"{folder}/libvirt-sock";
+        }
+    }
+
+    private bool IsSession => Uri.Contains("/session", StringComparison.Ordinal);
+
+    /// <summary>The URI of a daemon like this one behind another Unix socket.</summary>
+    internal string UriVia(string socket) =>
+        $"qemu+unix:///{(IsSession ? "session" : "system")}?socket={System.Uri.EscapeDataString(socket)}";
 
     /// <summary>The settings of libvirt's QEMU driver.</summary>
     internal string QemuConfig { get; init; } = "/etc/libvirt/qemu.conf";

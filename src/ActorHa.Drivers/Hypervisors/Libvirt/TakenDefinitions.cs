@@ -8,7 +8,14 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <param name="Xml">libvirt's own, where it had one and the cluster's has not changed since.</param>
 /// <param name="WasDefined">Whether it had one.</param>
 /// <param name="IsOut">It has been taken out; false: that is under way.</param>
-internal sealed record TakenDefinition(string Definition, string? Xml, bool WasDefined, bool IsOut);
+internal sealed record TakenDefinition(string Definition, string? Xml, bool WasDefined, bool IsOut)
+{
+    /// <summary>libvirt had a definition at the last look.</summary>
+    public bool IsDefined { get; init; }
+
+    /// <summary>The snapshot and checkpoint records of the VM's last process here.</summary>
+    public string Records { get; init; } = "";
+}
 
 /// <summary>
 /// Those definitions, one file for each VM on this host's disk: they outlive the agent and the boot. They may hold passwords.

@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>
+/// Keeps a persistent definition of a managed VM on the host where it belongs, and only behind the hook: <c>virsh start</c> and
+/// <c>managedsave</c> need one. It is removed on every other host. What a person has changed in one is reported, and never overwritten.
+/// </summary>
+internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, DomainFollower follower)
+{
+    /// <summary>A definition that has arrived by an offline migration waits this long for the journal to follow.</summary>
+    private static readonly TimeSpan RelocateWithin = TimeSpan.FromSeconds(20);
+
+    private readonly ConcurrentDictionary<VmName, long> _arrived = new();
+    private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
+
+    /// <summary>Takes in where the VMs belong. True if a definition may have to be written or removed now.</summary>
+    internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places)
+    {
+        var before = _places;
+        _places = places;
+        return places.Any(place => place.Value.IsSettled && before.TryGetValue(place.Key, out var was) && was != place.Value);
+    }
+
+    /// <summary>Whether this host is to have a definition of the VM.</summary>
+    internal bool IsToKeep(VmName vm) => PlaceOf(vm).IsHere && IsGuarded(vm);
+
+    /// <summary>See <see cref="VmDescription.WasDefinedHere"/>.</summary>
+    internal bool HasArrived(VmName vm) => _arrived.TryGetValue(vm, out var since) && Stopwatch.GetElapsedTime(since) < RelocateWithin;
+
+    /// <summary>A definition has appeared that this host's agent did not write.</summary>
+    internal void NoteArrival(VmName vm)
+    {
+        if (!PlaceOf(vm).IsHere && IsGuarded(vm)) _arrived[vm] = Stopwatch.GetTimestamp();
+    }
+
+    /// <summary>The snapshot and checkpoint records of the VM's last process here, which the journal has too; null = not known.</summary>
+    internal string? RecordsOf(VmName vm) => follower.Of(vm)?.Records.Known;
+
+    /// <summary>Writes a definition where one is missing and belongs.</summary>
+    /// <param name="connection">To this host's libvirt.</param>
+    /// <param name="vm">Which.</param>
+    /// <param name="definition">The cluster's.</param>
+    /// <param name="records">Those of its last process here: libvirt dropped them if that ended without a definition.</param>
+    internal void Add(LibvirtConnection connection, VmName vm, string definition, string records)
+    {
+        _arrived.TryRemove(vm, out _);
+        if (!IsToKeep(vm) || !PlaceOf(vm).IsSettled || !Write(connection, vm, definition)) return;
+        using var domain = connection.Find(vm.Value);
+        if (domain is null || domain.IsActive) return;
+        var present = domain.Records();
+        foreach (var record in DomainRecord.Unpack(records) ?? [])
+            if (!present.Exists(record.IsSame)) domain.Redefine(record);
+    }
+
+    /// <summary>Updates or removes the definition that libvirt has. Returns what a person must know; empty = nothing.</summary>
+    internal string Tend(LibvirtConnection connection, VmName vm, string definition, string definedAs, string records)
+    {
+        using var domain = connection.Find(definedAs);
+        if (domain is null) return "";
+        if (domain.StartsWithHost) domain.StartsWithHost = false;
+        // Memory that was saved here is out of date once the VM runs, or belongs to another host.
+        if (IsSavedMemoryOld(vm, domain)) domain.RemoveSavedMemory();
+        if (PlaceOf(vm).IsHere) _arrived.TryRemove(vm, out _);
+        else if (HasArrived(vm)) return "";
+        var kept = new KeptDefinition(domain.Definition());
+        if (definedAs != vm.Value || IsChangedByPerson(vm, kept, definition)) return SayChanged(vm, kept, definition, definedAs);
+        if (IsGuarded(vm) && !PlaceOf(vm).IsSettled) return "";
+        if (!IsToKeep(vm)) return Remove(vm, domain, records);
+        // The journal is about to follow the running domain's disks.
+        if (kept.HasOtherImages && !HasDisksOf(vm, definition, kept)) return "";
+        if (kept.IsEdited || kept.HasOtherImages || !kept.IsMadeOf(DomainText.ForOwner(definition, vm, host)))
+            Write(connection, vm, definition);
+        return "";
+    }
+
+    /// <summary>Writes the cluster's definition. False while the VM runs under another name or identity, which libvirt would refuse.</summary>
+    internal bool Write(LibvirtConnection connection, VmName vm, string definition)
+    {
+        if (follower.Of(vm) is { HasEnded: false } running && running.Name != vm.Value) return false;
+        var wanted = DomainText.ForOwner(definition, vm, host);
+        using (var before = connection.Find(vm.Value))
+        {
+            if (before is not null && !DomainText.HasIdentity(wanted, before.Uuid))
+            {
+                if (before.IsActive || before.HasSavedMemory) return false;
+                before.Undefine(DomainText.HasTpm(before.Definition()), withRecords: true);
+            }
+        }
+
+        connection.Define(KeptDefinition.FirstStep(wanted));
+        using var domain = connection.Find(vm.Value) ?? throw new IOException("its definition was removed while it was being written");
+        connection.Define(new KeptDefinition(domain.Definition()).SecondStep(wanted));
+        return true;
+    }
+
+    private VmPlace PlaceOf(VmName vm) => _places.GetValueOrDefault(vm) ?? new(IsHere: false, HasSavedMemory: false, IsSettled: true);
+
+    /// <summary>Whether the hook would ask before somebody starts this VM.</summary>
+    private bool IsGuarded(VmName vm)
+    {
+        if (OperatingSystem.IsWindows() || !File.Exists(options.HookFile)) return false;
+        if (!File.GetUnixFileMode(options.HookFile).HasFlag(UnixFileMode.UserExecute)) return false;
+        var text = File.ReadAllText(options.HookFile);
+        return HookScript.IsOurs(text) && HookScript.ListOf(text) is { } list && File.Exists(Path.Combine(list, "libvirt", vm.Value));
+    }
+
+    private bool IsSavedMemoryOld(VmName vm, LibvirtDomainRef domain)
+    {
+        if (!domain.HasSavedMemory) return false;
+        if (!PlaceOf(vm).IsHere) return true;
+        // In this order: libvirt reports saved memory only after the process that it was saved from has ended.
+        return domain.IsActive && DomainStatus.Read(options.RuntimeDirectory, vm.Value) is { Job: "", IsStarting: false };
+    }
+
+    private bool IsChangedByPerson(VmName vm, KeptDefinition kept, string definition)
+    {
+        if (DomainText.IsSame(kept.Domain.ToString(), definition, vm, host)) return false;
+        if (kept.IsEdited) return true;
+        if (!kept.HasOtherImages || HasDisksOf(vm, definition, kept)) return false;
+        return follower.Of(vm) is not { } last || !HasDisksOf(vm, last.Disks.Definition, kept);
+    }
+
+    private bool HasDisksOf(VmName vm, string definition, KeptDefinition kept) =>
+        DomainDisks.Follow(definition, kept.Domain, text => DomainText.Filled(text, vm, host, Epoch.None)) == definition;
+
+    private string SayChanged(VmName vm, KeptDefinition kept, string definition, string definedAs)
+    {
+        if (DomainDisks.NewOverlay(DomainText.Read(definition, vm, host, Epoch.None), kept.Domain) is { } overlay)
+            return $"a snapshot that was taken on {host} while it was stopped has given it the image {overlay}, which the cluster "
+                + $"does not know yet: start it there with \"virsh start {definedAs}\", and on no other host";
+        return $"it was defined or edited in libvirt on {host} (virsh edit, virsh define), which ActorHa's own starts ignore: "
+            + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
+    }
+
+    /// <summary>The journal carries the records of a running domain to the next host, but not those made while it was stopped.</summary>
+    private string Remove(VmName vm, LibvirtDomainRef domain, string records)
+    {
+        var carried = DomainRecord.Unpack(records) ?? [];
+        if (!domain.IsActive && domain.Records().Find(record => !carried.Exists(record.IsSame)) is { } only)
+            return $"only {host} has the record of its {only.Kind} {only.Name}, so its definition stays there: move the VM to {host}, "
+                + $"or discard the record with \"virsh {only.Kind}-delete --metadata {vm} {only.Name}\"";
+        if (!IsToKeep(vm)) domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
+        return "";
+    }
+}

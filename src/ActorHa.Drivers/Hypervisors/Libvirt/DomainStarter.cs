@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>ActorHa's own start of a domain: from the cluster's definition, or from memory that <c>virsh managedsave</c> has saved.</summary>
+internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Permits permits, DomainFollower follower)
+{
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Starts it, and returns null when it runs. Otherwise the reason why it has to wait for a person.</summary>
+    /// <exception cref="IOException">It did not start.</exception>
+    internal string? Start(LibvirtConnection connection, StartOrder order, string xml, CancellationToken mayGoOn)
+    {
+        using var permit = permits.Lay("libvirt", order.Vm.Value, order.Epoch);
+        using var found = connection.Find(order.Vm.Value);
+        // That question waits while libvirt calls the hook for somebody else.
+        if (mayGoOn.IsCancellationRequested) throw new IOException("the start was cancelled");
+        if (found is { IsActive: false, IsPersistent: true } domain)
+        {
+            var kept = new KeptDefinition(domain.Definition());
+            if (domain.HasSavedMemory && order.RestoresMemory) return Restore(domain, order);
+            if (WhyNotOnTheseDisks(order, kept) is { } why) return why;
+            // It would be restored by the next "virsh start", into disks that have changed since.
+            if (domain.HasSavedMemory) domain.RemoveSavedMemory();
+            if (!DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited)
+                domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
+            else if (kept.IsMarked) order = order with { Records = RecordsFor(order, domain) };
+        }
+
+        follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
+        Create(connection, xml);
+        return null;
+    }
+
+    /// <summary>If the VM last ran here, libvirt's own records are the newer ones: a person may have deleted some since.</summary>
+    private string RecordsFor(StartOrder order, LibvirtDomainRef domain)
+    {
+        if (order.Records.Length == 0 || follower.Of(order.Vm)?.Records is not { Trouble: "" } last) return order.Records;
+        return last.Known == order.Records && domain.Records() is { Count: > 0 } own ? DomainRecord.Pack(own) : order.Records;
+    }
+
+    /// <summary>A write to the image below an overlay makes the overlay invalid.</summary>
+    private string? WhyNotOnTheseDisks(StartOrder order, KeptDefinition kept)
+    {
+        if (!kept.IsMarked || !kept.HasOtherImages) return null;
+        return DomainDisks.NewOverlay(DomainText.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
+            ? $"a snapshot that was taken while it was stopped has given it the image {overlay}: use virsh start {order.Vm} on {host}"
+            : null;
+    }
+
+    private string? Restore(LibvirtDomainRef domain, StartOrder order)
+    {
+        try
+        {
+            domain.ChangeSavedDomain(saved => DomainText.WithEpoch(saved, order.Epoch));
+        }
+        catch (LibvirtException e)
+        {
+            return $"ActorHa cannot restore its saved memory ({e.Message}): use virsh start {order.Vm} on {host}";
+        }
+
+        follower.Expect(order.Vm, order.Epoch, order.Definition, RecordsFor(order, domain));
+        domain.Start();
+        return null;
+    }
+
+    /// <summary>The VM has no process, but libvirt may still be clearing away what it had for the last one.</summary>
+    private void Create(LibvirtConnection connection, string xml)
+    {
+        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(Soon))
+        {
+            try
+            {
+                connection.Create(xml);
+                return;
+            }
+            catch (LibvirtException e) when (e.Code is LibvirtCalls.OperationInvalid or LibvirtCalls.OperationFailed)
+            {
+                // "Already active", "already being removed". The codes mean other things as well, which do not pass.
+                if (Stopwatch.GetElapsedTime(since) >= options.Patience) throw;
+            }
+        }
+    }
+}

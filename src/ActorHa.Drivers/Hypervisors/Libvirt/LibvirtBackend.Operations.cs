@@ -1,0 +1,69 @@
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+// What people and tools do to domains. It is read from files and events, so a daemon that hangs delays no search.
+internal sealed partial class LibvirtBackend
+{
+    /// <summary>A search waits no longer for the daemon's word on a start.</summary>
+    private static readonly TimeSpan StartQuestion = TimeSpan.FromMilliseconds(200);
+
+    /// <inheritdoc/>
+    public IMigrationBackend Migration => _migration;
+
+    /// <inheritdoc/>
+    public void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
+    {
+        if (_keeper.Know(places)) _ = DescribeAsync(CancellationToken.None);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync()
+    {
+        // First: a start that is over by now has left its status file.
+        var starting = await _granted.OpenAsync(StartQuestion);
+        return _keeper.Vms.Keys.ToDictionary(vm => vm, vm => ActivityOf(vm, starting.Contains(vm) || _starts.IsOpen(vm)));
+    }
+
+    private VmActivity ActivityOf(VmName vm, bool isStarting)
+    {
+        var status = DomainStatus.Read(_options.RuntimeDirectory, NameOf(vm));
+        // A daemon that is not running leaves the file of a process that has ended.
+        if (status is null || !Directory.Exists($"/proc/{status.Pid}"))
+            return new VmActivity { IsBusy = isStarting, EndedBy = status is null ? Hibernation(vm) : null };
+        var task = _migration.IsSending(vm) ? null : LibvirtTasks.OfJob(status.Job);
+        if (_ends.IsShuttingDown(vm)) task ??= LibvirtTasks.Of(OperationKind.Stop);
+        return new VmActivity { Task = task, IsBusy = isStarting || task is not null || status.Job.Length > 0 };
+    }
+
+    /// <summary>Every start removes a managed save, so one that exists has ended the last process.</summary>
+    private HypervisorTask? Hibernation(VmName vm) =>
+        File.Exists(Path.Combine(_options.SaveDirectory, $"{vm}.save")) ? LibvirtTasks.Of(OperationKind.Hibernate) : null;
+
+    /// <inheritdoc/>
+    public Task<bool> IsInertAsync(WatchedVm vm) => _migration.IsInertAsync(vm);
+
+    /// <inheritdoc/>
+    public async Task<HypervisorTask?> EndedByAsync(VmProcess process)
+    {
+        if (_migration.IsConfirmed(process)) return null;
+        if (!_line.Hears) return Hibernation(process.Vm);
+        return await _ends.TaskAsync(process.Vm) is { } kind ? LibvirtTasks.Of(kind) : null;
+    }
+
+    /// <inheritdoc/>
+    public RequestStart Identify(VmName vm, HookCall hook)
+    {
+        if (LibvirtDomain.Read(hook.Definition, out _)?.Name is { } name) _ids.Learn(name, vm);
+        var kind = hook.Purpose == "migrate" ? OperationKind.Migration : OperationKind.Start;
+        return new RequestStart(vm, LibvirtTasks.Of(kind))
+        {
+            RestoresMemory = hook.Purpose == "restore",
+            Disks = VmDisks.Of(vm, new VmConfig(0, 0, false, [], 0, default, default, Driver, hook.Definition)),
+        };
+    }
+}

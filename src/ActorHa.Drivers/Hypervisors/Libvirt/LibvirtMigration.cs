@@ -1,0 +1,201 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Xml.Linq;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Migration;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+/// <summary>
+/// Live migration by libvirt. The source's daemon reaches the target's through the agents' tunnel, and sends the guest over that
+/// connection. It ends the source's process by itself; the target's guest stays paused until the journal has the hand-over.
+/// </summary>
+internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient line, DomainFollower follower) : IMigrationBackend
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>An abort takes milliseconds, unless the daemon hangs.</summary>
+    private static readonly TimeSpan AbortWithin = TimeSpan.FromSeconds(25);
+
+    /// <summary>virterror.h: operation invalid, configuration unsupported, migration unsafe, operation unsupported, incompatible CPU.</summary>
+    private static readonly int[] Refusals = [LibvirtCalls.OperationInvalid, 67, 81, 84, 91];
+
+    private readonly ConcurrentDictionary<VmName, Task> _calls = new();
+
+    /// <inheritdoc/>
+    public bool UsesTunnel => true;
+
+    /// <summary>Whether the VM's migration job is ours.</summary>
+    internal bool IsSending(VmName vm) => _calls.TryGetValue(vm, out var call) && !call.IsCompleted;
+
+    /// <summary>See <see cref="IHypervisorBackend.IsInertAsync"/>.</summary>
+    /// <exception cref="IOException">It is not known.</exception>
+    internal async Task<bool> IsInertAsync(WatchedVm vm) => StatusOf(vm) switch
+    {
+        null when vm.Process.CameByMigration => throw new IOException("libvirt has not written its status yet"),
+        // libvirt writes the next phase to the file before it lets the guest run, and the guest's state only afterwards.
+        { Job: DomainStatus.Receiving, Phase: "prepare", State: "paused" } => true,
+        { Job: DomainStatus.Receiving, State: not "running" } => throw new IOException("libvirt is finishing its migration"),
+        { Job: "", State: "paused", Reason: "migration" } => await WithAsync(vm, domain => domain.Pause == DomainPause.ForMigration),
+        _ => false,
+    };
+
+    /// <inheritdoc/>
+    public async Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order)
+    {
+        var status = StatusOf(vm) ?? throw new IOException("libvirt's status file of it cannot be read");
+        if (status.State != "running") return new("its guest is paused");
+        var devices = status.Domain.Elements("devices").Elements();
+        if (devices.Any(device => device.Name == "hostdev" || (string?)device.Attribute("type") == "hostdev"))
+            return new("it uses a host device");
+        if (await WithAsync(vm, domain => domain.Records()) is [var record, ..])
+            return new($"libvirt does not migrate the record of its {record.Kind} {record.Name}");
+        // A running domain shows the model that libvirt has chosen for host-model.
+        var defined = Configuration.LibvirtDomain.Read(order.Definition, out _)?.Element;
+        string?[] modes = [(string?)status.Domain.Element("cpu")?.Attribute("mode"), (string?)defined?.Element("cpu")?.Attribute("mode")];
+        return new(null) { NeedsSameProcessor = modes.Any(mode => mode is "host-passthrough" or "host-model" or "maximum") };
+    }
+
+    /// <inheritdoc/>
+    public Task<MigrationAnswer> ReceiveAsync(VmName vm, MigrationOrder order, string machine, CancellationToken cancel) =>
+        LibvirtClient.OnThread(() => line.Ask(connection =>
+        {
+            using var domain = connection.Find(vm.Value);
+            if (domain is { HasSavedMemory: true } && !cancel.IsCancellationRequested) domain.RemoveSavedMemory();
+            return new MigrationAnswer(MigrationOutcome.Done, options.Socket);
+        })).WaitAsync(options.Patience * 4, cancel);
+
+    /// <inheritdoc/>
+    public async Task<MigrationAnswer> SendAsync(
+        WatchedVm vm, MigrationOrder order, string socket, Action<int> progress, CancellationToken abort)
+    {
+        var call = WithAsync(vm, domain =>
+        {
+            // The daemon may have hung until now.
+            abort.ThrowIfCancellationRequested();
+            domain.Migrate(options.UriVia(socket));
+            return true;
+        });
+        _calls[vm.Process.Vm] = call;
+        var hasCopied = false;
+        _ = LibvirtClient.OnThread(() => Supervise(vm, call, percent =>
+        {
+            hasCopied = true;
+            progress(percent);
+        }, abort));
+        await Task.WhenAny(call, vm.Ended);
+        // The guest is paused, and libvirt takes another fifth of a second to notice the end of the process.
+        if (vm.Ended.IsCompleted && IsConfirmed(vm.Process)) return MigrationAnswer.Done;
+        try
+        {
+            await call;
+        }
+        catch (LibvirtException e)
+        {
+            var isRefused = Refusals.Contains(e.Code) && !hasCopied && !abort.IsCancellationRequested && !vm.Ended.IsCompleted;
+            return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, e.Message);
+        }
+
+        vm.Kill();
+        await vm.Ended.WaitAsync(options.Patience * 4, CancellationToken.None);
+        return MigrationAnswer.Done;
+    }
+
+    /// <inheritdoc/>
+    public Task<bool> IsCompleteAsync(WatchedVm vm) =>
+        Task.FromResult(StatusOf(vm) is { Job: "" } and ({ State: "running" } or { State: "paused", Reason: "user" }));
+
+    /// <inheritdoc/>
+    public Task ResumeAsync(WatchedVm vm) => WithAsync(vm, domain => ResumeIf(domain, DomainPause.ByUser));
+
+    /// <inheritdoc/>
+    public async Task AbortAsync(WatchedVm vm, bool mayResume)
+    {
+        for (var since = Stopwatch.GetTimestamp(); IsSending(vm.Process.Vm) || StatusOf(vm)?.Job == DomainStatus.Sending;)
+        {
+            if (vm.Ended.IsCompleted) return;
+            if (Stopwatch.GetElapsedTime(since) > AbortWithin) throw new IOException("libvirt has not ended the migration");
+            await WithAsync(vm, domain => TryAbort(vm, domain));
+            await Task.Delay(Poll);
+        }
+
+        // libvirt resumes the guest by itself, unless it was restarted and cannot tell whether the target has it.
+        if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPause.ForMigration));
+    }
+
+    private static bool ResumeIf(LibvirtDomainRef domain, DomainPause pause)
+    {
+        if (domain.Pause != pause) return false;
+        domain.Resume();
+        return true;
+    }
+
+    private static string NameOf(VmProcess process) => process.Id ?? process.Vm.Value;
+
+    /// <summary>
+    /// Whether libvirt had the target's word that the copy is complete. Otherwise it may have resumed the guest before the process ended,
+    /// and the target's copy would be out of date.
+    /// </summary>
+    internal bool IsConfirmed(VmProcess process)
+    {
+        var followed = follower.Of(process.Vm) is { } domain && domain.Pid == process.Pid ? domain.Status : null;
+        return (StatusOf(process) ?? followed) is { Job: DomainStatus.Sending, Phase: "confirm3" };
+    }
+
+    /// <summary>Reports the progress of a call, and aborts it when told to. An abort is repeated: the job may not have begun yet.</summary>
+    private bool Supervise(WatchedVm vm, Task call, Action<int> progress, CancellationToken abort)
+    {
+        for (Thread.Sleep(Poll); !call.IsCompleted && !vm.Ended.IsCompleted; Thread.Sleep(Poll))
+        {
+            try
+            {
+                With(vm, domain =>
+                {
+                    for (; !call.IsCompleted && !vm.Ended.IsCompleted; Thread.Sleep(Poll))
+                    {
+                        if (abort.IsCancellationRequested) TryAbort(vm, domain);
+                        else if (domain.JobProgress() is { } percent && !call.IsCompleted) progress(percent);
+                    }
+
+                    return true;
+                });
+            }
+            catch (IOException)
+            {
+                // The call reports what has happened.
+            }
+        }
+
+        return true;
+    }
+
+    private bool TryAbort(WatchedVm vm, LibvirtDomainRef domain)
+    {
+        try
+        {
+            // Any other job is somebody else's.
+            if (StatusOf(vm)?.Job == DomainStatus.Sending) domain.AbortJob();
+            return true;
+        }
+        catch (LibvirtException)
+        {
+            // It has just ended.
+            return false;
+        }
+    }
+
+    private DomainStatus? StatusOf(WatchedVm vm) => StatusOf(vm.Process);
+
+    private DomainStatus? StatusOf(VmProcess process) =>
+        DomainStatus.Read(options.RuntimeDirectory, NameOf(process)) is { } status && status.Pid == process.Pid ? status : null;
+
+    private Task<T> WithAsync<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => LibvirtClient.OnThread(() => With(vm, ask));
+
+    private T With<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => line.Ask(connection =>
+    {
+        using var domain = connection.Find(NameOf(vm.Process));
+        // After its end, the name may be that of another process.
+        return domain is null || vm.Ended.IsCompleted ? throw new IOException("its process has ended") : ask(domain);
+    });
+}
