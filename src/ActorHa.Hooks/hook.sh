@@ -158,6 +158,8 @@ fi
 permit=
 [ -f "$permits/$driver/$1" ] && read -r permit < "$permits/$driver/$1"
 [ -n "$epoch" ] && [ "$epoch" = "$permit" ] && pass "$@"
+# ActorHa's own qm start, whose order was withdrawn while it hung. The agent would take it for a person's.
+[ "$driver" = proxmox ] && [ -n "$epoch" ] && refuse 'ActorHa has cancelled this start'
 [ -n "$entry" ] || put_off "$@"
 
 vm='' here=''

@@ -106,7 +106,9 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
         before = await IndexAsync();
         await ActorhaAsync(Here, $"vm move tickets {Here} --wait");
         await RecordedAsync(before, "its guest is paused");
-        await RecordedAsync(before, "the guest shut down");
+        await RunsAsync("tickets", Here);
+        var log = await File.ReadAllLinesAsync(Path.Combine(Site.Paths.Logs(There), "agent.log"));
+        Assert.Contains("the guest shut down", log.Last(line => line.Contains("tickets is Absent pid", StringComparison.Ordinal)));
         await EndWithoutFailureAsync();
     }
 

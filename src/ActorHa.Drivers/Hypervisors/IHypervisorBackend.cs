@@ -61,7 +61,7 @@ internal interface IHypervisorBackend : IAsyncDisposable
 
     /// <summary>
     /// The task of a person or a tool that has just ended this process; null for a crash, a power-off by the guest, and a migration. A
-    /// restart waits for the answer, for a second at most.
+    /// restart waits for the answer, for five seconds at most.
     /// </summary>
     Task<HypervisorTask?> EndedByAsync(VmProcess process) => Task.FromResult<HypervisorTask?>(null);
 

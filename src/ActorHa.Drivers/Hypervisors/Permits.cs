@@ -28,6 +28,9 @@ internal sealed class Permits(string runtimeDirectory)
         return new Permit(file);
     }
 
+    /// <summary>Removes one that an earlier agent process has left.</summary>
+    internal void Revoke(string driver, string id) => new Permit(Path.Combine(runtimeDirectory, Folder, driver, id)).Dispose();
+
     private sealed class Permit(string file) : IDisposable
     {
         public void Dispose()

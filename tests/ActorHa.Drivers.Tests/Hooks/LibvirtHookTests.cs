@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Tests.Hooks;
 [Trait("Needs", "root")]
 public sealed class LibvirtHookTests
 {
-    [NeedsFact(OwnLibvirtd.Programs, root: true)]
+    [NeedsFact(Virsh.Programs, root: true)]
     public async Task It_starts_by_the_clusters_order_or_with_the_agents_grant()
     {
         await using var bench = new LibvirtBench();
@@ -37,7 +37,11 @@ public sealed class LibvirtHookTests
             return true;
         });
 
+        // An agent that was killed in the middle of its start has left the permit.
+        var withEpoch = await bench.VirshAsync("dumpxml");
+        await File.WriteAllTextAsync(Path.Combine(hook.Permits, "libvirt", bench.Vm.Value), "7");
         Assert.True((await agent.StopAsync(bench.Vm, TimeSpan.Zero, None)).Drained);
+        Assert.Throws<LibvirtException>(() => Create(bench, bench.Vm.Value, withEpoch));
         hook.Grant();
         Create(bench, bench.Vm.Value);
         Assert.NotEqual(0, await bench.PidAsync(agent));
@@ -132,9 +136,9 @@ public sealed class LibvirtHookTests
     });
 
     /// <summary>As people do: a definition without an epoch.</summary>
-    private static bool Create(LibvirtBench bench, string name) => bench.WithLibvirt(connection =>
+    private static bool Create(LibvirtBench bench, string name, string? xml = null) => bench.WithLibvirt(connection =>
     {
-        connection.Create(Domain.Empty().Replace("as-it-was-called", name, StringComparison.Ordinal));
+        connection.Create(xml ?? Domain.Empty().Replace("as-it-was-called", name, StringComparison.Ordinal));
         return true;
     });
 }

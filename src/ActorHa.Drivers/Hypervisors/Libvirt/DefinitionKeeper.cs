@@ -130,7 +130,7 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
 
     private string SayChanged(VmName vm, KeptDefinition kept, string definition, string definedAs)
     {
-        if (DomainDisks.NewOverlay(DomainText.Read(definition, vm, host, Epoch.None), kept.Domain) is { } overlay)
+        if (Overlays.Over(DomainText.Read(definition, vm, host, Epoch.None), kept.Domain) is { } overlay)
             return $"a snapshot that was taken on {host} while it was stopped has given it the image {overlay}, which the cluster "
                 + $"does not know yet: start it there with \"virsh start {definedAs}\", and on no other host";
         return $"it was defined or edited in libvirt on {host} (virsh edit, virsh define), which ActorHa's own starts ignore: "

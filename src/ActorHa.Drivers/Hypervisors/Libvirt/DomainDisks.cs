@@ -47,16 +47,6 @@ internal static class DomainDisks
     /// <summary>Whether the domain starts without this disk or device where it is missing.</summary>
     internal static bool IsOptional(XElement device) => (string?)device.Element("source")?.Attribute("startupPolicy") == "optional";
 
-    /// <summary>An image of <paramref name="other"/> that lies over one which <paramref name="domain"/> writes to; null = none.</summary>
-    internal static string? NewOverlay(XElement domain, XElement other)
-    {
-        var written = DisksIn(domain).Where(disk => disk.Element("readonly") is null).Select(disk => NameOf(disk.Element("source")));
-        return DisksIn(other)
-            .Where(disk => disk.Descendants("backingStore").Elements("source").Select(NameOf).Intersect(written).Any())
-            .Select(disk => NameOf(disk.Element("source")))
-            .FirstOrDefault();
-    }
-
     /// <summary>How the guest sees a disk.</summary>
     internal static XElement WithoutImage(XElement disk)
     {

@@ -45,7 +45,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     private string? WhyNotOnTheseDisks(StartOrder order, KeptDefinition kept)
     {
         if (!kept.IsMarked || !kept.HasOtherImages) return null;
-        return DomainDisks.NewOverlay(DomainText.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
+        return Overlays.Over(DomainText.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
             ? $"a snapshot that was taken while it was stopped has given it the image {overlay}: use virsh start {order.Vm} on {host}"
             : null;
     }

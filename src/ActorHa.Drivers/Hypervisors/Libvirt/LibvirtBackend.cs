@@ -26,6 +26,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
 
     private readonly LibvirtOptions _options;
     private readonly MemberName _host;
+    private readonly Permits _permits;
     private readonly LibvirtClient _line;
     private readonly DomainIds _ids = new();
     private readonly DomainDefinitionManager _keeper;
@@ -47,12 +48,13 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         _options = options;
         _host = host;
+        _permits = new Permits(runtimeDirectory);
         _ends = new DomainEnds(options.ShutdownTimeout);
         _line = new LibvirtClient(options.Uri, Hear);
         _follower = new DomainFollower(
             new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, kind, why) => _processes.Tell(vm, kind, why)));
         _keeper = new DomainDefinitionManager(options, host, _ids, _follower);
-        _starter = new DomainStarter(options, host, new Permits(runtimeDirectory), _follower);
+        _starter = new DomainStarter(options, host, _permits, _follower);
         _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _line, _ids);
         _migration = new LibvirtMigration(options, _line, _follower);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
@@ -203,6 +205,8 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         // Each driver's VM is settled with all backends: libvirt must not delay those of others.
         if (!_ours.ContainsKey(vm)) return null;
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
+        // Saved memory and snapshots carry the epoch of their run, so a permit that was left behind would let them pass.
+        _permits.Revoke(Driver, vm.Value);
         if ((await _granted.OpenAsync(_options.Patience)).Contains(vm)) return "libvirt may still be starting it for somebody else";
         // It may have begun after the stop had looked for the last time.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
