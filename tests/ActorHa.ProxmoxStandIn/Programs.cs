@@ -6,6 +6,9 @@ internal static class Programs
     /// <summary>This very program.</summary>
     internal static string Self => typeof(Programs).Assembly.Location;
 
+    /// <summary>The arguments for <see cref="DotNet"/> that run another program of this node.</summary>
+    internal static string[] Own(string program, string[] words) => [Self, Environment.GetCommandLineArgs()[1], program, .. words];
+
     /// <summary>What runs it.</summary>
     internal static string DotNet
     {

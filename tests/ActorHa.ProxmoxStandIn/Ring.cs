@@ -52,6 +52,9 @@ internal sealed class Ring(StandInNode node)
         }
     }
 
+    /// <summary>Whether the others have given up on a node.</summary>
+    internal bool IsDown(string name) => Silence(name) >= node.StandstillMs;
+
     private int ExpectedVotes => File.Exists(Expected)
         ? int.Parse(File.ReadAllText(Expected), CultureInfo.InvariantCulture)
         : node.Nodes.Count + (node.HasWitness ? 1 : 0);

@@ -11,13 +11,17 @@ public static class Ssh
 
     /// <summary>Runs one and waits for its end.</summary>
     /// <param name="node">Where.</param>
-    /// <param name="words">The program and its arguments.</param>
+    /// <param name="words">One of Proxmox's programs or a path, and the arguments.</param>
     public static SshAnswer Run(StandInNode node, params string[] words)
     {
         var call = Path.Combine(FolderOf(node), $"{Guid.NewGuid():n}");
         Put($"{call}.request", words);
         for (var began = Stopwatch.GetTimestamp(); !File.Exists($"{call}.answer"); Thread.Sleep(Pause))
-            if (Stopwatch.GetElapsedTime(began) > Timeout) return new SshAnswer(255, $"{node.Name} does not answer");
+        {
+            if (Stopwatch.GetElapsedTime(began) < Timeout && !new Ring(node).IsDown(node.Name)) continue;
+            File.Delete($"{call}.request");
+            return new SshAnswer(255, $"{node.Name} does not answer");
+        }
         return JsonSerializer.Deserialize<SshAnswer>(File.ReadAllText($"{call}.answer"))!;
     }
 
@@ -37,8 +41,8 @@ public static class Ssh
 
     private static SshAnswer Execute(string[] words)
     {
-        string[] arguments = [Programs.Self, Environment.GetCommandLineArgs()[1], .. words];
-        var how = new ProcessStartInfo(Programs.DotNet, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var how = Path.IsPathRooted(words[0]) ? new ProcessStartInfo(words[0], words[1..]) : new(Programs.DotNet, Programs.Own(words[0], words[1..]));
+        how.RedirectStandardOutput = how.RedirectStandardError = true;
         using var program = Process.Start(how)!;
         var said = program.StandardError.ReadToEnd() + program.StandardOutput.ReadToEnd();
         program.WaitForExit();

@@ -22,6 +22,15 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>After "pvecm expected": modes say writable at once, writes fail for so long, ms (measured: 3 to 4 s).</summary>
     public int SynchronisingMs { get; init; } = 3000;
 
+    /// <summary>How long <c>qm</c> and <c>vzdump</c> take to load before they do anything, ms (measured: 800).</summary>
+    public int LoadMs { get; init; }
+
+    /// <summary>The logs of its tasks: <c>/var/log/pve/tasks</c>.</summary>
+    public string TaskLogs => Path.Combine(Run, "tasks");
+
+    /// <summary>While this file exists, no backup finishes.</summary>
+    public string BackupsLast => Path.Combine(Store, "backups-last");
+
     /// <summary>Folder of the hook scripts: <c>hookscript: local:snippets/FILE</c>.</summary>
     public string Snippets { get; init; } = "/var/lib/vz/snippets";
 
@@ -40,13 +49,16 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The file of a VM's configuration, as the cluster's files have it.</summary>
     public string ConfigurationOf(string id, string node) => Path.Combine(Tree, "nodes", node, "qemu-server", $"{id}.conf");
 
+    /// <summary>The file that says on which node a guest last booted, and the number of that boot.</summary>
+    public string LastBootOf(string id) => Path.Combine(Store, $"{id}.boot");
+
     /// <summary>The numbers of the VMs that a node has.</summary>
     internal IEnumerable<string> VmsOf(string node) =>
         Directory.GetFiles(Path.GetDirectoryName(ConfigurationOf("0", node))!, "*.conf").Select(f => Path.GetFileNameWithoutExtension(f));
 
     /// <summary>
-    /// Writes the node's description, and its programs <c>qm</c>, <c>pvecm</c>, <c>ha-manager</c> and <c>node</c> (which must run for as
-    /// long as the node does) into a folder.
+    /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>api</c>, <c>pvecm</c>, <c>ha-manager</c> and
+    /// <c>node</c> (which must run for as long as the node does) into a folder.
     /// </summary>
     /// <param name="folder">Takes them.</param>
     public void Install(string folder)
@@ -57,7 +69,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        foreach (var program in (string[])["qm", "pvecm", "ha-manager", "node"])
+        foreach (var program in (string[])["qm", "vzdump", "api", "pvecm", "ha-manager", "node"])
         {
             var script = Path.Combine(folder, program);
             File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");

@@ -27,7 +27,7 @@ public class ProxmoxSite : SiteUnderTest
         exec dotnet "$agent" --config "$home/actorha.conf"
         """;
 
-    private static readonly IReadOnlyList<string> Hosts = ["applejack", "rainbowdash"];
+    protected static readonly IReadOnlyList<string> Hosts = ["applejack", "rainbowdash"];
 
     protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
 
@@ -36,7 +36,14 @@ public class ProxmoxSite : SiteUnderTest
     /// <summary>Whether the witness has a vote in Proxmox's cluster.</summary>
     protected virtual bool HasQDevice => true;
 
-    private string Home => Path.Combine(Paths.Dir, "proxmox");
+    /// <summary>How long <c>qm</c> takes to load, ms.</summary>
+    protected virtual int LoadMs => 0;
+
+    /// <summary>Further lines of each VM's configuration.</summary>
+    protected virtual string MoreSettings => "";
+
+    /// <summary>Has a folder for each node, and the store that they share.</summary>
+    protected string Home => Path.Combine(Paths.Dir, "proxmox");
 
     /// <summary>The number that Proxmox has of a VM.</summary>
     public static string IdOf(string vm) => $"{101 + SiteFiles.Vms.ToList().IndexOf(vm)}";
@@ -94,8 +101,13 @@ public class ProxmoxSite : SiteUnderTest
             """);
     }
 
-    private StandInNode Node(string host) =>
-        new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server") { HasWitness = HasQDevice };
+    /// <summary>A host as a node of Proxmox's cluster.</summary>
+    public StandInNode Node(string host) => new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server")
+    {
+        HasWitness = HasQDevice,
+        LoadMs = LoadMs,
+        Snippets = Path.Combine(Home, host),
+    };
 
     private string Configuration(string vm) =>
         $"""
@@ -103,7 +115,7 @@ public class ProxmoxSite : SiteUnderTest
         memory: {(vm == "tickets" ? 160 : 96)}
         onboot: 1
         args: {string.Join(' ', Arguments(vm))}
-
+        {MoreSettings}
         """;
 
     /// <summary>The guest of <c>hocon/lab.conf</c>.</summary>

@@ -46,6 +46,35 @@ internal sealed class Configuration
         if (value is not null) _lines.Insert(at >= 0 ? at : End, $"{key}: {value}");
     }
 
+    /// <summary>pve-guest-common, <c>check_lock</c>.</summary>
+    internal void MustBeUnlocked()
+    {
+        if (this["lock"] is { } held) throw new PveException($"VM is locked ({held})");
+    }
+
+    /// <summary>Sets a lock, unless there is one.</summary>
+    internal void Lock(string name)
+    {
+        MustBeUnlocked();
+        Set("lock", name);
+    }
+
+    /// <summary>Removes the <c>vmstate</c> line and its volume.</summary>
+    internal void DeleteSavedMemory()
+    {
+        if (this["vmstate"] is { } volume) File.Delete(Snapshots.FileOf(_node, volume));
+        Set("vmstate", null);
+    }
+
+    /// <summary>Adds a section with the current settings.</summary>
+    internal void AddSnapshot(string name, string? memory) =>
+        _lines.AddRange([$"[{name}]", .. Current, .. memory is null ? (string[])[] : [$"vmstate: {memory}"]]);
+
+    /// <summary>A snapshot's settings; null if there is no such snapshot.</summary>
+    internal Dictionary<string, string>? Snapshot(string name) => _lines.IndexOf($"[{name}]") is >= 0 and var at
+        ? _lines.Skip(at + 1).TakeWhile(l => !l.StartsWith('[')).Select(l => l.Split(": ", 2)).ToDictionary(l => l[0], l => l[^1])
+        : null;
+
     /// <summary>What waited for a start counts from now on.</summary>
     internal void Apply()
     {

@@ -55,8 +55,7 @@ internal sealed class Events(StandInNode node)
 
     private static void CleanUp(string id, bool clean, bool guest)
     {
-        string[] words = [Programs.Self, Environment.GetCommandLineArgs()[1], "qm", "cleanup", id, clean ? "1" : "0", guest ? "1" : "0"];
-        using var call = Process.Start(Programs.DotNet, words);
+        using var call = Process.Start(Programs.DotNet, Programs.Own("qm", ["cleanup", id, clean ? "1" : "0", guest ? "1" : "0"]));
         call.WaitForExit();
     }
 

@@ -13,6 +13,8 @@ internal sealed class Machine(StandInNode node, string id)
 
     internal string Line => Path.Combine(node.Run, $"{id}.qmp");
 
+    internal string RebootRequest => Path.Combine(node.Run, $"{id}.reboot");
+
     /// <summary>The process; null where none runs. A pid file alone says nothing: it stays behind when the process is killed.</summary>
     internal int? Pid
     {
@@ -34,7 +36,7 @@ internal sealed class Machine(StandInNode node, string id)
     /// <summary>What <c>qm status</c> prints: the machine's own word while it runs.</summary>
     internal string State => Pid is null ? "stopped" : Ask("query-status")?.GetProperty("status").GetString() ?? "running";
 
-    /// <summary>Asks on its line; null where nobody answers.</summary>
+    /// <summary>Asks on its line; null where nobody answers, or QEMU refuses.</summary>
     internal JsonElement? Ask(string command, string arguments = "{}")
     {
         try
@@ -50,6 +52,7 @@ internal sealed class Machine(StandInNode node, string id)
                 while (reader.ReadLine() is { } line)
                 {
                     using var json = JsonDocument.Parse(line);
+                    if (json.RootElement.TryGetProperty("error", out _)) return null;
                     if (!json.RootElement.TryGetProperty("return", out var value)) continue;
                     if (one == command) return value.Clone();
                     break;
@@ -65,6 +68,34 @@ internal sealed class Machine(StandInNode node, string id)
 
     /// <summary>A migration opens each disk again, and the file of the empty one that stands for <c>-id</c> is gone.</summary>
     internal void DropEmptyDisk() => Ask("human-monitor-command", """{"command-line":"drive_del ide0-hd0"}""");
+
+    /// <summary>Begins to copy the guest.</summary>
+    internal void Migrate(string uri, long bytesPerSecond = 16L << 30)
+    {
+        DropEmptyDisk();
+        Ask("migrate-set-parameters", $$"""{"max-bandwidth":{{bytesPerSecond}}}""");
+        Ask("migrate", $$"""{"uri":"{{uri}}"}""");
+    }
+
+    /// <summary>Saves the guest's memory. It stays paused.</summary>
+    internal void Save(string file)
+    {
+        File.Delete(file);
+        Migrate($"exec:cat > {file}.new && mv {file}.new {file}");
+        string? Status() => Ask("query-migrate")?.GetProperty("status").GetString();
+        while (Status() is "setup" or "active" or "device" || State == "finish-migrate") Thread.Sleep(20);
+        if (Status() != "completed" || !SpinWait.SpinUntil(() => File.Exists(file), TimeSpan.FromSeconds(30)))
+            throw new PveException("query-savevm failed");
+    }
+
+    /// <summary>Loads saved memory into a process that waits for it, and lets the guest continue.</summary>
+    internal void Restore(string file)
+    {
+        DropEmptyDisk();
+        Ask("migrate-incoming", $$"""{"uri":"exec:cat {{file}}"}""");
+        while (State == "inmigrate") Thread.Sleep(20);
+        if (Ask("cont") is null) throw new PveException("start failed: QEMU exited with code 1");
+    }
 
     /// <summary>Waits for its end, and looks once a second.</summary>
     internal bool HasEndedWithin(TimeSpan time)

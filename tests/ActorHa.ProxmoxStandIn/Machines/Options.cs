@@ -3,7 +3,7 @@ namespace ActorHa.ProxmoxStandIn.Machines;
 /// <summary>Options of a call: those that are known with a value or without one; any other is refused.</summary>
 internal sealed class Options
 {
-    private static readonly string[] Alone = ["--skiplock", "--verbose", "--current", "--nocheck"];
+    private static readonly string[] Alone = ["--skiplock", "--verbose", "--current", "--nocheck", "--online", "--keepActive"];
     private readonly Dictionary<string, string> _given = [];
 
     internal Options(string[] words)
@@ -24,7 +24,7 @@ internal sealed class Options
     {
         foreach (var unknown in _given.Keys.Except(known))
         {
-            node.Refuse($"qm {command} {unknown}");
+            node.Refuse($"{command} {unknown}");
             throw new PveException($"Unknown option: {unknown.TrimStart('-')}");
         }
     }

@@ -1,41 +1,52 @@
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary>
-/// <c>qm</c>: the commands, options, texts and exit codes that are known of the real one (qemu-server 8.4 and 9.2), and no others. That its
-/// Perl takes 0.8 s to load is not played.
-/// </summary>
-internal sealed class Qm(StandInNode node)
+/// <summary><c>qm</c>: the commands, options, texts and exit codes that are known of the real one (qemu-server 8.4 and 9.2), and no others.</summary>
+/// <param name="node">Where.</param>
+/// <param name="tasks">Runs its tasks, for the user who has asked.</param>
+internal sealed class Qm(StandInNode node, Tasks tasks)
 {
     internal int Run(string[] words)
     {
         if (words is ["list"]) return List();
         if (words is not [var command, var id, .. var rest] || !id.All(char.IsAsciiDigit)) throw Unknown(words);
-        if (command == "migrate" && rest is [var target, "--online"]) return new Tasks(node).Run("qmigrate", id, target);
-        if (command == "cleanup" && rest is [_, _]) return CleanUp(id);
-        var options = new Options(rest);
+        if (command == "cleanup" && rest is [var clean, _]) return CleanUp(id, clean == "1");
+        var options = new Options(command is "migrate" or "snapshot" or "rollback" ? [.. rest.Skip(1)] : rest);
+        var vm = new Machine(node, id);
         switch (command)
         {
             case "start":
-                options.MustBe(node, command, "--timeout", "--skiplock", "--migratedfrom", "--stateuri");
+                options.MustBe(node, command, "--timeout", "--skiplock", "--migratedfrom", "--migration_type", "--stateuri");
                 // pve-ha-manager: the order is only passed on, and the answer is yes.
                 if (Cluster.IsUnderHa(node, id)) return 0;
                 Configuration.Read(node, id, options["--migratedfrom"]);
                 if (!new Ring(node).IsQuorate) throw new PveException("cluster not ready - no quorum?");
-                return new Tasks(node).Run("qmstart", id, rest);
+                return tasks.Run("qmstart", id, rest);
             case "stop":
-                options.MustBe(node, command, "--timeout", "--skiplock");
+                options.MustBe(node, command, "--timeout", "--skiplock", "--migratedfrom");
+                Configuration.Read(node, id, options["--migratedfrom"]);
+                return tasks.Run("qmstop", id, rest);
+            case "shutdown" or "reboot":
+                options.MustBe(node, command, command == "reboot" ? ["--timeout"] : ["--timeout", "--forceStop", "--skiplock", "--keepActive"]);
                 Configuration.Read(node, id);
-                return new Tasks(node).Run("qmstop", id, rest);
-            case "shutdown":
-                options.MustBe(node, command, "--timeout", "--forceStop");
-                Configuration.Read(node, id);
-                return new Tasks(node).Run("qmshutdown", id, rest);
+                if (vm.State is "paused" or "prelaunch") throw new PveException("VM is paused - cannot shutdown");
+                if (command == "reboot" && vm.Pid is null) throw new PveException($"VM {id} not running");
+                return tasks.Run($"qm{command}", id, rest);
             case "suspend":
-                options.MustBe(node, command);
-                return new Machine(node, id).Ask("stop") is null ? throw new PveException($"VM {id} not running") : 0;
+                options.MustBe(node, command, "--skiplock", "--todisk");
+                if (vm.Pid is null) throw new PveException($"VM {id} not running");
+                return tasks.Run(options["--todisk"] == "1" ? "qmsuspend" : "qmpause", id, rest);
             case "resume":
                 options.MustBe(node, command, "--skiplock", "--nocheck");
-                return new Machine(node, id).Ask("cont") is null ? throw new PveException($"VM {id} not running") : 0;
+                return tasks.Run("qmresume", id, rest);
+            case "snapshot" or "rollback":
+                options.MustBe(node, command, command == "snapshot" ? "--vmstate" : "--start");
+                return tasks.Run($"qm{command}", id, rest);
+            case "migrate":
+                options.MustBe(node, command, "--online", "--migration_type");
+                if (!new Ring(node).IsQuorate) throw new PveException("cluster not ready - no quorum?");
+                Configuration.Read(node, id).MustBeUnlocked();
+                if (vm.Pid is not null && options["--online"] is null) throw new PveException("can't migrate running VM without --online");
+                return tasks.Run("qmigrate", id, rest);
             case "status":
                 options.MustBe(node, command);
                 Configuration.Read(node, id, code: 2);
@@ -46,11 +57,14 @@ internal sealed class Qm(StandInNode node)
                 foreach (var line in Configuration.Read(node, id, code: 2).Current) Console.WriteLine(line);
                 return 0;
             case "set":
-                options.MustBe(node, command, "--onboot");
-                return Change(id, c => c.Set("onboot", options["--onboot"]), mayBeLocked: false);
+                options.MustBe(node, command, "--onboot", "--delete");
+                if (options["--delete"] is not (null or "vmstate")) throw Unknown(words);
+                tasks.Change(id, c => Set(c, options));
+                return 0;
             case "unlock":
                 options.MustBe(node, command);
-                return Change(id, c => c.Set("lock", null), mayBeLocked: true);
+                tasks.Change(id, c => c.Set("lock", null));
+                return 0;
             default:
                 throw Unknown(words);
         }
@@ -70,27 +84,34 @@ internal sealed class Qm(StandInNode node)
         return 0;
     }
 
-    private int Change(string id, Action<Configuration> change, bool mayBeLocked)
+    /// <summary>qemu-server, <c>update_vm</c>: deleting <c>vmstate</c> is allowed for a hibernated VM, and removes its lock.</summary>
+    private static void Set(Configuration configuration, Options options)
     {
-        using var held = new Tasks(node).Lock(id);
-        var configuration = Configuration.Read(node, id);
-        if (!mayBeLocked && configuration["lock"] is { } other) throw new PveException($"VM is locked ({other})");
-        change(configuration);
-        configuration.Write();
-        return 0;
+        if (options["--delete"] is not null && configuration["lock"] == "suspended") configuration.Set("lock", null);
+        configuration.MustBeUnlocked();
+        if (options["--delete"] is not null) configuration.DeleteSavedMemory();
+        if (options["--onboot"] is { } onboot) configuration.Set("onboot", onboot);
     }
 
-    /// <summary>qmeventd's call after a VM's end. The real one takes the best part of a second.</summary>
-    private int CleanUp(string id)
+    /// <summary>qmeventd's call after a VM's end (qemu-server, CLI::qm). The real one takes the best part of a second.</summary>
+    private int CleanUp(string id, bool isClean)
     {
-        Thread.Sleep(400);
+        Thread.Sleep(Math.Max(0, 400 - node.LoadMs));
         if (!File.Exists(node.ConfigurationOf(id, node.Name))) return 0;
-        using var held = new Tasks(node).Lock(id);
         var vm = new Machine(node, id);
-        // It cannot tell a new process from the one that is just ending.
-        if (!vm.HasEndedWithin(TimeSpan.FromSeconds(30))) throw new PveException("aborting cleanup, VM is still running after 30 seconds");
-        vm.CleanUp();
-        return 0;
+        using (tasks.Lock(id, seconds: 60))
+        {
+            var configuration = Configuration.Read(node, id);
+            if (vm.Pid is not null && isClean && configuration["lock"] == "backup")
+                throw new PveException("skipping cleanup - 'backup' lock is present and vm is running again");
+            // It cannot tell a new process from the one that is just ending.
+            if (!vm.HasEndedWithin(TimeSpan.FromSeconds(30))) throw new PveException("aborting cleanup, VM is still running after 30 seconds");
+            if (configuration["lock"] == "rollback") throw new PveException("skipping cleanup - 'rollback' lock is present");
+            new Stopping(node, id).CleanUp(configuration);
+            if (!File.Exists(vm.RebootRequest)) return 0;
+            File.Delete(vm.RebootRequest);
+        }
+        return Run(["start", id]);
     }
 
     private PveException Unknown(string[] words)

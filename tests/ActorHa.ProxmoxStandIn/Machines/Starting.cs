@@ -7,45 +7,65 @@ namespace ActorHa.ProxmoxStandIn.Machines;
 /// <summary>Starts a VM: a real QEMU, with the arguments and the surroundings that Proxmox gives it.</summary>
 internal sealed class Starting(StandInNode node, string id)
 {
-    internal void Start(string[] words)
+    /// <summary>The guest does not start (<c>-S</c>), as for a backup.</summary>
+    internal bool IsPaused { get; init; }
+
+    /// <summary>The volume with a snapshot's memory, from which the guest continues.</summary>
+    internal string? Memory { get; init; }
+
+    private string LastBoot => node.LastBootOf(id);
+
+    /// <summary>qemu-server, <c>vm_start</c>: these checks and steps, in this order. The caller holds the VM's lock.</summary>
+    internal void Start(Options options)
     {
-        var options = new Options(words);
         var from = options["--migratedfrom"];
         var configuration = Configuration.Read(node, id, from);
-        // qemu-server, vm_start: these checks, in this order.
-        if (configuration["template"] == "1") throw new PveException("you can't start a vm if it's a template");
-        if (options["--skiplock"] is null && configuration["lock"] is not (null or "suspended") and var held)
-            throw new PveException($"VM is locked ({held})");
         var vm = new Machine(node, id);
+        if (configuration["template"] == "1") throw new PveException("you can't start a vm if it's a template");
+        if (configuration["lock"] == "backup" && vm.Pid is not null)
+        {
+            vm.Ask("cont");
+            return;
+        }
+        if (options["--skiplock"] is null && configuration["lock"] != "suspended") configuration.MustBeUnlocked();
         if (vm.Pid is not null) throw new PveException($"VM {id} already running");
-        // qemu-server, vm_start: these write the configuration first, wherever it stands.
-        var isIncoming = options["--stateuri"] is not null;
-        if (!isIncoming && (configuration.HasPending || configuration["vmstate"] is not null || configuration["lock"] is not null))
+        File.Delete(vm.RebootRequest);
+        var (isIncoming, hibernated) = (options["--stateuri"] is not null, configuration["vmstate"]);
+        var memory = Memory ?? hibernated;
+        if (!isIncoming && memory is null && configuration.HasPending)
         {
             configuration.Apply();
-            configuration.Set("vmstate", null);
+            configuration.Write();
+        }
+        Environment.SetEnvironmentVariable("PVE_MIGRATED_FROM", from);
+        HookScript.Call(node, configuration, id, "pre-start");
+        vm.CleanUp();
+        if (!isIncoming && memory is null) NoteBoot();
+        // Proxmox's QEMU loads memory with -loadstate. The second dash keeps this process from looking like a migration's target.
+        string[] more = IsPaused ? ["-S"] : [];
+        if (memory is not null) more = ["--incoming", "defer", "-S"];
+        Execute(configuration, vm, isIncoming ? ["-incoming", Migrating.Address(node, id), "-S"] : more);
+        if (isIncoming) vm.DropEmptyDisk();
+        else if (memory is not null) vm.Restore(Snapshots.FileOf(node, memory));
+        // Only now, when the guest is running, does its saved memory go.
+        if (hibernated is not null || configuration["lock"] == "suspended")
+        {
+            configuration.DeleteSavedMemory();
             configuration.Set("lock", null);
             configuration.Write();
         }
-        AskHook(configuration, from);
-        vm.CleanUp();
-        Execute(configuration, vm, from, isIncoming ? ["-incoming", Migrating.Address(node, id), "-S"] : []);
-        if (isIncoming) vm.DropEmptyDisk();
+        HookScript.Call(node, configuration, id, "post-start");
     }
 
-    /// <summary>
-    /// <c>hookscript: STORAGE:snippets/FILE</c> gets <c>ID pre-start</c> and what the starter gave; another code than 0 refuses.
-    /// </summary>
-    private void AskHook(Configuration configuration, string? from)
+    /// <summary>Each boot gets a higher number than the last: ActorHa's epoch, if that is higher.</summary>
+    private void NoteBoot()
     {
-        if (configuration["hookscript"]?.Split("snippets/") is not [_, var file]) return;
-        using var hook = Process.Start(Surrounded(new ProcessStartInfo(Path.Combine(node.Snippets, file), [id, "pre-start"]), from))!;
-        hook.WaitForExit();
-        if (hook.ExitCode != 0)
-            throw new PveException($"hookscript error for {id} on pre-start: '{file} {id} pre-start' failed: exit code {hook.ExitCode}");
+        var last = File.Exists(LastBoot) ? long.Parse(File.ReadAllLines(LastBoot)[1], CultureInfo.InvariantCulture) : -1;
+        var epoch = long.Parse(Environment.GetEnvironmentVariable("ACTORHA_EPOCH") ?? "0", CultureInfo.InvariantCulture);
+        File.WriteAllLines(LastBoot, [node.Name, Math.Max(epoch, last + 1).ToString(CultureInfo.InvariantCulture)]);
     }
 
-    private void Execute(Configuration configuration, Machine vm, string? from, string[] incoming)
+    private void Execute(Configuration configuration, Machine vm, string[] more)
     {
         // In a folder of its own, see below.
         var place = Directory.CreateTempSubdirectory("pve-").FullName;
@@ -53,23 +73,17 @@ internal sealed class Starting(StandInNode node, string id)
         // As Proxmox calls it; the process is then called so, too.
         var program = Path.Combine(place, "kvm");
         File.CreateSymbolicLink(program, Programs.Find("qemu-system-x86_64"));
-        var start = new ProcessStartInfo(program, [.. Arguments(configuration, vm), .. incoming])
+        var start = new ProcessStartInfo(program, [.. Arguments(configuration, vm), .. more])
         {
             WorkingDirectory = place,
             RedirectStandardError = true,
         };
-        using var kvm = Process.Start(Surrounded(start, from))!;
+        using var kvm = Process.Start(start)!;
         var said = kvm.StandardError.ReadToEnd();
         // It has made itself a daemon, and the machine runs.
         kvm.WaitForExit();
         Directory.Delete(place, recursive: true);
         if (kvm.ExitCode != 0) throw new PveException($"start failed: QEMU exited with code {kvm.ExitCode}\n{said.Trim()}");
-    }
-
-    private static ProcessStartInfo Surrounded(ProcessStartInfo start, string? from)
-    {
-        if (from is not null) start.Environment["PVE_MIGRATED_FROM"] = from;
-        return start;
     }
 
     private string[] Arguments(Configuration configuration, Machine vm) =>
@@ -93,11 +107,11 @@ internal sealed class Starting(StandInNode node, string id)
 
     /// <summary>
     /// <c>args:</c> holds further arguments as a shell would split them. <c>{node}</c> and <c>{epoch}</c> are the stand-in's own: who
-    /// judges a test from outside must know which start this is.
+    /// judges a test from outside must know which boot of the guest this is. A guest that continues from its memory keeps both.
     /// </summary>
     private IEnumerable<string> Split(string text)
     {
-        var epoch = Environment.GetEnvironmentVariable("ACTORHA_EPOCH") ?? "0";
+        var boot = File.Exists(LastBoot) ? File.ReadAllLines(LastBoot) : [node.Name, "0"];
         var word = new StringBuilder();
         var quoted = false;
         foreach (var c in text + " ")
@@ -106,8 +120,8 @@ internal sealed class Starting(StandInNode node, string id)
             else if (c != ' ' || quoted) word.Append(c);
             else if (word.Length > 0)
             {
-                yield return word.ToString().Replace("{node}", node.Name, StringComparison.Ordinal)
-                    .Replace("{epoch}", epoch.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
+                yield return word.ToString().Replace("{node}", boot[0], StringComparison.Ordinal)
+                    .Replace("{epoch}", boot[1], StringComparison.Ordinal);
                 word.Clear();
             }
         }

@@ -1,57 +1,64 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary>Ends a VM. Neither way asks for quorum (qemu-server, vm_stop).</summary>
+/// <summary>Ends a VM. No way asks for quorum (qemu-server, <c>vm_stop</c>). The caller holds the VM's lock.</summary>
 internal sealed class Stopping(StandInNode node, string id)
 {
+    private const int Terminate = 15, Kill = 9;
     private static readonly TimeSpan KillAfter = TimeSpan.FromSeconds(10);
     private readonly Machine _vm = new(node, id);
 
-    /// <summary>
-    /// Asked to quit, after the time-out to terminate, then killed. For one that does not run nothing is done.
-    /// </summary>
-    internal void Stop(Options options)
-    {
-        MustBeFree(options);
-        if (_vm.Pid is not { } pid) return;
-        _vm.Ask("quit");
-        if (!_vm.HasEndedWithin(Patience(options)))
-        {
-            Signal("TERM", pid);
-            if (!_vm.HasEndedWithin(KillAfter)) Signal("KILL", pid);
-        }
-        _vm.CleanUp();
-    }
+    /// <summary>Asked to quit, after the time-out to terminate, then killed. For one that does not run nothing is done.</summary>
+    internal void Stop(Options options) => End(options, "quit", isForced: true);
 
     /// <summary>The power button; killed after the time-out only where that was asked for.</summary>
-    internal void ShutDown(Options options)
+    internal void ShutDown(Options options) => End(options, "system_powerdown", options["--forceStop"] == "1");
+
+    /// <summary><c>vm_reboot</c>: leaves a request for <c>qm cleanup</c>, which starts the VM again, and shuts the guest down.</summary>
+    internal void Reboot(Options options)
     {
-        MustBeFree(options);
-        if (_vm.Pid is null)
+        if (_vm.Pid is null) return;
+        File.WriteAllText(_vm.RebootRequest, "");
+        try
         {
-            Console.WriteLine($"VM {id} not running");
-            return;
+            ShutDown(options);
         }
-        if (_vm.State == "paused") throw new PveException("VM is paused - cannot shutdown");
-        _vm.Ask("system_powerdown");
-        if (!_vm.HasEndedWithin(Patience(options)))
+        catch (PveException)
         {
-            if (options["--forceStop"] != "1") throw new PveException("VM quit/powerdown failed - got timeout");
-            Stop(options);
+            File.Delete(_vm.RebootRequest);
+            throw;
         }
+    }
+
+    /// <summary><c>qm stop --migratedfrom</c>, after a migration has failed: SIGTERM, without the lock and without <c>pre-stop</c>.</summary>
+    internal void StopIncoming(string from)
+    {
+        if (_vm.Pid is { } pid) _ = Tasks.Signal(pid, Terminate);
+        CleanUp(Configuration.Read(node, id, from));
+    }
+
+    /// <summary><c>vm_stop_cleanup</c>: once for each process, whoever comes first.</summary>
+    internal void CleanUp(Configuration configuration)
+    {
+        if (!File.Exists(_vm.PidFile)) return;
         _vm.CleanUp();
+        HookScript.Call(node, configuration, id, "post-stop");
     }
 
-    private void MustBeFree(Options options)
+    private void End(Options options, string command, bool isForced)
     {
-        if (options["--skiplock"] is null && Configuration.Read(node, id)["lock"] is { } held)
-            throw new PveException($"VM is locked ({held})");
+        if (_vm.Pid is not { } pid) return;
+        var configuration = Configuration.Read(node, id);
+        if (options["--skiplock"] is null) configuration.MustBeUnlocked();
+        HookScript.Call(node, configuration, id, "pre-stop");
+        _vm.Ask(command);
+        if (!_vm.HasEndedWithin(TimeSpan.FromSeconds(int.Parse(options["--timeout"] ?? "60", CultureInfo.InvariantCulture))))
+        {
+            if (!isForced) throw new PveException("VM quit/powerdown failed - got timeout");
+            _ = Tasks.Signal(pid, Terminate);
+            if (!_vm.HasEndedWithin(KillAfter)) _ = Tasks.Signal(pid, Kill);
+        }
+        CleanUp(configuration);
     }
-
-    private static TimeSpan Patience(Options options) =>
-        TimeSpan.FromSeconds(int.Parse(options["--timeout"] ?? "60", CultureInfo.InvariantCulture));
-
-    private static void Signal(string name, int pid) => Process.Start("kill", [$"-{name}", $"{pid}"]).WaitForExit();
 }

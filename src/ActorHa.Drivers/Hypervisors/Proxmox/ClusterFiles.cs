@@ -136,6 +136,9 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// <summary>Our notes, which all hosts share: one small file for each VM whose <c>onboot</c> we have taken.</summary>
     internal string Notes => Path.Combine(root, "actorha", "onboot");
 
+    /// <summary>The markers of <see cref="SavedMemory"/>, which all hosts share.</summary>
+    internal string Restores => Path.Combine(root, "actorha", "restores");
+
     private MemberName NodeOf(JsonElement entry) => _names.MemberOf(entry.GetProperty("node").GetString()!);
 
     private static bool IsVm(JsonElement entry) => entry.GetProperty("type").GetString() == "qemu";

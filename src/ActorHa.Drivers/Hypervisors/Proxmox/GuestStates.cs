@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Text.Json;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Ports;
@@ -46,7 +47,11 @@ internal sealed class GuestStates(string runtimeDirectory, IVmProcessMonitor pro
     };
 
     /// <summary>Null where the monitor is busy or gone: what was last known stands.</summary>
-    private async Task<string?> StatusAsync(string id)
+    internal async Task<string?> StatusAsync(string id) =>
+        await AskAsync(id, "query-status") is { } state && state.TryGetProperty("status", out var status) ? status.GetString() : null;
+
+    /// <summary>Gives one command; null where the monitor is busy or gone.</summary>
+    internal async Task<JsonElement?> AskAsync(string id, string command)
     {
         using var timeout = new CancellationTokenSource(Timeout);
         try
@@ -54,8 +59,7 @@ internal sealed class GuestStates(string runtimeDirectory, IVmProcessMonitor pro
             using var qmp = await Qmp.ConnectAsync(Path.Combine(runtimeDirectory, $"{id}.qmp"), timeout.Token);
             _ = qmp.ListenAsync((_, _) => { });
             await qmp.AskAsync("qmp_capabilities", timeout.Token);
-            var answer = await qmp.AskAsync("query-status", timeout.Token);
-            return answer is { } state && state.TryGetProperty("status", out var status) ? status.GetString() : null;
+            return await qmp.AskAsync(command, timeout.Token);
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
         {

@@ -13,7 +13,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     /// </summary>
     internal const string EpochVariable = "ACTORHA_EPOCH";
 
-    /// <summary>The VM's name, beside it.</summary>
+    /// <summary>Marks each of our calls of <c>qm</c>. Beside the epoch, it is the VM's name.</summary>
     internal const string VmVariable = "ACTORHA_VM";
 
     /// <summary>Whose it is; null where it is none of Proxmox's.</summary>
@@ -54,7 +54,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     }
 
     /// <summary>State, parent, group, session, …: what stands behind a process's name, which may hold anything.</summary>
-    private static string[]? Stat(int pid)
+    internal static string[]? Stat(int pid)
     {
         if (ProcessTable.ReadFile($"/proc/{pid}/stat") is not { Length: > 0 } line) return null;
         var stat = Encoding.UTF8.GetString(line);

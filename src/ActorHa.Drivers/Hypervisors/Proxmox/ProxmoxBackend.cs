@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// VMs of Proxmox VE, known by their numbers. Their configurations stay with Proxmox; its own program <c>qm</c> starts them, asks them to
 /// shut down and clears up after them. None of that is needed to see, kill and flush them.
 /// </summary>
-internal sealed class ProxmoxBackend : IHypervisorBackend
+internal sealed partial class ProxmoxBackend : IHypervisorBackend
 {
     internal const string Name = "proxmox";
     private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
@@ -42,6 +42,9 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     private readonly PveQuorum _quorum;
     private readonly Locks _locks;
     private readonly Prerequisites _prerequisites;
+    private readonly StopNotes _stops;
+    private readonly SavedMemory _memory;
+    private readonly Action<string> _say;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
@@ -53,6 +56,8 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     {
         _options = options.Proxmox;
         _self = options.Qemu.Host;
+        _say = options.Say;
+        _stops = new StopNotes(Path.Combine(options.Qemu.RuntimeDirectory, Permits.Folder, Name), _options.TaskLogs);
         _permits = new Permits(options.Qemu.RuntimeDirectory);
         _numbers = new VmNumbers(PidFileOf);
         _hosts = new ClusterHosts(_self);
@@ -65,9 +70,10 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         // Asked on a start's own thread.
         PveTask? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
         _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
-        _ways = new VmStarter(_files, _hosts, _self, _relocator, _quorum, _locks, new VmNetwork(_files, _options), options.Say);
+        _memory = new SavedMemory(_files, id => Call("set", id, "--delete", "vmstate"), options.Say);
+        _ways = new VmStarter(_files, _hosts, _self, _relocator, _quorum, _locks, _memory, new VmNetwork(_files, _options), options.Say);
         var boots = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
-        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere);
+        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory);
         _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
     }
 
@@ -119,7 +125,9 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         // A start that is called off while it hangs is refused by the hook, should it ever go on.
         using var revoked = mayGoOn.Register(permit.Dispose);
         CancelReboot(id);
-        var why = _ways.Start(new StartRequest(id, order.ClearHosts, words => Start(order, ["start", id, .. words]), mayGoOn));
+        AwaitCleanupAsync(id, CancellationToken.None).GetAwaiter().GetResult();
+        var request = new StartRequest(id, order.ClearHosts, words => Start(order, ["start", id, .. words]), mayGoOn);
+        var why = _ways.Start(request with { RestoresMemory = order.RestoresMemory });
         if (why is null) _here[id] = Stopwatch.GetTimestamp();
         return why;
     }
@@ -128,7 +136,10 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     {
         var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
         string[] surroundings = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
-        return Wait(_programs.RunAsync(_options.Qm, $"{order.Definition}.start", words, surroundings));
+        _stops.Clear(order.Definition);
+        var why = Wait(_programs.RunAsync(_options.Qm, $"{order.Definition}.start", words, surroundings));
+        if (why is not null && IsRunning(order.Definition)) _memory.Outdate(order.Definition);
+        return why;
     }
 
     /// <summary>
@@ -142,13 +153,16 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         {
             try
             {
-                // It waits for the guest, and longer than any grace: what it killed after a time-out of its own would not be our doing.
-                var pressed = _programs.RunAsync(_options.Qm, $"{id}.shutdown", ["shutdown", id, "--timeout", "7200"], []);
-                var end = await pressed.WaitAsync(cancel);
-                if (end.Done) return true;
+                var end = await ShutDownAsync(id).WaitAsync(cancel);
                 // A paused guest cannot shut down, and would be killed after its grace period.
                 if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
-                    await _programs.RunAsync(_options.Qm, $"{id}.resume", ["resume", id], []).WaitAsync(cancel);
+                {
+                    // A backup's process for a stopped VM has no guest yet, and must not boot one.
+                    if (await _guests.StatusAsync(id) == "prelaunch") return false;
+                    await QmAsync("resume", id, "--skiplock").WaitAsync(cancel);
+                    end = await ShutDownAsync(id).WaitAsync(cancel);
+                }
+                if (end.Done) return true;
             }
             catch (Exception e) when (e is IOException or Win32Exception)
             {
@@ -160,19 +174,8 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         return true;
     }
 
-    /// <summary>
-    /// Proxmox clears up after each VM, and is told how it ended: that call is seen for as long as it takes, the best part of a second.
-    /// </summary>
-    public async Task<string?> WhyEndedAsync(VmProcess process)
-    {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain))
-        {
-            var told =
-                (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
-            if (told is not null) return told.Value ? "guest-shutdown" : null;
-        }
-        return null;
-    }
+    /// <summary>It waits for the guest, and longer than any grace. The cluster has waited for the holder of a lock, or was told not to.</summary>
+    private Task<ProgramEnd> ShutDownAsync(string id) => QmAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <inheritdoc/>
     public async Task<bool> MayHaveMovedAsync(VmProcess process)
@@ -258,16 +261,9 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
         }
     }
 
-    /// <summary><c>qm reboot</c> leaves this file for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet.</summary>
-    private void CancelReboot(string id)
-    {
-        var request = Path.Combine(_options.RuntimeDirectory, $"{id}.reboot");
-        if (File.Exists(request)) File.Delete(request);
-    }
-
     /// <summary>
     /// Gives <c>qm cleanup</c> time to begin. It deactivates the VM's volumes and removes the pid file, but only while the configuration
-    /// is still here.
+    /// is still here. If a start overtook it, it would take the new process for the old one.
     /// </summary>
     private async Task AwaitCleanupAsync(string id, CancellationToken cancel)
     {
@@ -290,11 +286,13 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => _files.Find(id))).Ask();
 
     /// <summary>A stop must finish without the cluster's file system, too.</summary>
-    private async Task<VmFile?> TryReadAsync(string id, CancellationToken cancel)
+    private Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);
+
+    private async Task<VmFile?> TryReadAsync(string id, TimeSpan timeout, CancellationToken cancel)
     {
         try
         {
-            return await ReadAsync(id).WaitAsync(_options.Patience / 4, cancel);
+            return await ReadAsync(id).WaitAsync(timeout, cancel);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {
@@ -346,11 +344,7 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     }
 
     /// <summary>Whether a VM of ours runs here now: of one that went elsewhere since the configuration must not be fetched back.</summary>
-    private bool RunsHere(string id)
-    {
-        if (!_here.TryGetValue(id, out var seen) || Stopwatch.GetElapsedTime(seen) >= Lately) return false;
-        return PidFileOf(id) is { } pid && ProcessClaimer.IsVm(pid, id);
-    }
+    private bool RunsHere(string id) => _here.TryGetValue(id, out var seen) && Stopwatch.GetElapsedTime(seen) < Lately && IsRunning(id);
 
     private int? PidFileOf(string id)
     {
@@ -372,8 +366,12 @@ internal sealed class ProxmoxBackend : IHypervisorBackend
     private string? Call(string command, string id, params string[] words)
     {
         if (_calls.TryGetValue(id, out var last) && !last.IsCompleted) return "an earlier qm command for it is still running";
-        return Bounded(() => _calls[id] = _programs.RunAsync(_options.Qm, $"{id}.{command}", [command, id, .. words], []));
+        return Bounded(() => _calls[id] = QmAsync(command, id, words));
     }
+
+    /// <summary>The variable tells the hook and the next agent that this call is ours.</summary>
+    private Task<ProgramEnd> QmAsync(string command, string id, params string[] words) =>
+        _programs.RunAsync(_options.Qm, $"{id}.{command}", [command, id, .. words], [$"{ProcessClaimer.VmVariable}={id}"]);
 
     private string? Bounded(Func<Task<ProgramEnd>> call)
     {

@@ -33,6 +33,9 @@ public sealed record ProxmoxOptions
     /// <summary>Where Proxmox keeps a pid file for each QEMU process.</summary>
     internal string RuntimeDirectory { get; init; } = "/run/qemu-server";
 
+    /// <summary>Where Proxmox keeps the logs of its tasks.</summary>
+    internal string TaskLogs { get; init; } = "/var/log/pve/tasks";
+
     /// <summary>Control groups of the VMs, one for each.</summary>
     internal string Scopes { get; init; } = "/sys/fs/cgroup/qemu.slice";
 }

@@ -29,7 +29,7 @@ internal sealed class PveProgram(string folder) : IDisposable
     {
         var path = Programs.OnPath(program) ?? throw new IOException($"{program} is not installed: this is not a Proxmox VE host");
         Directory.CreateDirectory(folder);
-        var log = Path.Combine(folder, call);
+        var log = LogOf(call);
         VmLog.Begin(log);
         var end = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Our own child cannot vanish before we reap it.
@@ -43,6 +43,9 @@ internal sealed class PveProgram(string folder) : IDisposable
         var said = VmLog.LastLines(log);
         return new ProgramEnd(done, done || said.Length > 0 ? said : $"{Path.GetFileName(program)} exited with {how}");
     }
+
+    /// <summary>The file with the output of the latest call of this name.</summary>
+    internal string LogOf(string call) => Path.Combine(folder, call);
 
     /// <summary>Nobody waits any more; the programs go on.</summary>
     public void Dispose()

@@ -34,11 +34,17 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
         foreach (var path in Directory.EnumerateDirectories("/proc"))
         {
             if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid) || !isAsked(path)) continue;
-            if (read($"{path}/cmdline") is not { Length: > 0 } line || !MayBe(line)) continue;
-            found.Add(new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0')));
+            if (Of(pid, read) is { } task) found.Add(task);
         }
         return found;
     }
+
+    /// <summary>One process; null if it is gone, or is neither a task nor <c>qm</c>.</summary>
+    internal static PveTask? Of(int pid) => Of(pid, ProcessTable.ReadFile);
+
+    private static PveTask? Of(int pid, Func<string, byte[]?> read) => read($"/proc/{pid}/cmdline") is { Length: > 0 } line && MayBe(line)
+        ? new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0'))
+        : null;
 
     private static bool MayBe(ReadOnlySpan<byte> line) => line.StartsWith("task UPID:"u8) || line.IndexOf("qm\0"u8) >= 0;
 
@@ -47,7 +53,7 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     /// <param name="held">The lock in the VM's configuration; null where there is none.</param>
     internal bool IsAbout(string id, string? held)
     {
-        if (Task is not var (kind, vm)) return QmCall(id) is [var command, ..] && !Passive.Contains(command);
+        if (Upid is not var (_, kind, vm, _)) return QmCall(id) is [var command, ..] && !Passive.Contains(command);
         if (kind == "vzdump" && vm.Length == 0) return held == "backup" || IsBackingUp(id);
         return vm == id && !Consoles.Contains(kind);
     }
@@ -56,15 +62,15 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     internal bool IsCleanup(string id) => QmCall(id) is ["cleanup", ..];
 
     /// <summary>Whether it migrates this VM, to another node or to another cluster.</summary>
-    internal bool IsMigrationOf(string id) => Task == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
+    internal bool IsMigrationOf(string id) => (Upid?.Type, Upid?.Vm) == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
 
     /// <summary>
     /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.
     /// </summary>
     internal bool? GuestShutDown(string id) => QmCall(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
 
-    private (string Kind, string Vm)? Task =>
-        Words[0].Split(':') is ["task UPID", _, _, _, _, var kind, var vm, ..] ? (kind, vm) : null;
+    /// <summary>The task's id; null for a call of <c>qm</c>.</summary>
+    internal Upid? Upid { get; } = Upid.OfTitle(Words[0]);
 
     /// <summary>
     /// A backup job of several guests names none of them, and may run for hours. It has the log of the current guest open, until after it
@@ -84,7 +90,7 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     }
 
     /// <summary>The arguments of <c>qm COMMAND ID …</c>; null where it is another program, or about another VM.</summary>
-    private string[]? QmCall(string id)
+    internal string[]? QmCall(string id)
     {
         for (var i = 0; i + 2 < Words.Count; i++)
             if (Path.GetFileName(Words[i]) == "qm" && Words[i + 2] == id) return [.. Words.Skip(i + 1)];

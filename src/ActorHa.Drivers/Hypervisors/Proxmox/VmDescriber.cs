@@ -18,6 +18,11 @@ internal sealed class VmDescriber
     private readonly VmConfigRelocator _relocator;
     private readonly OnbootOverride _boots;
     private readonly Func<string, bool> _runsHere;
+    private readonly Func<string, bool> _isRunning;
+    private readonly SavedMemory _memory;
+
+    /// <summary>VMs whose configuration was seen on another node, and that have not run here since.</summary>
+    private readonly HashSet<string> _wereElsewhere = [];
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
 
     internal VmDescriber(
@@ -29,10 +34,12 @@ internal sealed class VmDescriber
         VmStarter starts,
         VmConfigRelocator relocator,
         OnbootOverride boots,
-        Func<string, bool> runsHere)
+        Func<string, bool> runsHere,
+        Func<string, bool> isRunning,
+        SavedMemory memory)
     {
         (_files, _numbers, _self, _starts, _relocator, _boots, _runsHere) = (files, numbers, self, starts, relocator, boots, runsHere);
-        (_hosts, _quorum) = (hosts, quorum);
+        (_hosts, _quorum, _isRunning, _memory) = (hosts, quorum, isRunning, memory);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Look);
     }
 
@@ -64,8 +71,12 @@ internal sealed class VmDescriber
         // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.
         var isWritable = file.Node == _self && file.Lock is null && _files.HasQuorum;
         if (trouble is null && isWritable) trouble = _boots.Take(id, vm, file);
+        if (file.Node == _self && _files.HasQuorum) _memory.Review(id, file, _isRunning(id));
+        if (file.Node != _self) _wereElsewhere.Add(id);
+        else if (_isRunning(id)) _wereElsewhere.Remove(id);
         return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
         {
+            WasDefinedHere = file.Node == _self && _wereElsewhere.Contains(id),
             Disks = ProxmoxDisks.Exclusive(file),
             LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
         };

@@ -48,6 +48,12 @@ internal sealed class VmFile
     /// <summary>A migration is running, or was broken off.</summary>
     internal bool IsMigrating => Lock == "migrate";
 
+    /// <summary>Its next start loads saved memory.</summary>
+    internal bool HasSavedMemory => _now.ContainsKey("vmstate");
+
+    /// <summary>Its memory was saved completely.</summary>
+    internal bool IsHibernated => HasSavedMemory && Lock == "suspended";
+
     /// <summary>The drives that it has now or gets at its next start.</summary>
     internal IEnumerable<Drive> AllDrives =>
         Numbered(_now, false, Drive.Kinds).Concat(Numbered(_next, true, Drive.Kinds)).Select(s => new Drive(s)).DistinctBy(d => d.Identity);
@@ -68,7 +74,7 @@ internal sealed class VmFile
     /// Whether it may be started from another node's directory as it stands there. What a start would write into it first (pending changes,
     /// a saved state, a lock) has to wait until it is ours; a network cable that somebody has pulled would be plugged in.
     /// </summary>
-    internal bool MayStartInPlace => !HasPending && Lock is null && !_now.ContainsKey("vmstate") && !_now.Any(IsPulledCable);
+    internal bool MayStartInPlace => !HasPending && Lock is null && !HasSavedMemory && !_now.Any(IsPulledCable);
 
     /// <summary>
     /// What it takes on a host, MiB, with what its process needs on top: all of its memory, for a balloon gives some back only while it
@@ -82,6 +88,12 @@ internal sealed class VmFile
             return guest + LibvirtDomain.ProcessMb(guest);
         }
     }
+
+    /// <summary>The numbered settings of these kinds that its running process has.</summary>
+    internal IEnumerable<VmSetting> Now(params string[] kinds) => Numbered(_now, false, kinds);
+
+    /// <summary>A setting of its running process; null where there is none.</summary>
+    internal string? Value(string key) => _now.GetValueOrDefault(key);
 
     /// <summary>The numbered settings of these kinds as its next start has them, with the pending changes applied.</summary>
     internal IEnumerable<VmSetting> Next(params string[] kinds) =>

@@ -7,7 +7,11 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="ClearHosts">See <see cref="Ports.StartOrder.ClearHosts"/>.</param>
 /// <param name="Run"><c>qm start ID</c> with these arguments; null, or its error.</param>
 /// <param name="Cancel">Checked before each step.</param>
-internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHosts, Func<string[], string?> Run, CancellationToken Cancel);
+internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHosts, Func<string[], string?> Run, CancellationToken Cancel)
+{
+    /// <summary>See <see cref="Ports.StartOrder.RestoresMemory"/>.</summary>
+    internal bool RestoresMemory { get; init; }
+}
 
 /// <summary>
 /// Starts a VM wherever its configuration stands. From the folder of a node that is proven off it is started at once, as Proxmox's own
@@ -22,6 +26,7 @@ internal sealed class VmStarter(
     VmConfigRelocator relocator,
     PveQuorum quorum,
     Locks locks,
+    SavedMemory memory,
     VmNetwork network,
     Action<string> say)
 {
@@ -105,7 +110,9 @@ internal sealed class VmStarter(
         if (from != self) network.Fetched(id);
         if (files.Find(id) is not { } file || file.Node != self)
             return new StartRefusal($"the configuration of VM {id} has just left {self}") { MayHaveMoved = true };
-        if (file.Lock is { } held && Unlock(start, file, held, from) is { } locked) return locked;
+        // qm start itself removes the lock of a hibernated VM.
+        if (file is { Lock: { } held, IsHibernated: false } && Unlock(start, file, held, from) is { } locked) return locked;
+        if (memory.Prepare(id, file, start.RestoresMemory) is { } outdated) return outdated;
         network.AwaitFirewall(id, file, start.Cancel);
         if (start.Cancel.IsCancellationRequested) return StartRefusal.Cancelled;
         if (start.Run([]) is not { } why) return null;

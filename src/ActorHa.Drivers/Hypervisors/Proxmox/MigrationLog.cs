@@ -1,0 +1,53 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>What <c>qm migrate</c> has printed so far.</summary>
+internal sealed partial class MigrationLog(string text)
+{
+    /// <summary>Whether the target's process was started, and the copy began.</summary>
+    internal bool HasBegunCopy => text.Contains("starting online/live migration", StringComparison.Ordinal);
+
+    /// <summary>How much is copied; null before the first report. Pages that are sent again count again, so it stops at 99.</summary>
+    internal int? Percent
+    {
+        get
+        {
+            if (Transferred().Matches(text) is not [.., var last]) return null;
+            var (sent, total) = (Bytes(last.Groups[1].Value, last.Groups[2].Value), Bytes(last.Groups[3].Value, last.Groups[4].Value));
+            return total > 0 ? (int)Math.Min(99, 100 * sent / total) : null;
+        }
+    }
+
+    /// <summary>The hook's reason, or else the first error: the last lines only say that there were problems. Null if it names none.</summary>
+    internal string? Error => (Refusal().Match(text) is { Success: true } refusal ? refusal : FirstError().Match(text)) is { Success: true } found
+        ? PlainText.Short(found.Groups[1].Value.Trim(), 300)
+        : null;
+
+    /// <summary>Reads it; empty if there is none yet.</summary>
+    internal static MigrationLog Read(string file)
+    {
+        try
+        {
+            return new MigrationLog(File.ReadAllText(file));
+        }
+        catch (IOException)
+        {
+            return new MigrationLog("");
+        }
+    }
+
+    private static double Bytes(string number, string unit) =>
+        double.Parse(number, CultureInfo.InvariantCulture) * Math.Pow(1024, "BKMGT".IndexOf(unit[0]));
+
+    [GeneratedRegex(@"transferred ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) of ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) VM-state")]
+    private static partial Regex Transferred();
+
+    [GeneratedRegex(@"\] (ActorHa .*)")]
+    private static partial Regex Refusal();
+
+    [GeneratedRegex(@"(?:migration status error|ERROR): (.*)")]
+    private static partial Regex FirstError();
+}

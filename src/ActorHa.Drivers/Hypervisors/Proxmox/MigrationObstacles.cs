@@ -1,0 +1,41 @@
+using ActorHa.Configuration.Proxmox;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>What in a VM's configuration rules out a live migration. Proxmox finds the rest by itself, before it copies anything.</summary>
+internal static class MigrationObstacles
+{
+    /// <summary>Storage types whose clients keep their caches coherent, or do not use the host's page cache.</summary>
+    private static readonly string[] Coherent = ["rbd", "cephfs", "glusterfs", "iscsidirect", "zfs"];
+
+    /// <summary>The first obstacle, as a clause; null if there is none.</summary>
+    /// <exception cref="IOException">The cluster's files cannot be read.</exception>
+    internal static string? Of(string id, VmFile file, ClusterFiles files)
+    {
+        if (file.Lock is { } held) return $"Proxmox has locked it ({held})";
+        if (file.Now("hostpci", "usb", "serial", "parallel", "virtiofs").FirstOrDefault(s => IsHostDevice(s, files)) is { } device)
+            return $"it uses a host device ({device.Key})";
+        if (file.Value("ivshmem") is not null) return "it shares memory with its host (ivshmem)";
+        if (ProxmoxDisks.WhyLocal(id, file, files) is { Length: > 0 } local) return local;
+        var storages = files.Storages();
+        return file.Now(Drive.Kinds).Select(s => new Drive(s)).FirstOrDefault(drive => IsCached(drive, storages)) is { } cached
+            ? $"its disk {cached.Label} uses this host's page cache, which the target does not share: set cache=none"
+            : null;
+    }
+
+    /// <summary>Whether the guest sees the host's own processor.</summary>
+    internal static bool UsesHostProcessor(VmFile file) => new ProxmoxValue(file.Value("cpu") ?? "").Main("cputype") is "host" or "max";
+
+    private static bool IsHostDevice(VmSetting setting, ClusterFiles files)
+    {
+        if (setting.Value.Main("host").ToLowerInvariant() is "socket" or "spice") return false;
+        if (!setting.Key.StartsWith("hostpci", StringComparison.Ordinal) || setting.Value["mapping"] is not { } name) return true;
+        return !files.Sections("mapping/pci.cfg").Any(mapping => mapping.Id == name && mapping.Is("live-migration-capable"));
+    }
+
+    private static bool IsCached(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        if (!drive.IsWritable || drive.Value["cache"] is null or "none" or "directsync") return false;
+        return !Coherent.Contains(storages.GetValueOrDefault(drive.Storage ?? "")?.Type);
+    }
+}

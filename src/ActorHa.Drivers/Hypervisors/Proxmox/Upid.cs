@@ -1,0 +1,43 @@
+using System.Globalization;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>Proxmox's id of a task: <c>UPID:NODE:PID:PSTART:TIME:TYPE:VM:USER:</c>.</summary>
+/// <param name="Text">All of it.</param>
+/// <param name="Type">What it does, such as <c>qmstart</c>.</param>
+/// <param name="Vm">The VM's number; empty for a task that has none or several.</param>
+/// <param name="User">Who began it, or the name of an API token.</param>
+internal sealed record Upid(string Text, string Type, string Vm, string User)
+{
+    private const string TitlePrefix = "task ";
+
+    /// <summary>Reads a process title; null if it is not a task's. Perl pads titles with blanks.</summary>
+    internal static Upid? OfTitle(string title) => title.TrimEnd().Split(':') is ["task UPID", _, _, _, _, var type, var vm, var user, ..]
+        ? new Upid(title.TrimEnd()[TitlePrefix.Length..], type, vm, user)
+        : null;
+
+    /// <summary>Its process. Children that it forks have the same title.</summary>
+    internal int Pid => int.TryParse(Text.Split(':')[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var pid) ? pid : 0;
+
+    /// <summary>What it means to the cluster; null for a task that leaves the VM's process alone and is over within moments.</summary>
+    internal OperationKind? Kind => Type switch
+    {
+        "qmstart" => OperationKind.Start,
+        "qmstop" or "qmshutdown" => OperationKind.Stop,
+        "qmreboot" => OperationKind.Reboot,
+        "vzdump" => OperationKind.Backup,
+        "qmsnapshot" or "qmdelsnapshot" => OperationKind.Snapshot,
+        "qmrollback" => OperationKind.Rollback,
+        "qmsuspend" => OperationKind.Hibernate,
+        "qmigrate" => OperationKind.Migration,
+        "qmpause" or "qmresume" or "qmreset" or "qmconfig" => null,
+        _ => OperationKind.Other,
+    };
+
+    /// <summary>Its log, in the directory named by the last digit of its start time.</summary>
+    internal string LogIn(string directory) => Path.Combine(directory, new string([.. Text.Split(':')[4].TakeLast(1)]), Text);
+
+    /// <summary>As the journal records it.</summary>
+    internal HypervisorTask As(OperationKind kind) => new(kind, User, Text);
+}
