@@ -17,6 +17,8 @@ try
         "api" => new Qm(node, new Tasks(node, words[0])).Run(words[1..]),
         // For tests: the guest powers itself off, without a task.
         "power-button" => new Machine(node, words[0]).Ask("system_powerdown") is null ? 1 : 0,
+        // For tests: what a migration leaves on its source if its task is killed after the copy.
+        "send-away" => SendAway(node, words[0]),
         "task" => new Tasks(node).Work(words),
         "pvecm" => Cluster.Pvecm(node, words),
         "ha-manager" => Cluster.HaManager(node, words),
@@ -28,6 +30,12 @@ catch (PveException e)
 {
     await Console.Error.WriteLineAsync(e.Message);
     return e.Code;
+}
+
+static int SendAway(StandInNode node, string id)
+{
+    new Machine(node, id).Save(Path.Combine(node.Store, "sent"));
+    return 0;
 }
 
 // All that runs on a node for as long as it has power: corosync, pmxcfs, qmeventd, sshd; and pve-guests, once at boot.

@@ -41,7 +41,9 @@ public static class Ssh
 
     private static SshAnswer Execute(string[] words)
     {
-        var how = Path.IsPathRooted(words[0]) ? new ProcessStartInfo(words[0], words[1..]) : new(Programs.DotNet, Programs.Own(words[0], words[1..]));
+        var how = Path.IsPathRooted(words[0])
+            ? new ProcessStartInfo(words[0], words[1..])
+            : new ProcessStartInfo(Programs.DotNet, Programs.Own(words[0], words[1..]));
         how.RedirectStandardOutput = how.RedirectStandardError = true;
         using var program = Process.Start(how)!;
         var said = program.StandardError.ReadToEnd() + program.StandardOutput.ReadToEnd();

@@ -69,7 +69,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        foreach (var program in (string[])["qm", "vzdump", "api", "pvecm", "ha-manager", "node"])
+        foreach (var program in (string[])["qm", "vzdump", "api", "pvecm", "ha-manager", "node", "send-away"])
         {
             var script = Path.Combine(folder, program);
             File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");

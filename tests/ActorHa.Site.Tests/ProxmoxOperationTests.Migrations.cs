@@ -43,7 +43,7 @@ public sealed partial class ProxmoxOperationTests
 
     [SiteFact(ProxmoxSite.Programs)]
     [Trait("Length", "Long")]
-    public async Task A_stopped_vm_is_migrated_and_started_there_and_a_paused_one_is_shut_down_for_a_move()
+    public async Task A_stopped_vm_is_migrated_and_started_there_and_a_paused_one_is_moved_offline()
     {
         await DoAsync(A, "qm", "shutdown", Mail);
         await IsStoppedAsync("mail");
@@ -56,7 +56,7 @@ public sealed partial class ProxmoxOperationTests
         await DoAsync(B, "qm", "suspend", Mail);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, A, "test"));
         await RunsAsync("mail", A);
-        await HistoryHasAsync("the guest shut down");
+        await HistoryHasAsync("its guest is paused");
         await FinishAsync();
     }
 

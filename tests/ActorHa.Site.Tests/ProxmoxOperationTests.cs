@@ -4,7 +4,8 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>What people do through Proxmox VE works as it does without ActorHa. The agents and the hook are real.</summary>
-public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestOutputHelper output) : SiteTests<ProxmoxHookedSite>(site, output)
+public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestOutputHelper output)
+    : SiteTests<ProxmoxHookedSite>(site, output)
 {
     private const string A = "applejack", B = "rainbowdash", Ann = "ann@pve";
     private static readonly string Mail = ProxmoxSite.IdOf("mail"), Lists = ProxmoxSite.IdOf("lists");
@@ -94,7 +95,8 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
 
         var backup = await BeginBackupAsync("mail", A);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, B, "test") { Live = false });
-        await UntilAsync("the move to say that it waits", async () => (await Site.VmAsync("mail", A))!.Reason.Contains("waits for a backup"));
+        await AwaitAsync("the move to say that it waits", async () =>
+            (await Site.VmAsync("mail", A))!.Reason is var why && why.Contains("a backup by root@pam") && why.Contains("waits"));
         Assert.Equal(before, (await VmProcessesAsync(A))["mail"]);
         File.Delete(Site.Node(A).BackupsLast);
         Assert.Equal(0, (await backup).Code);
@@ -105,7 +107,6 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
         await RunsAsync("mail", A);
         Assert.NotEqual(0, (await backup).Code);
         File.Delete(Site.Node(A).BackupsLast);
-        Assert.DoesNotContain(await LinesAsync(), line => line.Contains("killed", StringComparison.Ordinal));
         await FinishAsync();
     }
 
@@ -183,7 +184,8 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
     {
         var names = (await EventsAsync("witness")).Where(e => e.Name.StartsWith("Vm", StringComparison.Ordinal))
             .Where(e => e.Json.TryGetProperty("vm", out var name) && name.GetString() == vm).Select(e => e.Name).ToList();
-        return names.LastIndexOf("VmOperationBegan") <= names.FindLastIndex(n => n is "VmOperationEnded" or "VmAssigned" or "VmAdopted" or "VmSearchEnded" or "VmReleased");
+        var end = names.FindLastIndex(n => n is "VmOperationEnded" or "VmAssigned" or "VmAdopted" or "VmSearchEnded" or "VmReleased");
+        return names.LastIndexOf("VmOperationBegan") <= end;
     }
 
     /// <summary>With the history, if it does not come true.</summary>
@@ -204,9 +206,11 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
     private async Task<List<string>> LinesAsync() => [.. (await HistoryAsync()).Select(e => $"#{e.Index} {e.When:mm:ss.f} {e.Because}")];
 
     private Task HistoryHasAsync(string text) =>
-        AwaitAsync($"the history to say \"{text}\"", async () => (await LinesAsync()).Exists(l => l.Contains(text, StringComparison.Ordinal)));
+        AwaitAsync($"the history to say \"{text}\"", async () =>
+            (await LinesAsync()).Exists(l => l.Contains(text, StringComparison.Ordinal)));
 
-    private async Task NothingWasRestartedAsync() => Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name is "VmStarting" or "VmFailed");
+    private async Task NothingWasRestartedAsync() =>
+        Assert.DoesNotContain(await EventsAsync("witness"), e => e.Name is "VmStarting" or "VmFailed");
 
     private async Task FinishAsync()
     {

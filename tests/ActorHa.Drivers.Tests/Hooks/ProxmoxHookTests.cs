@@ -1,8 +1,7 @@
 using ActorHa.Core;
 using ActorHa.Drivers.Tests.Proxmox;
-using ActorHa.Ports;
 using ActorHa.Testing;
-using static System.Threading.CancellationToken;
+using static ActorHa.Drivers.Tests.Proxmox.ProxmoxCalls;
 
 namespace ActorHa.Drivers.Tests.Hooks;
 
@@ -11,23 +10,53 @@ namespace ActorHa.Drivers.Tests.Hooks;
 [Trait("Needs", "root")]
 public sealed class ProxmoxHookTests
 {
+    private const string Named = "hookscript: local:snippets/actorha-hook";
+
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task It_starts_by_the_clusters_order_alone()
+    public async Task It_starts_by_the_clusters_order_or_with_the_agents_consent()
+    {
+        await using var cluster = new StandInCluster(true, "hosta");
+        var (vm, other) = (cluster.Add("hosta", Named), cluster.Add("hosta", Named));
+        var agent = cluster.Agent("hosta", [vm, other]);
+        (string, string)[] refusals = [("echo refused: it is on hostb; exit 1", "it is on hostb"), ("exit 2", "does not answer")];
+        foreach (var (answer, reason) in refusals)
+        {
+            cluster.OwnHook("hosta", vm, answer);
+            var (code, said) = cluster.Call("hosta", "qm", "start", vm.Id);
+            Assert.Equal(255, code);
+            Assert.Contains(reason, said, StringComparison.Ordinal);
+            Assert.Equal("status: stopped", cluster.Call("hosta", "qm", "status", vm.Id).Said);
+        }
+
+        await StartAsync(agent, vm, 7);
+        cluster.Do("hosta", "qm", "start", other.Id);
+        Assert.True((await KillAsync(agent, vm.Vm)).Drained);
+        cluster.OwnHook("hosta", vm, "exit 0");
+        cluster.Do("hosta", "qm", "start", vm.Id);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_start_of_ours_without_its_permit_is_refused_whatever_the_agent_would_say()
+    {
+        await using var cluster = new StandInCluster(true, "hosta");
+        var vm = cluster.Add("hosta", Named);
+        cluster.Agent("hosta", [vm]);
+        cluster.OwnHook("hosta", vm, "exit 0");
+        Assert.Equal(255, cluster.Call("hosta", "/usr/bin/env", "ACTORHA_EPOCH=7", cluster.OptionsOf("hosta").Qm, "start", vm.Id).Code);
+    }
+
+    [NeedsTheory(StandInCluster.Programs, root: true)]
+    [InlineData(OperationKind.Start, "ann@pve", "hosta", "api ann@pve start ID")]
+    [InlineData(OperationKind.Backup, "root@pam", "hosta", "vzdump ID")]
+    [InlineData(OperationKind.Migration, "root@pam", "hostb", "qm start ID --migratedfrom hosta --stateuri unix")]
+    [InlineData(OperationKind.Start, "root@pam", "hostb", "qm start ID --migratedfrom hosta")]
+    public async Task The_tasks_above_the_hook_say_who_wants_a_start_and_what_for(OperationKind kind, string user, string node, string call)
     {
         await using var cluster = new StandInCluster();
-        const string named = "hookscript: local:snippets/actorha-hook";
-        var (vm, other) = (cluster.Add("hosta", named), cluster.Add("hosta", named));
-        var hook = new OwnHook("proxmox", cluster.Dir, Path.Combine(cluster.Dir, "hosta", "vms"));
-        await hook.SetAsync(Path.Combine(cluster.Dir, "actorha-hook"), vm.Vm, vm.Id);
-        var agent = cluster.Agent("hosta", [vm, other]);
-
-        var (code, said) = cluster.Call("hosta", "qm", "start", vm.Id);
-        Assert.Equal(255, code);
-        await hook.RefusedAsync(said, vm.Vm);
-        Assert.Equal("status: stopped", cluster.Call("hosta", "qm", "status", vm.Id).Said);
-
-        var started = await agent.StartAsync(new StartOrder(vm.Vm, new Epoch(7), vm.Id) { Driver = "proxmox" }, None);
-        Assert.True(started.Started, started.Detail);
-        Assert.Equal(0, cluster.Call("hosta", "qm", "start", other.Id).Code);
+        var vm = cluster.Add("hosta", Named);
+        var agent = cluster.Agent(node, [vm]);
+        var request = await cluster.IdentifyAsync(agent, node, vm, call.Replace("ID", vm.Id, StringComparison.Ordinal).Split(' '));
+        Assert.Equal((kind, user, false), (request.Task.Kind, request.Task.User, request.RestoresMemory));
+        Assert.StartsWith($"UPID:{node}:", request.Task.Id, StringComparison.Ordinal);
     }
 }

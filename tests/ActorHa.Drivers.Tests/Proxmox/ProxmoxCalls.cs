@@ -27,6 +27,30 @@ internal static class ProxmoxCalls
 
     public static Task<StopAnswer> KillAsync(HostHypervisor agent, VmName vm) => agent.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
 
+    public static async Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm)
+    {
+        var search = await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None);
+        return search.Activities.GetValueOrDefault(vm, VmActivity.None);
+    }
+
+    /// <summary>Waits until the VM's activity is the expected one. On a busy machine a search may report no more than "busy".</summary>
+    public static async Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm, Func<VmActivity, bool> isExpected)
+    {
+        var seen = VmActivity.None;
+        await UntilAsync(async () => isExpected(seen = await ActivityAsync(agent, vm)));
+        return seen;
+    }
+
+    /// <summary>The next notice of a process's end.</summary>
+    public static async Task<VmNotice> EndAsync(HostHypervisor agent)
+    {
+        while (true)
+        {
+            var notice = await agent.Notices.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60));
+            if (notice.Kind is VmNoticeKind.Exited or VmNoticeKind.GuestShutdown) return notice;
+        }
+    }
+
     public static string SurroundingsOf(int pid) => File.ReadAllText($"/proc/{pid}/environ");
 
     /// <summary>Asks until the answer is the expected one.</summary>

@@ -5,6 +5,7 @@ using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Tests.Qemu;
+using ActorHa.Hooks;
 using ActorHa.Ports;
 using ActorHa.ProxmoxStandIn;
 
@@ -94,6 +95,7 @@ internal sealed class StandInCluster : IAsyncDisposable
         Qm = Path.Combine(BinOf(name), "qm"),
         Pvecm = Path.Combine(BinOf(name), "pvecm"),
         RuntimeDirectory = NodeOf(name).Run,
+        TaskLogs = NodeOf(name).TaskLogs,
         HostRoot = Path.Combine(Dir, name),
         FirewallCycle = TimeSpan.FromSeconds(2),
     };
@@ -123,6 +125,47 @@ internal sealed class StandInCluster : IAsyncDisposable
         var file = Path.Combine(Dir, name);
         File.WriteAllText(file, $"#!/bin/sh\n{text}\n");
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
+
+    /// <summary>Installs ActorHa's hook as <c>local:snippets/actorha-hook</c>, for one VM of a node.</summary>
+    /// <param name="node">Whose permits it reads.</param>
+    /// <param name="vm">The managed VM.</param>
+    /// <param name="actorha">A shell script in the place of the command that asks the agent.</param>
+    public void OwnHook(string node, (VmName Vm, string Id) vm, string actorha = "exit 0")
+    {
+        var list = Path.Combine(Dir, "list");
+        new ManagedList(list).Write([new ManagedVm("proxmox", vm.Id, vm.Vm.Value, "", node)], _ => true);
+        var permits = Path.Combine(Dir, node, "vms", StartPermits.Folder);
+        Hook("actorha-hook", HookScript.Text(new HookSettings("proxmox", list, permits, "/nowhere", ["sh", "-c", actorha, "actorha"])));
+    }
+
+    /// <summary>What the driver makes of the start that this call asks ActorHa's hook about. The start is then refused.</summary>
+    public async Task<RequestStart> IdentifyAsync(HostHypervisor agent, string node, (VmName Vm, string Id) vm, params string[] call)
+    {
+        var asked = Path.Combine(Dir, "asked");
+        OwnHook(node, vm, $"echo $7 $8 > {asked}.new; mv {asked}.new {asked}; while [ -e {asked} ]; do sleep 0.05; done; exit 1");
+        var start = Task.Run(() => Call(node, call[0], call[1..]));
+        try
+        {
+            await Bench.UntilAsync(() => File.Exists(asked));
+            var words = File.ReadAllText(asked).Split(' ');
+            return agent.Identify(vm.Vm, new HookCall("proxmox", words[0], int.Parse(words[1], CultureInfo.InvariantCulture), ""));
+        }
+        finally
+        {
+            File.Delete(asked);
+            await start;
+        }
+    }
+
+    /// <summary>A VM's configuration.</summary>
+    public string ConfigurationOf(string node, string id) => File.ReadAllText(NodeOf(node).ConfigurationOf(id, node));
+
+    /// <summary>Calls a program that must succeed.</summary>
+    public void Do(string node, string program, params string[] words)
+    {
+        var (code, said) = Call(node, program, words);
+        Assert.True(code == 0, said);
     }
 
     /// <summary>Writes one of the cluster's files, such as <c>storage.cfg</c>.</summary>

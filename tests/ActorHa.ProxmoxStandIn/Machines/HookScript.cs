@@ -5,7 +5,7 @@ namespace ActorHa.ProxmoxStandIn.Machines;
 /// <summary><c>hookscript: STORAGE:snippets/FILE</c> (pve-guest-common, <c>exec_hookscript</c>).</summary>
 internal static class HookScript
 {
-    /// <summary>Calls it with <c>ID PHASE</c> and the caller's environment. Only in <c>pre-start</c> does its failure end the task.</summary>
+    /// <summary>Calls it with <c>ID PHASE</c> and the caller's environment. Only <c>pre-start</c> can fail the task.</summary>
     internal static void Call(StandInNode node, Configuration configuration, string id, string phase)
     {
         if (configuration["hookscript"]?.Split("snippets/") is not [_, var file]) return;

@@ -40,7 +40,7 @@ internal sealed class Migrating(StandInNode node, string id, string target)
         Log("migration finished successfully");
     }
 
-    /// <summary><c>phase2</c> and <c>phase2_cleanup</c>: after a failure the guest continues here, and the target's process is stopped.</summary>
+    /// <summary><c>phase2_cleanup</c>: after a failure the guest continues here, and the target's process is stopped.</summary>
     private void CopyOrUndo(Configuration configuration, bool wasPaused)
     {
         try
@@ -79,7 +79,8 @@ internal sealed class Migrating(StandInNode node, string id, string target)
                 throw new PveException("aborting");
             }
             if (polls % 10 != 1 || !state.TryGetProperty("ram", out var ram)) continue;
-            string Size(string key) => string.Create(CultureInfo.InvariantCulture, $"{ram.GetProperty(key).GetInt64() / 1048576.0:0.0} MiB");
+            string Size(string key) =>
+                string.Create(CultureInfo.InvariantCulture, $"{ram.GetProperty(key).GetInt64() / 1048576.0:0.0} MiB");
             Log($"migration active, transferred {Size("transferred")} of {Size("total")} VM-state");
         }
     }
@@ -114,5 +115,6 @@ internal sealed class Migrating(StandInNode node, string id, string target)
         return new PveException("migration problems");
     }
 
-    private static void Log(string line) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyy-MM-dd HH:mm:ss} {line}"));
+    private static void Log(string line) =>
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyy-MM-dd HH:mm:ss} {line}"));
 }

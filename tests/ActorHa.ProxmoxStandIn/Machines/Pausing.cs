@@ -1,6 +1,6 @@
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary>Pauses a guest and lets it continue (qemu-server, <c>vm_suspend</c> and <c>vm_resume</c>). A backup's lock allows both.</summary>
+/// <summary>Pauses and resumes a guest (qemu-server, <c>vm_suspend</c> and <c>vm_resume</c>). A backup's lock allows both.</summary>
 internal sealed class Pausing(StandInNode node, string id)
 {
     private readonly Machine _vm = new(node, id);

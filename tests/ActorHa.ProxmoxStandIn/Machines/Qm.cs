@@ -1,6 +1,8 @@
 namespace ActorHa.ProxmoxStandIn.Machines;
 
-/// <summary><c>qm</c>: the commands, options, texts and exit codes that are known of the real one (qemu-server 8.4 and 9.2), and no others.</summary>
+/// <summary>
+/// <c>qm</c>: the commands, options, texts and exit codes that are known of the real one (qemu-server 8.4 and 9.2), and no others.
+/// </summary>
 /// <param name="node">Where.</param>
 /// <param name="tasks">Runs its tasks, for the user who has asked.</param>
 internal sealed class Qm(StandInNode node, Tasks tasks)
@@ -26,7 +28,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 Configuration.Read(node, id, options["--migratedfrom"]);
                 return tasks.Run("qmstop", id, rest);
             case "shutdown" or "reboot":
-                options.MustBe(node, command, command == "reboot" ? ["--timeout"] : ["--timeout", "--forceStop", "--skiplock", "--keepActive"]);
+                string[] more = command == "reboot" ? [] : ["--forceStop", "--skiplock", "--keepActive"];
+                options.MustBe(node, command, ["--timeout", .. more]);
                 Configuration.Read(node, id);
                 if (vm.State is "paused" or "prelaunch") throw new PveException("VM is paused - cannot shutdown");
                 if (command == "reboot" && vm.Pid is null) throw new PveException($"VM {id} not running");
@@ -105,7 +108,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
             if (vm.Pid is not null && isClean && configuration["lock"] == "backup")
                 throw new PveException("skipping cleanup - 'backup' lock is present and vm is running again");
             // It cannot tell a new process from the one that is just ending.
-            if (!vm.HasEndedWithin(TimeSpan.FromSeconds(30))) throw new PveException("aborting cleanup, VM is still running after 30 seconds");
+            if (!vm.HasEndedWithin(TimeSpan.FromSeconds(30)))
+                throw new PveException("aborting cleanup, VM is still running after 30 seconds");
             if (configuration["lock"] == "rollback") throw new PveException("skipping cleanup - 'rollback' lock is present");
             new Stopping(node, id).CleanUp(configuration);
             if (!File.Exists(vm.RebootRequest)) return 0;

@@ -42,6 +42,8 @@ internal sealed class Snapshots(StandInNode node, string id)
             new Stopping(node, id).Stop(new Options(["--timeout", "5"]));
             c.Set("lock", "rollback");
         });
+        // The disks' rollback, during which qm cleanup comes and finds the lock. Otherwise it would hold the VM's lock for 30 s.
+        Thread.Sleep(1000 + node.LoadMs);
         using (_tasks.Lock(id))
         {
             var configuration = Configuration.Read(node, id);

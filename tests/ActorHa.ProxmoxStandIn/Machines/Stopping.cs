@@ -31,7 +31,7 @@ internal sealed class Stopping(StandInNode node, string id)
         }
     }
 
-    /// <summary><c>qm stop --migratedfrom</c>, after a migration has failed: SIGTERM, without the lock and without <c>pre-stop</c>.</summary>
+    /// <summary><c>qm stop --migratedfrom</c>, after a failed migration: SIGTERM, without the lock or <c>pre-stop</c>.</summary>
     internal void StopIncoming(string from)
     {
         if (_vm.Pid is { } pid) _ = Tasks.Signal(pid, Terminate);

@@ -16,14 +16,15 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
 
     private const int Kill = 9;
 
-    /// <summary>Runs one in a session of its own and waits for it; its output is ours. Whatever is left of its process group is killed.</summary>
+    /// <summary>Runs one in a session of its own, waits for it, and kills what is left of its process group.</summary>
     internal int Run(string kind, string id, params string[] words)
     {
         // The shell gives a program another name than its own; the number of the process is its own, too.
         const string Rename = "exec -a \"$(printf \"$0\" $$)\" \"$@\"";
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         var title = $"task UPID:{node.Name}:%08X:{Environment.TickCount64 / 10:X8}:{now:X8}:{kind}:{id}:{user}:";
-        var start = new ProcessStartInfo("setsid", ["bash", "-c", Rename, title, Programs.DotNet, .. Programs.Own("task", [kind, id, .. words])]);
+        string[] program = [Programs.DotNet, .. Programs.Own("task", [kind, id, .. words])];
+        var start = new ProcessStartInfo("setsid", ["bash", "-c", Rename, title, .. program]);
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("ACTORHA_", StringComparison.Ordinal)).ToList())
         {
             start.Environment[Hidden + name] = start.Environment[name];
@@ -38,7 +39,8 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
     /// <summary>The task's own process. Its log ends with <c>TASK OK</c> or <c>TASK ERROR: …</c>.</summary>
     internal int Work(string[] words)
     {
-        foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(n => n.StartsWith(Hidden, StringComparison.Ordinal)))
+        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        foreach (var name in names.Where(n => n.StartsWith(Hidden, StringComparison.Ordinal)))
         {
             Environment.SetEnvironmentVariable(name[Hidden.Length..], Environment.GetEnvironmentVariable(name));
             Environment.SetEnvironmentVariable(name, null);

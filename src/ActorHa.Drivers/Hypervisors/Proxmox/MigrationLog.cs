@@ -21,10 +21,8 @@ internal sealed partial class MigrationLog(string text)
         }
     }
 
-    /// <summary>The hook's reason, or else the first error: the last lines only say that there were problems. Null if it names none.</summary>
-    internal string? Error => (Refusal().Match(text) is { Success: true } refusal ? refusal : FirstError().Match(text)) is { Success: true } found
-        ? PlainText.Short(found.Groups[1].Value.Trim(), 300)
-        : null;
+    /// <summary>The hook's reason, or else the first error; null without one. The last lines only say that there were problems.</summary>
+    internal string? Error => Find(Refusal()) ?? Find(FirstError());
 
     /// <summary>Reads it; empty if there is none yet.</summary>
     internal static MigrationLog Read(string file)
@@ -38,6 +36,8 @@ internal sealed partial class MigrationLog(string text)
             return new MigrationLog("");
         }
     }
+
+    private string? Find(Regex line) => line.Match(text) is { Success: true } found ? PlainText.Short(found.Groups[1].Value, 300) : null;
 
     private static double Bytes(string number, string unit) =>
         double.Parse(number, CultureInfo.InvariantCulture) * Math.Pow(1024, "BKMGT".IndexOf(unit[0]));

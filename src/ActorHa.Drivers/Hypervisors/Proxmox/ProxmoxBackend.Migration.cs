@@ -33,8 +33,12 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
     {
         var id = IdOf(vm);
         // A task that has just begun is recorded with the next search, and the move then waits for it. Its lock is no reason to go offline.
-        for (var began = Stopwatch.GetTimestamp(); await WorkerAsync(id, await ReadAsync(id), default) is { } work; await Task.Delay(ProgressEvery))
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(ProgressEvery))
+        {
+            if (await WorkerAsync(id, await ReadAsync(id), default) is not { } work) break;
             if (Stopwatch.GetElapsedTime(began) > _options.Patience) throw new IOException($"Proxmox is busy with it: {work}");
+        }
+
         var file = await ReadAsync(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         if (file.Node != _self) return new($"Proxmox still has its configuration on {file.Node}");
         if (MigrationObstacles.Of(id, file, _files) is { } obstacle) return new(obstacle);

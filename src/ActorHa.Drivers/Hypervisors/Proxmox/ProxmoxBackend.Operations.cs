@@ -107,15 +107,21 @@ internal sealed partial class ProxmoxBackend
     {
         // The note is written under the VM's lock, so it names the right one of several tasks.
         if (_stops.Read(id, work, () => IsRunning(id)) is { } noted) return noted;
-        var stopping = work.FindAll(w => w.Upid is { Kind: OperationKind.Stop or OperationKind.Reboot or OperationKind.Rollback } u && u.Vm == id);
-        // A migration that has failed stops its process on the target with qm stop.
-        bool IsAfterMigration(PveTask task) => TaskChain.Of(task.Pid)?.Links.Any(l => l.QmCall(id)?.Contains("--migratedfrom") == true) != false;
-        return OperationsOf(id, stopping.FindAll(task => !IsAfterMigration(task))).FirstOrDefault();
+        return OperationsOf(id, work.FindAll(task => IsStopping(id, task))).FirstOrDefault();
+    }
+
+    private static bool IsStopping(string id, PveTask task)
+    {
+        if (task.Upid is not { Kind: OperationKind.Stop or OperationKind.Reboot or OperationKind.Rollback } upid) return false;
+        if (upid.Vm != id || TaskChain.Of(task.Pid) is not { } chain) return false;
+        // A migration that has failed ends its process on the target with qm stop.
+        return !chain.Links.Any(link => link.QmCall(id)?.Contains("--migratedfrom") == true);
     }
 
     private async Task<HypervisorTask?> HibernatedByAsync(string id, List<PveTask> work)
     {
-        if (await TryReadAsync(id, ConfigTimeout, CancellationToken.None) is not { HasSavedMemory: true } file || file.Node != _self) return null;
+        var file = await TryReadAsync(id, ConfigTimeout, CancellationToken.None);
+        if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
         var hasQuit = file.Lock == "suspending" && work.Exists(w => w.QmCall(id) is ["cleanup", _, "1", "0"]);
         // Memory that a start has touched says nothing about the end of the process that this start created.
         if (!hasQuit && !(file.IsHibernated && (_hibernations.ContainsKey(id) || _memory.IsUntouched(id, file)))) return null;

@@ -174,7 +174,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         return true;
     }
 
-    /// <summary>It waits for the guest, and longer than any grace. The cluster has waited for the holder of a lock, or was told not to.</summary>
+    /// <summary>It waits longer than any grace period. The cluster has waited for the holder of a lock, or was told not to.</summary>
     private Task<ProgramEnd> ShutDownAsync(string id) => QmAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <inheritdoc/>

@@ -62,7 +62,8 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     internal bool IsCleanup(string id) => QmCall(id) is ["cleanup", ..];
 
     /// <summary>Whether it migrates this VM, to another node or to another cluster.</summary>
-    internal bool IsMigrationOf(string id) => (Upid?.Type, Upid?.Vm) == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
+    internal bool IsMigrationOf(string id) =>
+        (Upid?.Type, Upid?.Vm) == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
 
     /// <summary>
     /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.

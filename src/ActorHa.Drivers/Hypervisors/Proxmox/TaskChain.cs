@@ -27,18 +27,14 @@ internal sealed record TaskChain(IReadOnlyList<PveTask> Links)
     private static int ParentOf(int pid) =>
         ProcessClaimer.Stat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : 0;
 
-    /// <summary>Whether ActorHa has called <c>qm</c> for this VM. A task's title overwrites its environment, so its parent is asked.</summary>
-    internal bool IsOurs(string id)
-    {
-        var mark = Encoding.UTF8.GetBytes($"\0{ProcessClaimer.VmVariable}=");
-        bool IsMarked(int pid) => ProcessTable.ReadFile($"/proc/{pid}/environ") is { } all && all.Prepend((byte)0).ToArray().AsSpan().IndexOf(mark) >= 0;
-        var isOurs = Links.Any(link => link.QmCall(id) is not null && IsMarked(link.Pid));
-        // A call that has ended since shows no environment any more. It outlives its task, so nothing is left to report.
-        return isOurs || Links.Any(link => link.QmCall(id) is not null && !IsAlive(link.Pid));
-    }
+    /// <summary>
+    /// Whether ActorHa has called <c>qm</c> for this VM. A task's title overwrites its environment, so its parent is asked. A call that has
+    /// ended meanwhile counts too: it outlives its task, so nothing is left to report.
+    /// </summary>
+    internal bool IsOurs(string id) => Links.Any(link => link.QmCall(id) is not null && (IsMarked(link.Pid) || !IsAlive(link.Pid)));
 
-    /// <summary>Whether it starts a process that waits for a migrating guest. With <c>--migratedfrom</c> alone, the guest would boot.</summary>
-    internal bool ReceivesMigration(string id) =>
+    /// <summary>Whether its new process waits for a migrating guest. With <c>--migratedfrom</c> alone, the guest would boot.</summary>
+    private bool ReceivesMigration(string id) =>
         Links.Any(link => link.QmCall(id) is ["start", ..] call && call.Contains("--migratedfrom") && call.Contains("--stateuri"));
 
     /// <summary>The operation that it is part of; null if it is none.</summary>
@@ -52,6 +48,9 @@ internal sealed record TaskChain(IReadOnlyList<PveTask> Links)
         if (Links.Any(link => link.IsCleanup(id))) return task.As(OperationKind.Reboot);
         return task.As(ReceivesMigration(id) ? OperationKind.Migration : OperationKind.Start);
     }
+
+    private static bool IsMarked(int pid) => Encoding.UTF8.GetString(ProcessTable.ReadFile($"/proc/{pid}/environ") ?? []).Split('\0')
+        .Any(variable => variable.StartsWith($"{ProcessClaimer.VmVariable}=", StringComparison.Ordinal));
 
     private static bool IsAlive(int pid) => ProcessTable.ReadFile($"/proc/{pid}/cmdline") is { Length: > 0 };
 }

@@ -18,7 +18,8 @@ internal sealed record Upid(string Text, string Type, string Vm, string User)
         : null;
 
     /// <summary>Its process. Children that it forks have the same title.</summary>
-    internal int Pid => int.TryParse(Text.Split(':')[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var pid) ? pid : 0;
+    internal int Pid =>
+        int.TryParse(Text.Split(':')[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
     /// <summary>What it means to the cluster; null for a task that leaves the VM's process alone and is over within moments.</summary>
     internal OperationKind? Kind => Type switch
