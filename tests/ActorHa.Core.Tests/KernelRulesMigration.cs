@@ -89,6 +89,11 @@ public sealed partial class KernelRules
         Copying(A).Sees(B, Verdict.Silent).Decides().ThenRecords<FenceRequested>(r => r.Host == B);
 
     [Fact]
+    public void Rule_22_a_silent_host_is_fenced_if_a_migration_cannot_end_without_its_search() => Copying(A)
+        .And(Joins(B, 2), Admits(B, 2), new VmMigrationEnded(Mail), SearchForMail, Finds(A)).Later(600).As(A).Sees(B, Verdict.Silent)
+        .Decides().ThenRecords<FenceRequested>(r => r.Host == B);
+
+    [Fact]
     public void Rule_22_a_copy_completes_only_while_both_hosts_have_quorum()
     {
         var order = new MigrationOrder(1, MigrationStep.Send, B) { FinishBy = At(10) };

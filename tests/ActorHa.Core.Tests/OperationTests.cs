@@ -81,6 +81,18 @@ public sealed class OperationTests
         Moved(force: true).Decides().ThenRecords<VmStopping>();
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1L)]
+    public void What_a_rollback_starts_keeps_running_whichever_epoch_it_has(long? epoch)
+    {
+        var rollback = new HypervisorTask(OperationKind.Rollback, "ann", "task4");
+        var c = EndedBy(SiteOf("libvirt"), rollback).Sees(Mail, seen => seen with { Activity = new() { IsBusy = true } });
+        c.Settle();
+        c.After(new RequestStart(Mail, rollback)).Sees(Mail, VmCondition.Running, epoch).Settle();
+        Assert.True(c.State.Vm(Mail) is { Active: true, Wanted: true, Stop: null, Operation: null });
+    }
+
     [Fact]
     public void The_loss_of_its_host_ends_an_operation() =>
         InBackup().And(Asks(A, B), Fenced(A)).As(B).Decides().ThenRecords<VmAssigned>(a => a.Vm == Mail);

@@ -25,7 +25,7 @@ public static class DirectedOperations
         {
             w["witness"].Command(new WantVm(Vm, false, "operator"));
             In(w, 4, () => Task(w, TaskScript.Backup));
-        }),
+        }) with { Length = 30 },
     ];
 
     /// <summary>These, and stories that lead to where one rule holds.</summary>

@@ -89,7 +89,7 @@ public sealed class HypervisorTasks
                 End(process, _takes, CleanUpAndStart);
                 break;
             case (TaskScript.StopBackup or TaskScript.Rollback, not null):
-                End(process, Moment, () => Hypervisor.Later(Moment, () => Start(_ => Finish(_takes))));
+                End(process, Moment, () => Hypervisor.Later(Moment, () => Start(_ => Finish(_takes), epoch: RestoredEpoch(process))));
                 break;
             case (TaskScript.Hibernate, not null):
                 Hypervisor.Step("save", _takes, () => Hibernate(process));
@@ -103,14 +103,17 @@ public sealed class HypervisorTasks
         }
     }
 
-    private void Start(Action<SimProcess?> then, bool isPaused = false)
+    /// <summary>libvirt restores a snapshot with the epoch that its domain had.</summary>
+    private Epoch? RestoredEpoch(SimProcess process) => _world.DriverOf(_vm) == "libvirt" ? process.Epoch : null;
+
+    private void Start(Action<SimProcess?> then, bool isPaused = false, Epoch? epoch = null)
     {
         long? saved = _task.Kind == OperationKind.Start && Hypervisor.Saved.TryGetValue(_vm, out var run) ? run : null;
         SimProcess Create(bool isGranted)
         {
             if (!isPaused) Hypervisor.Saved.Remove(_vm);
             var guest = new SimGuest { State = isPaused ? GuestState.Paused : GuestState.Executing, Run = saved, IsLeftToPeople = true };
-            return _host.Machine.SpawnByHypervisor(_vm, isGranted, guest);
+            return _host.Machine.SpawnByHypervisor(_vm, isGranted, guest, epoch);
         }
 
         var request = new RequestStart(_vm, _task) { RestoresMemory = saved is not null, Disks = _world.Storage.Configured(_vm) };

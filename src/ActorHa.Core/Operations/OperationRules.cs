@@ -59,7 +59,9 @@ internal static class OperationRules
     public static bool IsToAdopt(ClusterState s, in SeenVm found)
     {
         var (vm, state, seen, owned) = found;
-        if (!owned || seen.Condition != VmCondition.Running || seen.Epoch == state.Epoch) return false;
+        if (!owned || seen.Condition != VmCondition.Running) return false;
+        // libvirt restores a snapshot or saved memory with the epoch that it had then, which may be the current one.
+        if (seen.Epoch == state.Epoch && (state.Active || state.Start is not null)) return false;
         return s.OperationOf(vm) is { IsMigration: false } && state.Search is null && !s.HasStray(vm);
     }
 

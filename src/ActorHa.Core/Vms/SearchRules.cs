@@ -114,7 +114,8 @@ internal static class SearchRules
         if (s.Vm(vm) is not { Search: { } search, Wanted: true } state) return false;
         var copies = Copies(s, vm).ToList();
         if (s.Owns(host, vm)) return copies.Exists(other => other != host);
-        if (s.PhaseOf(vm) == VmPhase.Active) return false;
+        // A migration that cannot end would keep every other operation from the VM.
+        if (s.PhaseOf(vm) == VmPhase.Active && state.Operation is not { IsEnding: true }) return false;
         if (search.Results.ContainsKey(host) && !copies.Contains(host)) return false;
         return Placer.Allowed(s, s.Config.Vms[vm], state).Any(other => other != host);
     }

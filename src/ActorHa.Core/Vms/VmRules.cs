@@ -59,6 +59,7 @@ internal static class VmRules
             var (vm, state, seen, _) = own;
             if (seen.Condition == VmCondition.Running && seen.Epoch == state.Epoch)
             {
+                if (state.Stop is null && s.Maintenance is null && OperationRules.IsToAdopt(s, own)) continue;
                 // A stop that this process did not permit is carried out by nobody; without a reason to leave it runs on.
                 var goesOn = state.Phase != VmPhase.Stopping || (!Permitted(v, state.Stop) && WhyLeave(s, v, own) is null);
                 if (state.Phase != VmPhase.Active && goesOn && state.Operation is not { IsMigration: true })

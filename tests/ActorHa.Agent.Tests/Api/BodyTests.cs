@@ -80,8 +80,8 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData(ApiContract.Power, "action", "7", "PowerAction: found a number, expected off or on")]
-    [InlineData(ApiContract.Vm, "action", "99", "VmAction: found a number, expected start or stop or move")]
-    [InlineData(ApiContract.Vm, "action", "\"halt\"", "VmAction: found another word, expected start or stop or move")]
+    [InlineData(ApiContract.Vm, "action", "99", "VmAction: found a number, expected start or stop or move or cancel-move")]
+    [InlineData(ApiContract.Vm, "action", "\"halt\"", "VmAction: found another word, expected start or stop or move or cancel-move")]
     [InlineData(ApiContract.Maintenance, "forSeconds", "900000000000", "forSeconds: found 900000000000, expected 1 to 3155760000")]
     [InlineData(
         ApiContract.Maintenance,

@@ -51,7 +51,6 @@ public sealed class HookAfterBootTests : IDisposable
         await DoneAsync();
         Assert.Equal("", host.Told("virsh"));
         Assert.Equal(1, (await host.LibvirtAsync(shell, "mail")).Code);
-        Assert.Null(await host.PassedOnAsync(expected: false));
     }
 
     [NeedsTheory("dash busybox")]

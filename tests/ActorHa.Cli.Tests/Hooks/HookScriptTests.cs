@@ -6,8 +6,7 @@ namespace ActorHa.Cli.Tests.Hooks;
 /// <summary>The hook itself, asked by shells that hosts have.</summary>
 public sealed class HookScriptTests : IDisposable
 {
-    private const string PassedOn =
-        "ActorHa runs mail: this start was passed on as 'actorha vm start mail'; 'actorha status' shows what becomes of it\n";
+    private const string Refused = "ActorHa does not let mail start here: it is on rainbowdash\n";
 
     private readonly HookStage host = new();
 
@@ -16,11 +15,14 @@ public sealed class HookScriptTests : IDisposable
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task A_start_by_a_person_is_refused_and_passed_on(string shell)
+    public async Task A_start_by_a_person_passes_only_if_the_agent_grants_it(string shell)
     {
         host.Manage(Mail.Libvirt());
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
-        Assert.Equal("libvirt: /run/a.sock --timeout 10s vm start mail ", await host.PassedOnAsync());
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
+        Assert.Matches("^/run/a.sock --timeout 25s hook request mail libvirt start [0-9]+\n$", host.Told("actorha"));
+        Assert.Contains("<name>mail</name>", host.Told("input"), StringComparison.Ordinal);
+        host.AgentAnswers(0);
+        Assert.Equal((0, ""), await host.LibvirtAsync(shell, "mail"));
     }
 
     [NeedsTheory("dash busybox")]
@@ -53,7 +55,7 @@ public sealed class HookScriptTests : IDisposable
         Directory.Delete(host.List, true);
         File.WriteAllText(host.List, "a file");
         Assert.Equal((0, ""), await host.LibvirtAsync(shell, "other"));
-        Assert.Null(await host.PassedOnAsync(expected: false));
+        Assert.Equal("", host.Told("actorha"));
     }
 
     [NeedsTheory("dash busybox")]
@@ -82,7 +84,7 @@ public sealed class HookScriptTests : IDisposable
     public async Task A_managed_vm_stays_so_under_another_name_and_with_a_damaged_entry(string shell)
     {
         host.Manage(Mail.Libvirt());
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail-old", uuid: Mail.Uuid));
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail-old", uuid: Mail.Uuid));
         foreach (var damage in new[] { "", "\n", "$(touch x)\nb\n", "\0\0\0" })
         {
             host.Write("state/hook/libvirt/mail", damage);
@@ -101,55 +103,59 @@ public sealed class HookScriptTests : IDisposable
         StartPermits.AllowAll(host.Permits, DateTimeOffset.UtcNow.AddMinutes(5));
         Assert.Equal((0, ""), await host.LibvirtAsync(shell, "mail"));
         StartPermits.AllowAll(host.Permits, DateTimeOffset.UtcNow.AddMinutes(-5));
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
         host.Write("run/vms/.permits/all", "soon\n");
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
         StartPermits.AllowAll(host.Permits, null);
         StartPermits.AllowNoMore(host.Permits);
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
     }
 
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task It_says_who_runs_it_and_what_to_type_instead(string shell)
+    public async Task The_agent_is_told_what_a_start_is_for(string shell)
     {
         host.Manage([.. Mail.Libvirt("rainbowdash"), Mail.Proxmox()]);
-        var move = "actorha vm move mail applejack\n";
-        Assert.Equal((1, $"ActorHa runs mail on rainbowdash; to have it here: {move}"), await host.LibvirtAsync(shell, "mail"));
-        Assert.Equal((1, $"ActorHa runs mail, and moves it: {move}"), await host.LibvirtAsync(shell, "mail", "migrate"));
-        var migrated = await host.ProxmoxAsync(shell, "101", environment: ("PVE_MIGRATED_FROM", "rainbowdash"));
-        Assert.Equal((1, $"ActorHa runs mail, and moves it: {move}"), migrated);
-        Assert.Null(await host.PassedOnAsync(expected: false));
+        foreach (var purpose in new[] { "migrate", "restore" })
+        {
+            Assert.Equal((0, ""), await host.LibvirtAsync(shell, "mail", purpose));
+            Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
+        }
+        await host.LibvirtAsync(shell, "mail");
+        await host.ProxmoxAsync(shell, "101", environment: ("PVE_MIGRATED_FROM", "rainbowdash"));
+        Assert.Equal(
+            ["libvirt migrate", "libvirt restore", "libvirt start", "proxmox migrate"],
+            host.Told("actorha").TrimEnd().Split('\n').Select(line => string.Join(' ', line.Split(' ')[^3..^1])));
     }
 
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task A_hypervisors_own_start_is_nobodys_wish(string shell)
+    public async Task Autostart_after_a_boot_is_refused_without_asking(string shell)
     {
         host.Manage([.. Mail.Libvirt(""), Mail.Proxmox("")]);
         host.Write("etc/libvirt/qemu/autostart/mail.xml", "");
         host.Write("run/libvirt/qemu/autostarted", "");
+        host.Program("systemctl", "echo activating");
         const string said = "ActorHa starts mail by itself, where it belongs; if it was stopped: actorha vm start mail\n";
         Assert.Equal((1, said), await host.LibvirtAsync(shell, "mail"));
         Assert.Equal((1, said), await host.ProxmoxItselfAsync(shell, "101", "startall"));
-        Assert.Equal((1, said), await host.ProxmoxItselfAsync(shell, "101", "vzdump"));
-        Assert.Null(await host.PassedOnAsync(expected: false));
+        Assert.Equal("", host.Told("actorha"));
         File.SetLastWriteTimeUtc(host.At("run/libvirt/qemu/autostarted"), DateTime.UtcNow.AddHours(-1));
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
+        host.Program("systemctl", "echo active");
+        Assert.Equal((1, Refused), await host.LibvirtAsync(shell, "mail"));
+        Assert.Equal((1, Refused), await host.ProxmoxItselfAsync(shell, "101", "startall"));
     }
 
-    [NeedsTheory("dash busybox setsid")]
+    [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task A_start_that_is_passed_on_outlives_the_task_of_qm(string shell)
+    public async Task The_task_that_stops_a_vm_is_noted_for_the_agent(string shell)
     {
         host.Manage(Mail.Proxmox());
-        host.Program("actorha", "cd \"${0%/bin/*}\" || exit\nuntil [ -e ended ]; do sleep 0.05; done\necho \"$@\" > new; mv new asked");
-        Assert.StartsWith(PassedOn, (await host.ProxmoxTaskAsync(shell, "101")).Said, StringComparison.Ordinal);
-        host.Write("ended", "");
-        Assert.Equal("--timeout 10s vm start mail\n", await host.PassedOnAsync());
+        Assert.Equal((0, ""), await host.ProxmoxItselfAsync(shell, "101", "qmshutdown", "pre-stop"));
+        Assert.Contains(":qmshutdown::root@pam:", host.Told("run/vms/.permits/proxmox/101.stop"), StringComparison.Ordinal);
     }
 
     [NeedsTheory("dash busybox")]
@@ -158,8 +164,7 @@ public sealed class HookScriptTests : IDisposable
     public async Task Proxmox_is_answered_by_the_epoch_in_the_environment(string shell)
     {
         host.Manage(Mail.Proxmox());
-        Assert.Equal((1, PassedOn), await host.ProxmoxAsync(shell, "101"));
-        Assert.StartsWith("proxmox: ", await host.PassedOnAsync(), StringComparison.Ordinal);
+        Assert.Equal((1, Refused), await host.ProxmoxAsync(shell, "101"));
         host.Permit("proxmox", "101", "8");
         var ours = ("ACTORHA_EPOCH", "8");
         Assert.Equal((0, ""), await host.ProxmoxAsync(shell, "101", environment: ours));
@@ -178,7 +183,7 @@ public sealed class HookScriptTests : IDisposable
         host.Manage(Mail.Proxmox());
         host.Program("gpu", "echo \"$@\"; exit 3");
         host.Write("etc/pve/actorha/hookscripts/101", $"local:snippets/gpu\n{host.At("bin/gpu")}\n");
-        Assert.Equal((1, PassedOn), await host.ProxmoxAsync(shell, "101"));
+        Assert.Equal((1, Refused), await host.ProxmoxAsync(shell, "101"));
         Assert.Equal((3, "101 post-stop\n"), await host.ProxmoxAsync(shell, "101", "post-stop"));
         host.Permit("proxmox", "101", "8");
         Assert.Equal((3, "101 pre-start\n"), await host.ProxmoxAsync(shell, "101", environment: ("ACTORHA_EPOCH", "8")));
@@ -187,15 +192,15 @@ public sealed class HookScriptTests : IDisposable
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task An_agent_that_is_away_is_asked_again_but_not_for_ever(string shell)
+    public async Task Without_an_answer_from_the_agent_a_start_is_refused(string shell)
     {
         host.Manage(Mail.Libvirt());
-        host.Program("actorha", $"echo >> '{host.At("tries").Replace("'", "'\\''")}'; exit 3");
-        Assert.Equal((1, PassedOn), await host.LibvirtAsync(shell, "mail"));
-        for (var i = 0; i < 3000 && Tries() < 6; i++) await Task.Delay(10);
-        await Task.Delay(300);
-        Assert.Equal(6, Tries());
-
-        int Tries() => File.Exists(host.At("tries")) ? File.ReadAllLines(host.At("tries")).Length : 0;
+        foreach (var code in new[] { 2, 3, 127 })
+        {
+            host.AgentAnswers(code);
+            var (exit, said) = await host.LibvirtAsync(shell, "mail");
+            Assert.Equal(1, exit);
+            Assert.Contains("its agent on applejack does not answer", said, StringComparison.Ordinal);
+        }
     }
 }

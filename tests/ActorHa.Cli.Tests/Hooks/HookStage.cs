@@ -8,14 +8,13 @@ internal sealed class HookStage : IDisposable
 {
     /// <summary>All that a hook finds of the machine's own programs: none of them reaches its hypervisor.</summary>
     private static readonly string[] Tools =
-        ["busybox", "cat", "dash", "date", "env", "find", "flock", "mkdir", "mv", "rmdir", "sed", "setsid", "sh", "sleep", "touch", "tr"];
+        ["busybox", "cat", "dash", "date", "env", "find", "grep", "mkdir", "mv", "rm", "rmdir", "sed", "sh", "sleep", "touch", "tr"];
 
     public HookStage()
     {
         Root = Directory.CreateTempSubdirectory("actorha's hook ").FullName;
         foreach (var folder in new[] { "bin", "etc", "state", "run" }) Directory.CreateDirectory(At(folder));
-        var growing = Quotable(At("asked.new"));
-        Program("actorha", $"printf '%s ' \"$USER:\" \"$ACTORHA_SOCKET\" \"$@\" >> '{growing}'; mv '{growing}' '{Quotable(At("asked"))}'");
+        AgentAnswers(1, "refused: it is on rainbowdash");
         foreach (var tool in Tools) Link(tool);
         foreach (var program in new[] { "virsh", "systemctl" }) Program(program, $"echo \"$@\" >> '{Quotable(At(program))}'");
     }
@@ -31,13 +30,13 @@ internal sealed class HookStage : IDisposable
 
     public string At(string path) => Path.Combine(Root, path.TrimStart('/'));
 
-    /// <summary>What was passed on to the cluster; null when nothing is within a moment.</summary>
-    public async Task<string?> PassedOnAsync(bool expected = true)
-    {
-        var tries = expected ? 3000 : 30;
-        for (var i = 0; i < tries && !File.Exists(At("asked")); i++) await Task.Delay(10);
-        return File.Exists(At("asked")) ? await File.ReadAllTextAsync(At("asked")) : null;
-    }
+    /// <summary>Has <c>actorha</c> note its arguments and its input, and end with this code and text.</summary>
+    public void AgentAnswers(int code, string text = "") => Program("actorha", $"""
+        echo "$ACTORHA_SOCKET" "$@" >> '{Quotable(At("actorha"))}'
+        cat > '{Quotable(At("input"))}'
+        echo '{text}'
+        exit {code}
+        """);
 
     /// <summary>What a program of the system was told, a line each time.</summary>
     public string Told(string program) => File.Exists(At(program)) ? File.ReadAllText(At(program)) : "";
@@ -100,17 +99,10 @@ internal sealed class HookStage : IDisposable
         AskAsync(shell, "proxmox", [vm, phase], "", environment);
 
     /// <summary>As Proxmox VE does of its own accord: below a task that says so.</summary>
-    public Task<(int Code, string Said)> ProxmoxItselfAsync(string shell, string vm, string name)
+    public Task<(int Code, string Said)> ProxmoxItselfAsync(string shell, string vm, string name, string phase = "pre-start")
     {
         string[] task = [.. Interpreter(shell), "-c", "\"$@\"; exit $?", $"task UPID:applejack:0001:0002:0003:{name}::root@pam:"];
-        return RunAsync([.. task, .. Interpreter(shell), Script("proxmox"), vm, "pre-start"], "", []);
-    }
-
-    /// <summary>As <c>qm start</c> does: its task has a process group of its own, which is killed when the task ends.</summary>
-    public Task<(int Code, string Said)> ProxmoxTaskAsync(string shell, string vm)
-    {
-        string[] task = ["setsid", "-w", "sh", "-c", "\"$@\"; kill -KILL -$$", "task"];
-        return RunAsync([.. task, .. Interpreter(shell), Script("proxmox"), vm, "pre-start"], "", []);
+        return RunAsync([.. task, .. Interpreter(shell), Script("proxmox"), vm, phase], "", []);
     }
 
     private Task<(int Code, string Said)> AskAsync(
@@ -125,7 +117,7 @@ internal sealed class HookStage : IDisposable
         {
             Earlier = At("etc/pve/actorha/hookscripts"),
         };
-        var text = HookScript.Text(settings, Root).Replace("pause='10'", "pause='0'").Replace("patience='90'", $"patience='{Patience}'");
+        var text = HookScript.Text(settings, Root).Replace("patience='90'", $"patience='{Patience}'");
         Write("hook", text);
         return At("hook");
     }
@@ -168,7 +160,7 @@ internal sealed class HookStage : IDisposable
             }
             catch (IOException) when (tries < 100)
             {
-                // What was passed on in the background is still writing there.
+                // A start that was put off is still writing there.
                 Thread.Sleep(20);
             }
         }

@@ -34,6 +34,7 @@ public static class MoveBench
     private static IOwnMigration OwnMigration(RunningSite site, LabPaths paths, string driver) => driver switch
     {
         "qemu" => new QemuOwnMigration(site.Lab, paths),
+        "libvirt" => new LibvirtOwnMigration(site.Lab, paths),
         _ => throw new LabException($"there is no comparison for {driver}"),
     };
 

@@ -12,6 +12,10 @@ internal sealed class WatchedVm : IDisposable
 {
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
+
+    /// <summary>libvirt says who has ended a process only when that has been reaped and cleared away, which may take seconds.</summary>
+    private static readonly TimeSpan TaskWithin = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan Young = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Old = TimeSpan.FromSeconds(1);
     private readonly PidFd _fd;
@@ -98,7 +102,9 @@ internal sealed class WatchedVm : IDisposable
         // QEMU's holds it.
         await Task.WhenAny(_listening, Task.Delay(LastWords));
         var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
-        var task = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.EndedByAsync(Process), null) : null;
+        var task = Process.QmpSocket is null && Backend is not null
+            ? AskAsync(() => Backend.EndedByAsync(Process), null, TaskWithin)
+            : null;
         var moved = await AskWhetherMovedAsync(young);
         _moved.TrySetResult(moved);
         // The end of a start that failed is that start's answer and no news.
@@ -126,10 +132,10 @@ internal sealed class WatchedVm : IDisposable
     }
 
     /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs or fails.</summary>
-    private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown)
+    private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown, TimeSpan? timeout = null)
     {
         var answer = Task.Run(ask);
-        await Task.WhenAny(answer, Task.Delay(LastWords));
+        await Task.WhenAny(answer, Task.Delay(timeout ?? LastWords));
         return answer.IsCompletedSuccessfully ? answer.Result : unknown;
     }
 
