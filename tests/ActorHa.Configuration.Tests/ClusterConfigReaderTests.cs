@@ -60,7 +60,8 @@ public sealed class ClusterConfigReaderTests
     [InlineData("cluster.devices.ims.address = 192.168.041.2", "c.conf:11:31: cluster.devices.ims.address: found 192.168.041.2, expected an IP address without leading zeros (a name needs DNS, which may fail together with a host)")]
     [InlineData("cluster.devices.ims.community = public", "c.conf:11:1: cluster.devices.ims.community: found \"community\", expected user, auth and level: the driver speaks SNMP version 3 only (answers by v1 and v2c are not signed and prove nothing)")]
     [InlineData("cluster.devices.ims.password = x", "c.conf:11:1: cluster.devices.ims.password: found a password, expected none here: member.secrets in each member's own file (this configuration is copied to every member and kept in the journal for ever)")]
-    [InlineData("cluster.policies.shutdown = panic", "c.conf:11:29: cluster.policies.shutdown: found panic, expected release or freeze or migrate")]
+    [InlineData(
+        "cluster.policies.shutdown = panic", "c.conf:11:29: cluster.policies.shutdown: found panic, expected release or freeze or migrate")]
     [InlineData("cluster.policies.max-fences = 0", "c.conf:11:31: cluster.policies.max-fences: found 0, expected a whole number from 1 to 100")]
     public void What_cannot_work_is_refused_at_its_place(string line, string error) => Assert.Equal([error], ClusterErrors(Site + line));
 

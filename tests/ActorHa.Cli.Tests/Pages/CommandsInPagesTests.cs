@@ -31,7 +31,7 @@ public sealed partial class CommandsInPagesTests
     public void Every_command_and_each_of_its_options_is_in_the_manual()
     {
         var told = File.ReadAllText(Path.Combine(Page.Root, "docs/operate.md"));
-        var commands = Leaves(Tree, "actorha").ToList();
+        var commands = Leaves(Tree, "actorha").Where(c => !c.Command.Hidden).ToList();
         Page.None(commands.Where(c => !IsTold(told, c.Line, "")).Select(c => c.Line));
         Page.None(commands.SelectMany(c => OptionsOf(c.Command).Where(o => !IsTold(told, c.Line, o)).Select(o => $"{c.Line} {o}")));
     }

@@ -1,0 +1,82 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using ActorHa.Drivers.Hypervisors.Migration;
+
+namespace ActorHa.Drivers.Tests.Migration;
+
+/// <summary>The encrypted connection between the two agents of a migration, on the loopback interface.</summary>
+public sealed class MigrationTunnelTests : IDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("ah-tunnel-").FullName;
+    private readonly MigrationTunnel _source = new();
+    private readonly MigrationTunnel _target = new();
+    private readonly Socket _hypervisor = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly IPEndPoint _endpoint;
+
+    public MigrationTunnelTests()
+    {
+        var socket = Path.Combine(_folder, "in");
+        _hypervisor.Bind(new UnixDomainSocketEndPoint(socket));
+        _hypervisor.Listen();
+        _endpoint = new(IPAddress.Loopback, _target.Receive(IPAddress.Loopback, _source.Fingerprint, socket));
+    }
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        _target.Dispose();
+        _hypervisor.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task The_stream_arrives_whole_also_when_the_source_closes_at_once()
+    {
+        var sent = RandomNumberGenerator.GetBytes(4 << 20);
+        var sending = Task.Run(async () =>
+        {
+            await using var stream = await OpenAsync(_source, _target.Fingerprint);
+            await stream.WriteAsync(sent);
+        });
+        await using var incoming = new NetworkStream(await _hypervisor.AcceptAsync().WaitAsync(Timeout), ownsSocket: true);
+        using var received = new MemoryStream();
+        await incoming.CopyToAsync(received).WaitAsync(Timeout);
+        await sending;
+        Assert.Equal(SHA256.HashData(sent), SHA256.HashData(received.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_source_with_another_key_does_not_reach_the_hypervisor()
+    {
+        using var stranger = new MigrationTunnel();
+        await AssertRefusedAsync(stranger, _target.Fingerprint);
+    }
+
+    [Fact]
+    public async Task Nothing_is_sent_to_a_target_with_another_key()
+    {
+        await AssertRefusedAsync(_source, _source.Fingerprint);
+        Assert.Contains("no connection to", _source.Failure, StringComparison.Ordinal);
+    }
+
+    private async Task AssertRefusedAsync(MigrationTunnel from, string fingerprint)
+    {
+        await using var stream = await OpenAsync(from, fingerprint);
+        var ended = stream.ReadAsync(new byte[1]).AsTask();
+        var accepted = _hypervisor.AcceptAsync();
+        Assert.Same(ended, await Task.WhenAny(ended, accepted).WaitAsync(Timeout));
+        Assert.False(accepted.IsCompleted);
+    }
+
+    private async Task<NetworkStream> OpenAsync(MigrationTunnel from, string fingerprint)
+    {
+        var path = Path.Combine(_folder, "out");
+        from.Send(path, _endpoint, fingerprint);
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+}
