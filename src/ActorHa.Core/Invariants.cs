@@ -39,7 +39,8 @@ public static class Invariants
         VmAssigned a when s.OperationOf(a.Vm) is { } open => $"I2: {a.Vm} is assigned during {open}",
         VmStarting t when s.OperationOf(t.Vm) is { } open => $"I2: {t.Vm} is started during {open}",
         VmStartGranted g when s.OperationOf(g.Vm)?.Involves(s, g.Host) != true => $"I2: {g.Host} may start {g.Vm} without an operation",
-        VmHandedOver h when s.OperationOf(h.Vm) is not { } open || !MigrationRules.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
+        VmHandedOver h
+            when s.OperationOf(h.Vm) is not { } open || !MigrationRules.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
             $"I2: {h.Host} takes {h.Vm} over, though its source may still run it",
         VmSearchEnded x when SearchRules.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
         VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",

@@ -23,7 +23,9 @@ public sealed record Orders(
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
 
-    /// <summary>Whether they may change without an entry: an order to switch on waits for its time, and a migration follows the quorum.</summary>
+    /// <summary>
+    /// Whether they may change without an entry: an order to switch on waits for its time, and a migration follows the quorum.
+    /// </summary>
     internal static bool GoByTheClock(ClusterState s, View v)
     {
         foreach (var (_, h) in s.EachHost())

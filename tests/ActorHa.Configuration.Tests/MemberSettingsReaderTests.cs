@@ -49,7 +49,8 @@ public sealed class MemberSettingsReaderTests
         "member.libvirt.uri = \"qemu+ssh://rainbowdash/system\"",
         "m.conf:9:22: member.libvirt.uri: found \"qemu+ssh://rainbowdash/system\", expected this host's libvirt, such as \"qemu:///system\"")]
     [InlineData(
-        "member.migration-address = 10", "m.conf:9:28: member.migration-address: found 10, expected an IP address of this host, without a port")]
+        "member.migration-address = 10",
+        "m.conf:9:28: member.migration-address: found 10, expected an IP address of this host, without a port")]
     [InlineData("member.role = boss", "m.conf:9:15: member.role: found boss, expected host or witness")]
     [InlineData("member.heartbeat.listen = \"192.168.41.11\"", "m.conf:9:27: member.heartbeat.listen: found \"192.168.41.11\", expected an address with its port, such as \"192.0.2.1:7411\" or \"[2001:db8::1]:7411\"")]
     [InlineData("member.peers.luna { heartbeat = \"192.168.41.14:7411\" }", "m.conf:9:1: member.peers.luna.etcd: found nothing, expected an address with its port, such as \"http://192.0.2.1:2379\", or none where the peer has no etcd member")]

@@ -15,8 +15,8 @@ public sealed partial class KernelRules
         var migration = new VmMigration(B, I(1)) { IsOurs = true, SourceWaits = driver == "qemu" };
         return SiteOf(driver).As(viewer)
             .And(new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "operator", "")) { Migration = migration })
-            .AndMine(Advances(B, MigrationPhase.Receiving)).And(Advances(B, MigrationPhase.Ready)).AndMine(Advances(A, MigrationPhase.Sending))
-            .Sees(Mail, VmCondition.Running, 1);
+            .AndMine(Advances(B, MigrationPhase.Receiving)).And(Advances(B, MigrationPhase.Ready))
+            .AndMine(Advances(A, MigrationPhase.Sending)).Sees(Mail, VmCondition.Running, 1);
     }
 
     private static Case Answered(Case c, MigrationStep step, MigrationAnswer answer) => c.Sees(Mail, seen => seen with
@@ -77,7 +77,8 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_22_the_copy_of_a_lost_source_is_taken_only_if_the_source_cannot_have_run_since()
     {
-        static Case Lost(string driver) => HasArrived(Copying(B, driver)).And(Asks(A, B), Fenced(A)).Sees(A, Verdict.PoweredOff, power: Power.Off);
+        static Case Lost(string driver) =>
+            HasArrived(Copying(B, driver)).And(Asks(A, B), Fenced(A)).Sees(A, Verdict.PoweredOff, power: Power.Off);
         Assert.Contains(Lost("qemu").Settle(), e => e is VmHandedOver);
         var libvirt = Lost("libvirt");
         Assert.DoesNotContain(libvirt.Settle(), e => e is VmHandedOver or VmAdopted);

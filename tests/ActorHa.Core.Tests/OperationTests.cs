@@ -13,7 +13,8 @@ public sealed class OperationTests
     private static Case InBackup() => SiteOf("proxmox").And(new VmOperationBegan(Mail, A, I(1), Backup)).As(A)
         .Sees(Mail, seen => seen with { Activity = new() { Task = Backup, IsBusy = true } });
 
-    private static Case EndedBy(Case c, HypervisorTask by) => c.As(A).Sees(Mail, VmCondition.Ended, 1).Sees(Mail, seen => seen with { EndedBy = by });
+    private static Case EndedBy(Case c, HypervisorTask by) =>
+        c.As(A).Sees(Mail, VmCondition.Ended, 1).Sees(Mail, seen => seen with { EndedBy = by });
 
     [Fact]
     public void A_start_is_granted_where_the_cluster_can_give_the_vm_to_this_host() =>
@@ -43,7 +44,8 @@ public sealed class OperationTests
 
     [Fact]
     public void A_stop_through_the_hypervisor_stays_stopped() =>
-        EndedBy(SiteOf("proxmox"), Stop).Decides().ThenBecause("stopped by ann").ThenRecords<VmWanted>(w => !w.Running).ThenRecordsNo<VmFailed>();
+        EndedBy(SiteOf("proxmox"), Stop).Decides()
+            .ThenBecause("stopped by ann").ThenRecords<VmWanted>(w => !w.Running).ThenRecordsNo<VmFailed>();
 
     [Fact]
     public void A_host_that_is_being_shut_down_stops_nothing_for_good() =>
@@ -114,6 +116,7 @@ public sealed class OperationTests
     {
         var c = SiteOf("qemu").And(new VmFailed(Mail, E(1), "gone"), new VmStopping(Mail, E(1), RunOf(A, 0), "it runs elsewhere")).As(A);
         Assert.Contains(c.Sees(Mail, VmCondition.Absent, sinceAgo: 60).Settle(), e => e is VmSearchBegan);
-        c.And(new VmSearched(Mail, A, I(1), 0), new VmSearched(Mail, B, I(1), 0), new VmSearchEnded(Mail)).Decides().ThenRecords<VmStarting>();
+        c.And(new VmSearched(Mail, A, I(1), 0), new VmSearched(Mail, B, I(1), 0), new VmSearchEnded(Mail))
+            .Decides().ThenRecords<VmStarting>();
     }
 }

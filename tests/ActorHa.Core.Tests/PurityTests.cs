@@ -50,6 +50,7 @@ public sealed partial class PurityTests
         return null;
     }
 
-    [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch|TimeProvider|Thread\b|async |await |new Random|Random\.Shared|Guid\.NewGuid|File\.|Directory\.|Environment\.|Console\.|Socket\b|HttpClient)")]
+    [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Stopwatch|TimeProvider|Thread\b|async |await |new Random|Random\.Shared"
+        + @"|Guid\.NewGuid|File\.|Directory\.|Environment\.|Console\.|Socket\b|HttpClient)")]
     private static partial Regex Impure();
 }

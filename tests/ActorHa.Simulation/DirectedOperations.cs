@@ -13,9 +13,8 @@ public static class DirectedOperations
     public static readonly ImmutableArray<Base> Bases =
     [
         .. new[] { "qemu", "libvirt", "proxmox" }.Select(driver => new Base($"live move with {driver}", Move, 20, With(driver))),
-        .. new[] { TaskScript.Shutdown, TaskScript.Reboot, TaskScript.Backup, TaskScript.StopBackup, TaskScript.Snapshot, TaskScript.Rollback }
+        .. Enum.GetValues<TaskScript>().Except([TaskScript.Start, TaskScript.Hibernate, TaskScript.ShutdownTimesOut])
             .Select(script => Story($"task {script}", w => Task(w, script))),
-        Story("task Migrate", w => Task(w, TaskScript.Migrate)),
         Story("task Hibernate, then Start", w =>
         {
             Task(w, TaskScript.Hibernate);
@@ -52,7 +51,8 @@ public static class DirectedOperations
             In(w, 10, () => HypervisorTasks.Begin(w, w["rainbowdash"], Vm, TaskScript.Shutdown, TimeSpan.Zero));
             In(w, 15, () => Task(w, TaskScript.Start));
         }, 25, With("libvirt")),
-        Story("started on the other host while it runs", w => HypervisorTasks.Begin(w, w["rainbowdash"], Vm, TaskScript.Start, TimeSpan.Zero)),
+        Story("started on the other host while it runs", w =>
+            HypervisorTasks.Begin(w, w["rainbowdash"], Vm, TaskScript.Start, TimeSpan.Zero)),
     ];
 
     private static Variant With(string driver) => Variant.Plain with { Operations = driver };
@@ -62,7 +62,8 @@ public static class DirectedOperations
     private static void Move(WorldModel w) => w["witness"].Command(new MoveVm(Vm, new("rainbowdash"), "operator") { Mode = MoveMode.Live });
 
     private static void Task(WorldModel w, TaskScript script) =>
-        HypervisorTasks.Begin(w, w["applejack"], Vm, script, TimeSpan.FromSeconds(script is TaskScript.Backup or TaskScript.Snapshot ? 7 : 2));
+        HypervisorTasks.Begin(
+            w, w["applejack"], Vm, script, TimeSpan.FromSeconds(script is TaskScript.Backup or TaskScript.Snapshot ? 7 : 2));
 
     private static void In(WorldModel w, double seconds, Action action) => w.Time.After(TimeSpan.FromSeconds(seconds), action);
 

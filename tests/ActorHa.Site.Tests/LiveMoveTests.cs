@@ -38,14 +38,15 @@ public sealed class LiveMoveTests(ShippedSite site, ITestOutputHelper output) : 
         await Assert.ThrowsAsync<LabException>(() => MoveAsync("--live", "--wait"));
         var said = await MoveAsync("--wait");
         Say(said);
-        Assert.Contains("cannot be moved live, so it is stopped and started on rainbowdash: no connection to", said, StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be moved live, so it is stopped and started on rainbowdash: no connection to", said, StringComparison.Ordinal);
         Assert.Equal((VmState.Active, "rainbowdash"), await Site.VmAsync("mail") is { } vm ? (vm.State, vm.Host) : default);
         await FilterAsync("accept");
         await EndAsync();
     }
 
-    private async Task<string> MoveAsync(params string[] options) =>
-        (await Lab.AskAsync("inside", ["witness", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll"), "vm", "move", "mail", .. options])).Text;
+    private async Task<string> MoveAsync(params string[] options) => (await Lab.AskAsync(
+        "inside", ["witness", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll"), "vm", "move", "mail", .. options])).Text;
 
     private Task<LabReply> FilterAsync(string action) => Lab.AskAsync("inside", "rainbowdash", "nft", $$"""
         add table inet moves; flush table inet moves; add chain inet moves in { type filter hook input priority 0; };

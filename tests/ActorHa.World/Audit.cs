@@ -183,7 +183,7 @@ public sealed partial class Audit(WorldModel world)
         if (Invariants.Breach(before, entry, world.Journal.State) is { } breach) Breach(breach[..2], breach[4..]);
         if (world.Journal.State.Config.Hosts.Keys.Count(h => world.Journal.State.Host(h).IsClosed) > 1) Breach("I4", "two hosts are closed at once");
         Rules[entry.Command] = Rules.GetValueOrDefault(entry.Command) + 1;
-        if (entry.Events.Any(e => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null })) Orders++;
+        if (entry.Events.Any(IsOrder)) Orders++;
         if (world.Time.Now - _decidedAt[sender.Number] > LateAfter) Late++;
         var s = before;
         foreach (var e in entry.Events)
@@ -195,6 +195,9 @@ public sealed partial class Audit(WorldModel world)
             s = e.Apply(s, entry.Index);
         }
     }
+
+    private static bool IsOrder(Event e) => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied
+        or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null };
 
     private void Look(ClusterState s, SimMember sender, JournalEntry entry, Event e)
     {
@@ -209,7 +212,8 @@ public sealed partial class Audit(WorldModel world)
             case VmStopping t when s.Maintenance is not null:
                 Breach("I2", $"{t.Vm} is stopped under maintenance");
                 break;
-            case VmStrayFound t when world.Member(t.Host).Machine.Processes.Exists(p => IsPermittedGuest(s, p, t.Vm)) && s.Owns(t.Host, t.Vm):
+            case VmStrayFound t when world.Member(t.Host).Machine.Processes.Exists(p => IsPermittedGuest(s, p, t.Vm))
+                && s.Owns(t.Host, t.Vm):
                 Breach("I2", $"{t.Host} is about to kill {t.Vm}, which it may run");
                 break;
             // A journal that was put back may know the VM as it was before people took it out.
@@ -248,7 +252,8 @@ public sealed partial class Audit(WorldModel world)
             case VmReleased r when s.Vm(r.Vm).Owner is { } owner && s.Vm(r.Vm).Epoch == r.Epoch:
                 if (r.GaveUp) GivenUp(s, r.Vm);
                 var left = world.Member(owner.Host).Machine;
-                if (left.Powered && left.Boot == s.Host(owner.Host).Boot && left.Processes.Exists(p => p.Vm == r.Vm && !p.ByHand && !p.Guest.IsInert))
+                if (left.Powered && left.Boot == s.Host(owner.Host).Boot
+                    && left.Processes.Exists(p => p.Vm == r.Vm && !p.ByHand && !p.Guest.IsInert))
                     Breach("I2", $"{r.Vm} is given up by {owner.Host}, where its process still runs");
                 break;
             case VmAssigned a:
@@ -287,7 +292,8 @@ public sealed partial class Audit(WorldModel world)
         }
     }
 
-    private static bool IsPermittedGuest(ClusterState s, SimProcess p, VmName vm) => p.Vm == vm && p.Epoch == s.Vm(vm).Epoch && !p.Guest.IsInert;
+    private static bool IsPermittedGuest(ClusterState s, SimProcess p, VmName vm) =>
+        p.Vm == vm && p.Epoch == s.Vm(vm).Epoch && !p.Guest.IsInert;
 
     /// <summary>Memory of all that a host owns, counted here and not by the placer.</summary>
     private static long Used(ClusterState s, MemberName host)

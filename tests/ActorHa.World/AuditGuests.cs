@@ -2,7 +2,9 @@ using ActorHa.Core;
 
 namespace ActorHa.World;
 
-/// <summary>What is checked when a guest begins to run, whether it boots, is resumed after a migration, or comes from saved memory.</summary>
+/// <summary>
+/// What is checked when a guest begins to run, whether it boots, is resumed after a migration, or comes from saved memory.
+/// </summary>
 public sealed partial class Audit
 {
     private readonly Dictionary<VmName, long> _runs = [];

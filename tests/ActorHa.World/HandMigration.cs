@@ -38,7 +38,8 @@ public static class HandMigration
     /// <param name="marked">The mark of its ownership goes along.</param>
     public static void Begin(WorldModel world, SimMember source, SimMember destination, VmName vm, TimeSpan takes, MigrationEnd end, bool marked)
     {
-        if (source.Machine.Processes.Exists(p => p.Vm == vm && p.Guest is not { BlockJob: "", IsExecuting: true, IsMigrating: false })) return;
+        if (source.Machine.Processes.Exists(p => p.Vm == vm && p.Guest is not { BlockJob: "", IsExecuting: true, IsMigrating: false }))
+            return;
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;
         var to = destination.Machine.Spawn(vm, marked ? from.Epoch : null, byHand: true, disks: from.Guest.Disks);
         if (end == MigrationEnd.Hangs) return;

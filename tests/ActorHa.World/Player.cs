@@ -113,7 +113,10 @@ public sealed class Player
             case "hand-start": w.Member.Machine.Spawn(new VmName(w[2]), null); break;
             case "hand-migrate": HandMigration.Begin(_world, w.Member, w.MemberAt(2), new VmName(w[3]), w.Seconds(4), w.OneOf<MigrationEnd>(5), marked: true); break;
             case "operations": _world.Operations = true; break;
-            case "task": HypervisorTasks.Begin(_world, w.Member, new(w[2]), w.OneOf<TaskScript>(3), w.Count > 4 ? w.Seconds(4) : TimeSpan.FromSeconds(1)); break;
+            case "task":
+                var takes = w.Count > 4 ? w.Seconds(4) : TimeSpan.FromSeconds(1);
+                HypervisorTasks.Begin(_world, w.Member, new(w[2]), w.OneOf<TaskScript>(3), takes);
+                break;
             case "copy-takes": _world.CopyTakes = w.Seconds(1); break;
             case "busy-guest": _world.BusyGuests.Add(new(w[1])); break;
             case "host-device": _world.HostDevices.Add(new(w[1])); break;

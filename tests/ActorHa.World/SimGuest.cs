@@ -42,7 +42,9 @@ public sealed class SimGuest
     /// <summary>Whether it runs.</summary>
     public GuestState State { get; set; }
 
-    /// <summary>The VM's run to which its memory belongs; null for a guest that boots. Each start and each resume begins a new run.</summary>
+    /// <summary>
+    /// The VM's run to which its memory belongs; null for a guest that boots. Each start and each resume begins a new run.
+    /// </summary>
     public long? Run { get; set; }
 
     /// <summary>It was created as the target of a migration.</summary>

@@ -30,7 +30,9 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>The process of a VM on this host.</summary>
     public SimProcess? ProcessOf(VmName vm) => Machine.Processes.Find(p => p.Vm == vm);
 
-    /// <summary>A person resumes a guest that the cluster shows as paused, because a task of theirs has failed or the journal was restored.</summary>
+    /// <summary>
+    /// A person resumes a guest that the cluster shows as paused, because a task of theirs has failed or the journal was restored.
+    /// </summary>
     public void ResumeWhatPeopleLeftPaused()
     {
         var s = world.Journal.State;
@@ -48,7 +50,9 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         _starting.Clear();
     }
 
-    /// <summary>Whether a start holds the VM's lock: from the hook's question until the process exists. Our own orders wait for it.</summary>
+    /// <summary>
+    /// Whether a start holds the VM's lock: from the hook's question until the process exists. Our own orders wait for it.
+    /// </summary>
     internal bool IsStarting(VmName vm) => _starting.Contains(vm);
 
     /// <summary>Begins a task, unless the VM has one. Null is one that names nobody: our own, or Proxmox VE's cleanup.</summary>

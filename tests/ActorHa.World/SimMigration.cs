@@ -202,7 +202,8 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimProces
 
     private void EndTarget()
     {
-        if (HasTarget && !_to!.Guest.IsExecuting && !_target.Machine.Unkillable.Contains(Vm)) WorldModel.EndVm(_target, _to, byGuest: false);
+        if (HasTarget && !_to!.Guest.IsExecuting && !_target.Machine.Unkillable.Contains(Vm))
+            WorldModel.EndVm(_target, _to, byGuest: false);
     }
 
     private void End(MigrationAnswer answer)

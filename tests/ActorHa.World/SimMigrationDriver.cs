@@ -34,7 +34,8 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         switch (order.Step)
         {
             case MigrationStep.Check:
-                Answer(order, world.HostDevices.Contains(vm) ? new(MigrationOutcome.Impossible, "it uses a host device") : MigrationAnswer.Done);
+                var hasDevice = world.HostDevices.Contains(vm);
+                Answer(order, hasDevice ? new(MigrationOutcome.Impossible, "it uses a host device") : MigrationAnswer.Done);
                 break;
             case MigrationStep.Receive:
                 Later(world.StartTakes(), () => Answer(order, Receive(order, startNumber)));
@@ -72,7 +73,8 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         if (box.IsVoid(startNumber)) return Failed("it is being stopped");
         if (Process is not null) return Failed("the target already has its process");
         if (order.Driver != "qemu") return MigrationAnswer.Done;
-        if (host.Machine.Lacks(vm) || host.Machine.StorageStalls) return new(MigrationOutcome.Impossible, "its process did not start on the target");
+        if (host.Machine.Lacks(vm) || host.Machine.StorageStalls)
+            return new(MigrationOutcome.Impossible, "its process did not start on the target");
         host.Machine.Appear(vm, order.Epoch, order.Definition, SimGuest.Incoming(world.Storage.DisksOf(order.Definition)));
         return MigrationAnswer.Done;
     }

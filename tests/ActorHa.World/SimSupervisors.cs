@@ -92,7 +92,12 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         defined.RemoveWhere(vm => member.Mind?.State.Vm(vm) is { } state && (state.Owner is not null || state.LastHost == member.Name));
         member.Tell(new VmsDescribed([.. _boxes.Keys.Select(vm => world.Storage.Local.TryGetValue(vm, out var home)
             ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared" }
-            : new VmDescription(vm, 0, null, "") { LocalDisk = "", NeedsOthersOff = LacksVotes(), WasDefinedHere = defined.Contains(vm) })]));
+            : new VmDescription(vm, 0, null, "")
+            {
+                LocalDisk = "",
+                NeedsOthersOff = LacksVotes(),
+                WasDefinedHere = defined.Contains(vm),
+            })]));
     }
 
     /// <summary>Whether the disks of VMs that failed here are there again.</summary>

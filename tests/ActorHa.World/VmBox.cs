@@ -87,13 +87,18 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 Answer(life, new VmStarted(epoch, false, 0, "disk is missing"));
                 return;
             }
-            if (_machine.StorageStalls) { Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer"))); return; }
+            if (_machine.StorageStalls)
+            {
+                Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer")));
+                return;
+            }
             if (Blocked(start) is { } blocked)
             {
                 Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
                 return;
             }
-            var guest = new SimGuest { Disks = start.Definition.Length > 0 ? world.Storage.DisksOf(start.Definition) : world.Storage.Configured(vm) };
+            var disks = start.Definition.Length > 0 ? world.Storage.DisksOf(start.Definition) : world.Storage.Configured(vm);
+            var guest = new SimGuest { Disks = disks };
             if (member.Hypervisor.Saved.Remove(vm, out var saved) && start.RestoresMemory) guest.Run = saved;
             var process = _machine.Appear(vm, epoch, start.Definition, guest);
             if (!_machine.HangsAtStart.Contains(vm)) { Answer(life, new VmStarted(epoch, true, process.Pid, "started")); return; }

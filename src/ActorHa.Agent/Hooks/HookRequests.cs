@@ -6,7 +6,9 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Hooks;
 
-/// <summary>Answers a hook that asks whether somebody else may start a managed VM. Such a request is never forwarded to another member.</summary>
+/// <summary>
+/// Answers a hook that asks whether somebody else may start a managed VM. Such a request is never forwarded to another member.
+/// </summary>
 /// <param name="hypervisor">Says who wants the start; null on a witness.</param>
 /// <param name="decide">Has the decision loop decide a command.</param>
 /// <param name="time">The clock.</param>

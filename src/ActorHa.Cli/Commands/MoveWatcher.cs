@@ -39,7 +39,9 @@ internal sealed class MoveWatcher(Call call, VmCommand order, bool toTheEnd)
         }
     }
 
-    /// <summary>An agent before 0.3.0 ignores <see cref="VmCommand.Live"/>, and would stop the VM. Nor does its status show moves.</summary>
+    /// <summary>
+    /// An agent before 0.3.0 ignores <see cref="VmCommand.Live"/>, and would stop the VM. Nor does its status show moves.
+    /// </summary>
     private static bool IsOlderAgent(SiteDto? site, string member) =>
         site?.Members.FirstOrDefault(m => m.Name == member)?.Version is not { } text
         || (Version.TryParse(text, out var version) && version < new Version(0, 3, 0));

@@ -15,7 +15,8 @@ internal static class VmCommands
         var stop = new Command("stop", "Stop a VM and keep it stopped") { stopped, force };
         act(start, (call, parsed) => call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(started), VmAction.Start)));
         act(stop, (call, parsed) =>
-            call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
+            call.SendAsync(
+                ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
         return new("vm", "Start, stop and move VMs") { start, stop, Move(act) };
     }
 
@@ -25,10 +26,12 @@ internal static class VmCommands
     private static Command Move(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var (vm, force) = (Vm(), Force());
-        var host = new Argument<string?>("HOST") { Description = "Target host; chosen automatically if omitted", Arity = ArgumentArity.ZeroOrOne };
+        var host =
+            new Argument<string?>("HOST") { Description = "Target host; chosen automatically if omitted", Arity = ArgumentArity.ZeroOrOne };
         var live = new Option<bool>("--live") { Description = "Refuse if it cannot be migrated live" };
         var offline = new Option<bool>("--offline") { Description = "Stop it, then start it on the target" };
-        var wait = new Option<bool>("--wait") { Description = "Wait until it has moved, as on a terminal; exits with code 1 if it has not" };
+        var wait =
+            new Option<bool>("--wait") { Description = "Wait until it has moved, as on a terminal; exits with code 1 if it has not" };
         var cancel = new Option<bool>("--cancel") { Description = "Abort its move; it keeps running where it is" };
         var move = new Command("move", "Move a VM to another host, live if possible") { vm, host, live, offline, wait, force, cancel };
         move.Validators.Add(result =>

@@ -199,7 +199,9 @@ internal static class RestoreRules
         return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays]);
     }
 
-    /// <summary>An operation or a search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.</summary>
+    /// <summary>
+    /// An operation or a search is open, or follows the maintenance: it keeps the VM from starting, and may adopt the copy.
+    /// </summary>
     private static bool IsLeftToTheSearch(ClusterState s, VmName vm) =>
         s.OperationOf(vm) is not null
         || s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && SearchRules.CanSearch(s)));

@@ -11,8 +11,8 @@ internal static class Evacuation
         if (waiting.Count == 0 || waiting.Exists(own => own.State.MoveTo is not null || own.State.Operation is not null)) return null;
         var vm = waiting.OrderByDescending(own => own.Config!.Priority).ThenBy(own => own.Vm).First().Vm;
         var target = StandbyRules.Target(s, v, vm)!.Value;
-        return Decision.Record(
-            "evacuate", $"{v.Self} is being shut down: {vm} moves to {target}", MoveRules.Order(s, vm, target, MoveMode.PreferLive, "system"));
+        var move = MoveRules.Order(s, vm, target, MoveMode.PreferLive, "system");
+        return Decision.Record("evacuate", $"{v.Self} is being shut down: {vm} moves to {target}", move);
     }
 
     /// <summary>Whether a VM on a host that is being shut down keeps running until it has been migrated.</summary>

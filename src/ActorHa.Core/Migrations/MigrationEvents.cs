@@ -19,7 +19,9 @@ public sealed record VmMoveFailed(VmName Vm, string Reason) : Event
         : s.With(Vm, v => v with { MoveTo = null, Move = null, FailedMove = new FailedMove(index, Reason) });
 }
 
-/// <summary>The source or the target of a migration goes on to a phase, and permits its agent process the step that belongs to it.</summary>
+/// <summary>
+/// The source or the target of a migration goes on to a phase, and permits its agent process the step that belongs to it.
+/// </summary>
 [Since("0.3.0")]
 public sealed record VmMigrationAdvanced(VmName Vm, MemberName Host, AgentRun Run, MigrationPhase Phase) : Event
 {

@@ -40,11 +40,14 @@ internal static class MigrationOrders
         return (own < other ? own : other) + RecentWrite;
     }
 
-    /// <summary>Whether this host takes part in a migration that ActorHa commits: it then probes the quorum several times a second.</summary>
+    /// <summary>
+    /// Whether this host takes part in a migration that ActorHa commits: it then probes the quorum several times a second.
+    /// </summary>
     public static bool NeedsFastProbes(ClusterState s, MemberName self)
     {
         foreach (var vm in s.Derived.Operated)
-            if (s.Vm(vm).Operation is { IsEnding: false, Migration.IsCommittedByHypervisor: false } operation && operation.Involves(s, self))
+            if (s.Vm(vm).Operation is { IsEnding: false, Migration.IsCommittedByHypervisor: false } operation
+                && operation.Involves(s, self))
                 return true;
         return false;
     }

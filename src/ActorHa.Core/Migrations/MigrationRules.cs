@@ -60,7 +60,9 @@ internal static class MigrationRules
         return v.Self == (m.Phase == MigrationPhase.HandedOver ? operation.Host : m.Target);
     }
 
-    /// <summary>Whether the search that ends a migration must wait for this host: a process may still appear here, or is not understood.</summary>
+    /// <summary>
+    /// Whether the search that ends a migration must wait for this host: a process may still appear here, or is not understood.
+    /// </summary>
     public static bool IsUnsettled(in SeenVm found)
     {
         var (_, state, seen, _) = found;
@@ -90,7 +92,9 @@ internal static class MigrationRules
         if (operation.Host == v.Self && operation.Involves(s, v.Self) && !isHandedOver)
         {
             if (m is { IsOurs: true }) return new MigrationSource(s, v, found, operation, m).Next();
-            return OperationRules.IsIdle(found.Seen, operation) ? End(s, vm, $"{vm} on {v.Self}: {operation} is over: all hosts search") : null;
+            return OperationRules.IsIdle(found.Seen, operation)
+                ? End(s, vm, $"{vm} on {v.Self}: {operation} is over: all hosts search")
+                : null;
         }
         var isTargetLost = m is null || !operation.Involves(s, m.Target);
         var isSourceDone = isHandedOver || !operation.Involves(s, operation.Host);

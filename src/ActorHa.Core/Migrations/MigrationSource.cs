@@ -60,7 +60,8 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
     private (string Why, bool IsImpossible)? WhyFail()
     {
         foreach (var step in (ReadOnlySpan<MigrationStep>)[MigrationStep.Finish, MigrationStep.Send])
-            if (_report[step] is { HasFailed: true } answer && !HasLeft) return (answer.Text, answer.Outcome == MigrationOutcome.Impossible);
+            if (_report[step] is { HasFailed: true } answer && !HasLeft)
+                return (answer.Text, answer.Outcome == MigrationOutcome.Impossible);
         if (!operation.Involves(s, m.Target)) return ($"{m.Target} was lost", false);
         // Nothing is left here to go back to, so it is worth waiting for the target.
         if (m.Phase == MigrationPhase.Sent && !HasProcess) return null;
@@ -88,7 +89,8 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
             return isLate || v.Peer(m.Target).Verdict is Verdict.AgentSilent or Verdict.Silent ? $"{m.Target} did not take it over" : null;
         }
         var limit = s.Config.Policies.MigrationTimeout;
-        if (age > limit) return $"it did not finish within {Spans.Of(limit)}; its guest may write memory faster than the network carries it";
+        if (age > limit)
+            return $"it did not finish within {Spans.Of(limit)}; its guest may write memory faster than the network carries it";
         return v.Now - v.LeavingSince > limit ? $"{v.Self} is being shut down, and has waited for {Spans.Of(limit)}" : null;
     }
 

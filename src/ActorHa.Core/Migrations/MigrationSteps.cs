@@ -42,7 +42,9 @@ public enum MigrationOutcome
     /// <summary>The VM cannot be migrated live to this target.</summary>
     Impossible,
 
-    /// <summary>Of <see cref="MigrationStep.Send"/>: the guest is paused, and the copy waits for <see cref="MigrationStep.Finish"/>.</summary>
+    /// <summary>
+    /// Of <see cref="MigrationStep.Send"/>: the guest is paused, and the copy waits for <see cref="MigrationStep.Finish"/>.
+    /// </summary>
     AtSwitchover,
 }
 
@@ -70,7 +72,9 @@ public sealed record MigrationOrder(long Id, MigrationStep? Step, MemberName Pee
     /// <summary>How long <see cref="MigrationStep.Await"/> waits.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Until then both hosts are known to have quorum, and the copy may complete; null = the hypervisor commits by itself.</summary>
+    /// <summary>
+    /// Until then both hosts are known to have quorum, and the copy may complete; null = the hypervisor commits by itself.
+    /// </summary>
     public Instant? FinishBy { get; init; }
 }
 
@@ -114,7 +118,9 @@ public sealed record MigrationReport(long Id, ImmutableDictionary<MigrationStep,
 /// <summary>Executes each step of a migration once, and lets the copy complete only while both hosts have quorum.</summary>
 internal sealed class MigrationSteps
 {
-    /// <summary>A guest that is paused for the switch-over waits no longer for a quorum, and a copy goes on no longer without one.</summary>
+    /// <summary>
+    /// A guest that is paused for the switch-over waits no longer for a quorum, and a copy goes on no longer without one.
+    /// </summary>
     private static readonly TimeSpan QuorumGrace = TimeSpan.FromSeconds(2);
 
     private MigrationOrder? _order;

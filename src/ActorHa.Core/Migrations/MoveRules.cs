@@ -65,7 +65,8 @@ internal static class MoveRules
             if ((check.HasFailed ? check.Text : WhyNotLive(state, config)) is { } why) return GiveUp(s, vm, why, isImpossible: true);
             if (WhyNotThere(s, target, config) is { } unfit) return GiveUp(s, vm, unfit, isImpossible: false);
             if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
-            if (v.SinceLearned(plan.Index) > TargetSilence) return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
+            if (v.SinceLearned(plan.Index) > TargetSilence)
+                return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
         }
         return null;
     }
@@ -80,7 +81,8 @@ internal static class MoveRules
                 $"{vm} cannot be moved live, so it is stopped and started on {state.MoveTo}: {why}",
                 new VmMovePlanned(vm, MoveMode.Offline, plan.Operator));
         var what = isImpossible ? "cannot be moved live" : "was not moved";
-        return Decision.Record("move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));
+        return Decision.Record(
+            "move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));
     }
 
     private static string? WhyNotLive(VmState state, VmConfig config)
@@ -95,7 +97,8 @@ internal static class MoveRules
 
     private static string? WhyNotThere(ClusterState s, MemberName target, VmConfig config)
     {
-        if (!s.Config.Hosts.ContainsKey(target) || s.Host(target) is not { IsFit: true, Leaving: false }) return $"{target} may not take it";
+        if (!s.Config.Hosts.ContainsKey(target) || s.Host(target) is not { IsFit: true, Leaving: false })
+            return $"{target} may not take it";
         return Placer.HasRoom(s, target, config) ? null : $"{target} has not enough free memory";
     }
 

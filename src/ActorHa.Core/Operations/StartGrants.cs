@@ -35,11 +35,13 @@ internal static class StartGrants
         if (!v.IsHost || me.Boot != v.Boot || !me.IsFit) return $"{v.Self} is not admitted, or has a fence pending";
         if (v.Stopping || me.Leaving) return $"{v.Self} or its agent is being shut down";
         if (!v.Well) return $"{v.Self} is unhealthy: {v.WhyUnwell}";
-        if (RestoreRules.Awaited(s) is { } awaited) return $"the journal was restored from a backup, and {awaited} has not reported its VMs";
+        if (RestoreRules.Awaited(s) is { } awaited)
+            return $"the journal was restored from a backup, and {awaited} has not reported its VMs";
         if (!config.MayRunOn(v.Self)) return $"{vm} may not run on {v.Self}: its hosts are {string.Join(", ", config.Hosts)}";
         var hasItsMemory = s.Owns(v.Self, vm) || s.OperationOf(vm)?.Involves(s, v.Self) == true;
         if (hasItsMemory || Placer.HasRoom(s, v.Self, config)) return null;
-        return $"{vm} needs {config.MemoryMb} MiB, {v.Self} has {Math.Max(0, s.Config.Hosts[v.Self].MemoryMb - Placer.MemoryUsed(s, v.Self))}";
+        var free = Math.Max(0, s.Config.Hosts[v.Self].MemoryMb - Placer.MemoryUsed(s, v.Self));
+        return $"{vm} needs {config.MemoryMb} MiB, {v.Self} has {free}";
     }
 
     /// <summary>The operation for a migration by others to this host, or the reason against it.</summary>
@@ -92,7 +94,8 @@ internal static class StartGrants
             return $"{vm} may be running on {host}, whose agent has not looked for it";
         if (!s.Owns(v.Self, vm)) return WhyNotTake(s, v, vm, seen);
         if (open is { IsOverridden: true } || (state.Stop is not null && state.Wanted)) return $"ActorHa is moving {vm} away from {v.Self}";
-        var isOurStart = state.Phase == VmPhase.Starting && !(seen.Condition == VmCondition.StartFailed && seen.Order == state.Start!.Index);
+        var isOurStart =
+            state.Phase == VmPhase.Starting && !(seen.Condition == VmCondition.StartFailed && seen.Order == state.Start!.Index);
         return isOurStart ? $"ActorHa is starting {vm} at this moment" : null;
     }
 

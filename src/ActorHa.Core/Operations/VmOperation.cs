@@ -5,7 +5,9 @@ namespace ActorHa.Core;
 /// <summary>What a person or a tool does to a VM through its hypervisor.</summary>
 public enum OperationKind
 {
-    /// <summary>Any other task that works on the VM, such as a disk move or a clone. It is also a stop by the host's own shutdown.</summary>
+    /// <summary>
+    /// Any other task that works on the VM, such as a disk move or a clone. It is also a stop by the host's own shutdown.
+    /// </summary>
     Other,
 
     /// <summary>A start, also from saved memory.</summary>
@@ -92,7 +94,9 @@ public sealed record VmActivity
     /// <summary>The task that a person or a tool has begun; null = none.</summary>
     public HypervisorTask? Task { get; init; }
 
-    /// <summary>Something may still start, stop or migrate the VM here: any task, also our own, or the hypervisor does not answer.</summary>
+    /// <summary>
+    /// Something may still start, stop or migrate the VM here: any task, also our own, or the hypervisor does not answer.
+    /// </summary>
     public bool IsBusy { get; init; }
 
     /// <summary>Its process was created as the target of a migration.</summary>

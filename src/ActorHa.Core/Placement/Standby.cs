@@ -64,7 +64,9 @@ internal static class StandbyRules
         foreach (var (vm, _) in here)
             if (WhyLater(s, v, vm) is null && Target(s, v, vm) is { } target)
                 return Decision.Record(
-                    "standby", $"{v.Self} is in standby: {vm} moves to {target}", MoveRules.Order(s, vm, target, mode, $"{person} (standby)"));
+                    "standby",
+                    $"{v.Self} is in standby: {vm} moves to {target}",
+                    MoveRules.Order(s, vm, target, mode, $"{person} (standby)"));
         var kept = here.Select(vm =>
             $"{vm.Key} ({WhyLater(s, v, vm.Key) ?? (vm.Value.Failover ? "no other host can take it" : "not marked for failover")})");
         return no.Say(v.Self.Value, $"{v.Self} is in standby, and keeps {string.Join(", ", kept)}");

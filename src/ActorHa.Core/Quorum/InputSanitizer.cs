@@ -49,7 +49,10 @@ internal static class InputSanitizer
             seen = seen with { EndedBy = Plain(seen.EndedBy), Activity = seen.Activity with { Task = Plain(seen.Activity.Task) } };
         foreach (var (step, answer) in seen.Migration.Steps)
             if (answer is { HasFailed: true } && IsOther(answer.Text, out text))
-                seen = seen with { Migration = seen.Migration with { Steps = seen.Migration.Steps.SetItem(step, answer with { Text = text }) } };
+                seen = seen with
+                {
+                    Migration = seen.Migration with { Steps = seen.Migration.Steps.SetItem(step, answer with { Text = text }) },
+                };
         return ReferenceEquals(seen, m.Seen) ? m : m with { Seen = seen };
     }
 

@@ -67,10 +67,14 @@ public static class ApiContract
     /// <summary>POST <see cref="NotifyTestCommand"/> → <see cref="CommandResult"/>; accepted when every way has taken the notice.</summary>
     public const string NotifyTest = "/notify/test";
 
-    /// <summary>POST <see cref="HookRequestCommand"/> → <see cref="CommandResult"/>; accepted when the journal has granted the start.</summary>
+    /// <summary>
+    /// POST <see cref="HookRequestCommand"/> → <see cref="CommandResult"/>; accepted when the journal has granted the start.
+    /// </summary>
     public const string HookRequest = "/hook/request";
 
-    /// <summary>POST <see cref="EvacuateCommand"/> → <see cref="CommandResult"/>; it has an index only if the host is being emptied.</summary>
+    /// <summary>
+    /// POST <see cref="EvacuateCommand"/> → <see cref="CommandResult"/>; it has an index only if the host is being emptied.
+    /// </summary>
     public const string HostEvacuate = "/host/evacuate";
 
     /// <summary>How both sides write JSON.</summary>

@@ -87,7 +87,8 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
             (options, var taken) = (options.What, rest) switch
             {
                 (_, ["--json", ..]) => (options with { Json = true }, 1),
-                ("failover" or "move", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs) && runs > 0 =>
+                ("failover" or "move", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs)
+                    && runs > 0 =>
                     (options with { Runs = runs }, 2),
                 ("failover", ["--fault", var fault, ..]) when FailoverBench.Faults.Contains(fault) => (options with { Fault = fault }, 2),
                 ("failover" or "move", ["--driver", var driver, ..]) when SiteDescription.Drivers.Contains(driver) =>

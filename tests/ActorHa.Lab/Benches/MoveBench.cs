@@ -28,7 +28,8 @@ public static class MoveBench
             Bench.Progress(string.Create(
                 CultureInfo.InvariantCulture, $"run {run} of {options.Runs}: ActorHa {ours[^1]:0} ms, {options.Driver} {theirs[^1]:0} ms"));
         }
-        return new MoveResult(options.Runs, Row.Of("pause, ActorHa", ours), Row.Of($"pause, {options.Driver}", theirs), Row.Of("whole move", took));
+        return new MoveResult(
+            options.Runs, Row.Of("pause, ActorHa", ours), Row.Of($"pause, {options.Driver}", theirs), Row.Of("whole move", took));
     }
 
     private static IOwnMigration OwnMigration(RunningSite site, LabPaths paths, string driver) => driver switch

@@ -55,7 +55,7 @@ internal sealed class QemuOwnMigration(LabClient lab, LabPaths paths) : IOwnMigr
             Shared("kernel"), Shared("initrd.gz"), Shared($"{IOwnMigration.Vm}.img"), SerialRecorder.SocketOf(paths.Dir, IOwnMigration.Vm));
         var arguments = JsonSerializer.Deserialize<string[]>(definition)!
             .Select(word => word.Replace("{vm}", IOwnMigration.Vm).Replace("{host}", host).Replace("{epoch}", "1"));
-        return lab.AskAsync(
-            "inside", [host, "qemu-system-x86_64", .. arguments, "-qmp", $"unix:{Monitor(host)},server=on,wait=off", "-daemonize", .. more]);
+        var monitor = $"unix:{Monitor(host)},server=on,wait=off";
+        return lab.AskAsync("inside", [host, "qemu-system-x86_64", .. arguments, "-qmp", monitor, "-daemonize", .. more]);
     }
 }

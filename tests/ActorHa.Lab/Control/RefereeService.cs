@@ -37,7 +37,8 @@ public sealed class RefereeService : IAsyncDisposable
             LabClock.Now,
             [.. verdict.Vms.Select(v => new RefereedVm(v.Key,
                 [.. v.Value.Runs.Select(r => new RefereedRun(
-                    r.Host, r.Epoch, r.FromMs, r.ToMs, FirstWord(serial.GetValueOrDefault(v.Key, []), r, lives), Started(lives, v.Key, r)))],
+                    r.Host, r.Epoch, r.FromMs, r.ToMs,
+                    FirstWord(serial.GetValueOrDefault(v.Key, []), r, lives), Started(lives, v.Key, r)))],
                 [.. v.Value.Violations.Select(b => b.Story)]))]);
     }
 
@@ -54,7 +55,8 @@ public sealed class RefereeService : IAsyncDisposable
         if (!lives.Any(l => l.Incoming && (l.Host, l.Epoch, l.StartedByMs) == (run.Host, run.Epoch, run.FromMs)))
             return serial.FirstOrDefault(l => l.Host == run.Host && l.Epoch == run.Epoch && l.ArrivalMs >= run.FromMs - 1000)?.ArrivalMs;
         // A migrated guest keeps its first host and epoch, and is known by its new connection.
-        return serial.DistinctBy(l => l.Connection).FirstOrDefault(l => l.ArrivalMs >= run.FromMs && l.ArrivalMs < run.ToMs + 100)?.ArrivalMs;
+        return serial.DistinctBy(l => l.Connection)
+            .FirstOrDefault(l => l.ArrivalMs >= run.FromMs && l.ArrivalMs < run.ToMs + 100)?.ArrivalMs;
     }
 
     private static double? Started(IEnumerable<ProcessLife> lives, string vm, Run run) =>

@@ -78,7 +78,8 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
         var marks = GuestMarks.Read(paths.Dir, "mail").Since(began);
         var outcome = marks.HasRebooted ? "THE GUEST HAS REBOOTED" : "the guest kept running";
         await output.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"  {outcome}; its longest silence was {marks.LongestPauseMs:0} ms (it writes a line every 55 ms)"));
+            CultureInfo.InvariantCulture,
+            $"  {outcome}; its longest silence was {marks.LongestPauseMs:0} ms (it writes a line every 55 ms)"));
 
         Title("The referee, from disks, serial lines and process tables");
         var report = await site.Lab.RefereeAsync();

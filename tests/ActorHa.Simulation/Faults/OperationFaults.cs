@@ -18,7 +18,8 @@ internal static class OperationFaults
         new(LiveMove, Class, 0, Whom.Member, (w, m, f) =>
         {
             w.CopyTakes = TimeSpan.FromSeconds(f.Salt % 31 / 10.0);
-            m.Command(new MoveVm(Vm(w, f), null, Name) { Mode = f.Salt % 5 == 0 ? MoveMode.Live : MoveMode.PreferLive, Force = f.Salt % 7 == 0 });
+            m.Command(
+                new MoveVm(Vm(w, f), null, Name) { Mode = f.Salt % 5 == 0 ? MoveMode.Live : MoveMode.PreferLive, Force = f.Salt % 7 == 0 });
             return null;
         }),
         new("move cancelled", Class, 0, Whom.Member, (w, m, f) =>

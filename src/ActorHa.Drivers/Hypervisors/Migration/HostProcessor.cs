@@ -6,7 +6,9 @@ namespace ActorHa.Drivers.Hypervisors.Migration;
 /// <summary>This host's processor. QEMU does not compare processors: a guest that loses an instruction crashes some time later.</summary>
 internal static class HostProcessor
 {
-    /// <summary>Its model, and a digest of its features. The clock rate in the model's name does not matter, so the name is left out.</summary>
+    /// <summary>
+    /// Its model, and a digest of its features. The clock rate in the model's name does not matter, so the name is left out.
+    /// </summary>
     internal static string Read()
     {
         var first = File.ReadLines("/proc/cpuinfo").TakeWhile(line => line.Length > 0)

@@ -22,7 +22,9 @@ internal interface IMigrationBackend
     /// <param name="cancel">A stop of the VM voids it.</param>
     Task<MigrationAnswer> ReceiveAsync(VmName vm, MigrationOrder order, string machine, CancellationToken cancel);
 
-    /// <summary>Source: copies the guest. When <paramref name="abort"/> is cancelled, it aborts the copy and returns when that is over.</summary>
+    /// <summary>
+    /// Source: copies the guest. When <paramref name="abort"/> is cancelled, it aborts the copy and returns when that is over.
+    /// </summary>
     /// <param name="vm">Its process.</param>
     /// <param name="order">The step.</param>
     /// <param name="socket">The Unix socket at which the tunnel begins; empty without one.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -8,7 +9,9 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Migration;
 
-/// <summary>Executes the steps of live migrations on this host, with what all hypervisors share: the tunnel and the processor check.</summary>
+/// <summary>
+/// Executes the steps of live migrations on this host, with what all hypervisors share: the tunnel and the processor check.
+/// </summary>
 /// <param name="options">This host's addresses.</param>
 /// <param name="runtimeDirectory">Where this host's VMs have their folders.</param>
 /// <param name="processes">Finds and kills VM processes.</param>
@@ -105,7 +108,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var tunnel = session.OpenTunnel();
         var port = tunnel.Receive(options.Address, offer.Fingerprint, answer.Text);
         var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
-        return new(MigrationOutcome.Done, JsonSerializer.Serialize(new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint)));
+        return new(
+            MigrationOutcome.Done, JsonSerializer.Serialize(new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint)));
     }
 
     private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, Session session, IMigrationBackend backend)
@@ -128,13 +132,15 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     private string Connect(VmName vm, MigrationOrder order, Session session)
     {
         var tunnel = session.Tunnel ?? throw new IOException("the agent was restarted");
-        var endpoint = JsonSerializer.Deserialize<Endpoint>(order.Endpoint) ?? throw new FormatException("the target has named no endpoint");
+        var endpoint =
+            JsonSerializer.Deserialize<Endpoint>(order.Endpoint) ?? throw new FormatException("the target has named no endpoint");
         var address = endpoint.Address.Length > 0 ? IPAddress.Parse(endpoint.Address) : options.AddressOf(order.Peer);
         var folder = Path.Combine(runtimeDirectory, vm.Value);
         Directory.CreateDirectory(folder);
         if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(folder = Path.Combine(folder, "out"), (UnixFileMode)0b111_000_000);
         var socket = Path.Combine(folder, "sock");
-        tunnel.Send(socket, new(address ?? throw new IOException($"{order.Peer} has no known address"), endpoint.Port), endpoint.Fingerprint);
+        tunnel.Send(
+            socket, new(address ?? throw new IOException($"{order.Peer} has no known address"), endpoint.Port), endpoint.Fingerprint);
         return socket;
     }
 
@@ -209,7 +215,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     private sealed record Endpoint(string Address, int Port, string Fingerprint);
 
     /// <summary>What the steps of one migration share on this host.</summary>
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The token source has no timer; CloseTunnel ends the rest.")]
+    [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer; CloseTunnel ends the rest.")]
     private sealed class Session
     {
         private readonly CancellationTokenSource _abort = new();

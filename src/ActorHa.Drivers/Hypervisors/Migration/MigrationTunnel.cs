@@ -63,7 +63,9 @@ internal sealed class MigrationTunnel : IDisposable
         return ((IPEndPoint)listener.LocalEndPoint!).Port;
     }
 
-    /// <summary>Source: passes what is written to a new Unix socket on to the target. Only this user may open the socket's folder.</summary>
+    /// <summary>
+    /// Source: passes what is written to a new Unix socket on to the target. Only this user may open the socket's folder.
+    /// </summary>
     internal void Send(string socket, IPEndPoint target, string targetFingerprint)
     {
         File.Delete(_socketFile = socket);

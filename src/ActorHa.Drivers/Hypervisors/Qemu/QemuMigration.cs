@@ -27,11 +27,13 @@ internal sealed class QemuMigration(
     public bool UsesTunnel => true;
 
     /// <summary>QEMU's word for what the guest is doing; null if it does not answer.</summary>
-    internal static async Task<string?> StatusAsync(Qmp qmp, CancellationToken cancel) => Text(await qmp.AskAsync("query-status", cancel), "status");
+    internal static async Task<string?> StatusAsync(Qmp qmp, CancellationToken cancel) =>
+        Text(await qmp.AskAsync("query-status", cancel), "status");
 
     /// <summary>See <see cref="IHypervisorBackend.IsInertAsync"/>.</summary>
     internal static async Task<bool> IsInertAsync(WatchedVm vm) =>
-        !vm.IsKnownToRun && await vm.Greeted is { } qmp && await StatusAsync(qmp, default) is "inmigrate" or "postmigrate" or "finish-migrate";
+        !vm.IsKnownToRun && await vm.Greeted is { } qmp
+            && await StatusAsync(qmp, default) is "inmigrate" or "postmigrate" or "finish-migrate";
 
     /// <inheritdoc/>
     public async Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order)
@@ -46,7 +48,8 @@ internal sealed class QemuMigration(
             return new($"its disk {disk} uses this host's page cache, which the target does not share: set cache=none");
         var machine = (await qmp.ExecuteAsync("qom-get", new { Path = "/machine", Property = "type" })).GetString()!;
         var cpu = arguments.SkipWhile(a => a.TrimStart('-') != "cpu").Skip(1).FirstOrDefault("").Split(',')[0];
-        return new(null) { Machine = machine.Replace("-machine", "", StringComparison.Ordinal), NeedsSameProcessor = cpu is "host" or "max" };
+        var type = machine.Replace("-machine", "", StringComparison.Ordinal);
+        return new(null) { Machine = type, NeedsSameProcessor = cpu is "host" or "max" };
     }
 
     /// <inheritdoc/>
@@ -119,7 +122,9 @@ internal sealed class QemuMigration(
     private static object Capabilities(bool state, params string[] names) =>
         new { Capabilities = names.Select(name => new { Capability = name, State = state }) };
 
-    /// <summary>The answer to <c>query-migrate</c> once its status is none of these. The guest may be paused, so each event counts.</summary>
+    /// <summary>
+    /// The answer to <c>query-migrate</c> once its status is none of these. The guest may be paused, so each event counts.
+    /// </summary>
     private static async Task<JsonElement> WhileAsync(WatchedVm vm, Qmp qmp, Action<int> progress, params string[] statuses)
     {
         while (true)
@@ -152,7 +157,9 @@ internal sealed class QemuMigration(
     private static bool IsHostDevice(string argument) =>
         argument.Contains("vfio-pci", StringComparison.Ordinal) || argument.Contains("usb-host", StringComparison.Ordinal);
 
-    /// <summary>The file of a writable disk that goes through the page cache; null for any other. Flash memory is copied with the guest.</summary>
+    /// <summary>
+    /// The file of a writable disk that goes through the page cache; null for any other. Flash memory is copied with the guest.
+    /// </summary>
     private static string? CachedDisk(JsonElement drive)
     {
         if (!drive.TryGetProperty("inserted", out var medium) || medium.GetProperty("ro").GetBoolean()) return null;
