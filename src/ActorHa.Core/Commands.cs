@@ -205,7 +205,7 @@ public static class CommandDecider
         return Decision.Record(
             "vm move",
             $"{c.Operator} moves {c.Vm} from {owner.Host} to {to}{waits}{(whyOffline is null ? "" : $", offline: {whyOffline}")}",
-            [.. MoveRules.Order(s, c.Vm, to, whyOffline is null ? c.Mode : MoveMode.Offline, c.Operator), .. forced]);
+            [.. MoveRules.Order(s, c.Vm, to, whyOffline is null ? c.Mode : MoveMode.Offline, c.Operator, c.Force), .. forced]);
     }
 
     /// <summary>What the journal already knows against a live move. The source's hypervisor is asked later.</summary>

@@ -83,6 +83,12 @@ public sealed class OperationTests
         Moved(force: true).Decides().ThenRecords<VmStopping>();
     }
 
+    [Fact]
+    public void A_forced_move_does_not_wait_for_a_backup_that_is_recorded_after_it() => SiteOf("proxmox").As(A)
+        .After(new MoveVm(Mail, B, "operator") { Force = true }).And(new VmOperationBegan(Mail, A, I(1), Backup))
+        .Sees(Mail, seen => seen with { SearchedSince = long.MaxValue, Activity = new() { Task = Backup, IsBusy = true } })
+        .Decides().ThenRecords<VmStopping>();
+
     [Theory]
     [InlineData(null)]
     [InlineData(1L)]

@@ -57,6 +57,7 @@ public sealed class HostWatcherActor(
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<VmName, IActorRef> _supervisors = [];
+    private HashSet<VmName> _arrived = [];
     private ICancelable? _due;
     private bool _looking;
     private bool _again;
@@ -101,6 +102,7 @@ public sealed class HostWatcherActor(
                 Looked();
                 quorum.Tell(new WellSaid(true, ""));
                 troubles?.Found(f.Vms);
+                DescribeArrivals(f);
                 // What could not be killed at first is tried again with each search, for ever.
                 if (_killAll) Kill(f.Vms.Select(v => v.Vm).Where(_supervisors.ContainsKey));
                 foreach (var (vm, supervisor) in _supervisors)
@@ -183,6 +185,14 @@ public sealed class HostWatcherActor(
         _describing = true;
         // What cannot be read now is read the next time; what was told last stands.
         Pipe(async ct => new Described([.. await describes.DescribeAsync(ct)]), _ => new Described(default));
+    }
+
+    /// <summary>A VM that was migrated here is adopted only when its configuration is known to have followed.</summary>
+    private void DescribeArrivals(Found found)
+    {
+        var arrived = found.Activities.Where(a => a.Value is { CameByMigration: true, IsInert: false }).Select(a => a.Key).ToHashSet();
+        if (!arrived.IsSubsetOf(_arrived)) Describe();
+        _arrived = arrived;
     }
 
     private void Unwell(string why)

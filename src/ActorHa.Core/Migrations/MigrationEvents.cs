@@ -4,9 +4,12 @@ namespace ActorHa.Core;
 [Since("0.3.0")]
 public sealed record VmMovePlanned(VmName Vm, MoveMode Mode, string Operator) : Event
 {
+    /// <summary>See <see cref="MovePlan.IsForced"/>.</summary>
+    public bool IsForced { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vm(Vm).MoveTo is null ? s : s.With(Vm, v => v with { Move = new MovePlan(index, Mode, Operator) });
+        s.Vm(Vm).MoveTo is null ? s : s.With(Vm, v => v with { Move = new MovePlan(index, Mode, Operator) { IsForced = IsForced } });
 }
 
 /// <summary>A live move is given up. The VM stays where it is.</summary>

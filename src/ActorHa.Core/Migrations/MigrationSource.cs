@@ -45,8 +45,13 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
 
     private bool HasProcess => !HasLeft && !VmRules.IsGone(found.Seen);
 
-    private Decision Sent() =>
-        Decision.Record("migration-sent", $"{v.Self} has sent all of {_vm}, and its guest is paused", Advance(MigrationPhase.Sent));
+    private Decision Sent()
+    {
+        var because = m.IsCommittedByHypervisor
+            ? $"{v.Self} no longer has the guest of {_vm}: {m.Target} takes it over if it has arrived"
+            : $"{v.Self} has sent all of {_vm}, and its guest is paused";
+        return Decision.Record("migration-sent", because, Advance(MigrationPhase.Sent));
+    }
 
     private Decision? Cancel()
     {

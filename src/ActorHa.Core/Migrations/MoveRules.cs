@@ -13,11 +13,12 @@ internal static class MoveRules
     public static bool IsLive(VmState state) => state is { MoveTo: not null, Move.Mode: not MoveMode.Offline, Active: true, Wanted: true };
 
     /// <summary>The events that order a move. Beside an older member it is offline.</summary>
-    public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person)
+    public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
         var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters;
-        return needsPlan && OperationRules.CanRecord(s) ? [ordered, new VmMovePlanned(vm, mode, person)] : [ordered];
+        var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
+        return needsPlan && OperationRules.CanRecord(s) ? [ordered, planned] : [ordered];
     }
 
     /// <summary>Why no VM can be moved live in this cluster; null if one can.</summary>
@@ -79,7 +80,7 @@ internal static class MoveRules
             return Decision.Record(
                 "move-offline",
                 $"{vm} cannot be moved live, so it is stopped and started on {state.MoveTo}: {why}",
-                new VmMovePlanned(vm, MoveMode.Offline, plan.Operator));
+                new VmMovePlanned(vm, MoveMode.Offline, plan.Operator) { IsForced = plan.IsForced });
         var what = isImpossible ? "cannot be moved live" : "was not moved";
         return Decision.Record(
             "move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));

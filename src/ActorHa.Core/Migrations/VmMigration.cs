@@ -17,7 +17,11 @@ public enum MoveMode
 /// <param name="Index">The entry that says so. The owner looks for tasks of its hypervisor after learning of it.</param>
 /// <param name="Mode">How.</param>
 /// <param name="Operator">Who ordered it.</param>
-public sealed record MovePlan(long Index, MoveMode Mode, string Operator);
+public sealed record MovePlan(long Index, MoveMode Mode, string Operator)
+{
+    /// <summary>It waits for no task of the hypervisor, not even for one that is recorded later.</summary>
+    public bool IsForced { get; init; }
+}
 
 /// <summary>A live move that was given up, with the VM still on its source.</summary>
 /// <param name="Index">The entry that says so.</param>

@@ -14,6 +14,7 @@ public sealed record VmOperationBegan(VmName Vm, MemberName Host, Incarnation In
         {
             // A backup that stops and starts the VM must not undo a stop that an operator has ordered meanwhile.
             WasStopped = s.OperationOf(Vm) is { } before && before.Task == Task ? before.WasStopped : !v.Wanted,
+            IsOverridden = v is { MoveTo: not null, Move.IsForced: true } && Task.Kind != OperationKind.Migration,
             Migration = Migration is { Id: 0 } ? Migration with { Id = index } : Migration,
         },
     });
