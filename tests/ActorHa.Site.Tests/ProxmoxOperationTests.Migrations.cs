@@ -78,7 +78,7 @@ public sealed partial class ProxmoxOperationTests
             await UntilAsync("the agent's next run", async () => (await EventsAsync("witness")).Any(e => e.Name == "AgentStarted"));
             await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.CancelMove, null, "test"));
         }
-        await HistoryHasAsync("was aborted");
+        await HistoryHasAsync($"mail was not moved to {B}");
         await RunsAsync("mail", A);
         Assert.DoesNotContain("mail", (await VmProcessesAsync(B)).Keys);
         Assert.Equal((host, role) != (A, "vm:mail"), Site.BootOf("mail") == boot);
@@ -105,7 +105,9 @@ public sealed partial class ProxmoxOperationTests
     {
         Site.LimitMigrations(Slow);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, B, "test"));
-        await AwaitAsync("the copy to begin", async () =>
-            await Site.VmAsync("mail", A) is { Move.Percent: not null } && (await VmProcessesAsync(B)).ContainsKey("mail"));
+        await HistoryHasAsync($"{B} starts the process that receives mail");
+        string[] reported = ["/usr/bin/env", "grep", "-q", "migration active", $"/run/actorha/vms/.proxmox/{Mail}.migrate"];
+        await AwaitAsync("the copy to begin", async () => (await Site.RunAsync(A, reported)).Code == 0);
+        Assert.NotNull((await Site.VmAsync("mail", A))!.Move!.Percent);
     }
 }
