@@ -47,10 +47,22 @@ internal static class DomainDisks
     /// <summary>Whether the domain starts without this disk or device where it is missing.</summary>
     internal static bool IsOptional(XElement device) => (string?)device.Element("source")?.Attribute("startupPolicy") == "optional";
 
-    private static IEnumerable<XElement> DisksIn(XElement domain) =>
+    /// <summary>How the guest sees a disk.</summary>
+    internal static XElement WithoutImage(XElement disk)
+    {
+        var settings = new XElement(disk);
+        settings.Elements().Where(part => ImageParts.Contains(part.Name.LocalName)).Remove();
+        settings.SetAttributeValue("type", null);
+        settings.Element("driver")?.SetAttributeValue("type", null);
+        return settings;
+    }
+
+    /// <summary>The disks that are followed.</summary>
+    internal static IEnumerable<XElement> DisksIn(XElement domain) =>
         domain.Elements("devices").Elements("disk").Where(disk => (string?)disk.Attribute("device") is not ("cdrom" or "floppy"));
 
-    private static string? TargetOf(XElement disk) => (string?)disk.Element("target")?.Attribute("dev");
+    /// <summary>What a disk is known by.</summary>
+    internal static string? TargetOf(XElement disk) => (string?)disk.Element("target")?.Attribute("dev");
 
     /// <summary>Where a definition does not spell out a backing chain, libvirt reads it from the images at each start.</summary>
     private static bool IsSameImage(XElement defined, XElement live, Func<string, string> fill)
