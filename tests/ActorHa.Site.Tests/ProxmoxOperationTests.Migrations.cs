@@ -101,9 +101,33 @@ public sealed partial class ProxmoxOperationTests
         await EndOrRenewAsync();
     }
 
-    private async Task BeginSlowMoveAsync()
+    [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Long")]
+    public async Task A_source_that_loses_power_after_the_commit_leaves_the_guest_running_on_the_target()
     {
-        Site.LimitMigrations(Slow);
+        var (boot, held) = (Site.BootOf("mail"), Path.Combine(Site.Node(B).Store, "held"));
+        await BeginSlowMoveAsync(limit: 100);
+        // The VM's lock on the target keeps the migration from finishing after the configuration has moved.
+        await File.WriteAllTextAsync(held, "");
+        var lockFile = $"/run/qemu-server/lock-{Mail}.conf";
+        var holder = Site.RunAsync(B, "/usr/bin/env", "flock", lockFile, "sh", "-c", $"while [ -e {held} ]; do sleep 0.1; done");
+        await AwaitAsync("the commit", () => Task.FromResult(File.Exists(Site.Node(B).ConfigurationOf(Mail, B))));
+        await Lab.PowerOffAsync(A);
+        File.Delete(held);
+        await holder;
+        Site.LimitMigrations(null);
+        await HistoryHasAsync($"{B} takes mail over from {A}");
+        await RunsAsync("mail", B);
+        await AwaitAsync("the lock to go", () => Task.FromResult(!Site.ConfigurationOf("mail").Contains("lock:")));
+        Assert.Equal("status: running", (await Site.RunAsync(B, "qm", "status", Mail)).Said);
+        Assert.Equal(boot, Site.BootOf("mail"));
+        foreach (var line in await LinesAsync()) Say(line);
+        await EndOrRenewAsync();
+    }
+
+    private async Task BeginSlowMoveAsync(int limit = Slow)
+    {
+        Site.LimitMigrations(limit);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, B, "test"));
         await HistoryHasAsync($"{B} starts the process that receives mail");
         string[] reported = ["/usr/bin/env", "grep", "-q", "migration active", $"/run/actorha/vms/.proxmox/{Mail}.migrate"];

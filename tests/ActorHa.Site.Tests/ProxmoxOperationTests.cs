@@ -103,6 +103,7 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
         await RunsAsync("mail", B);
 
         backup = await BeginBackupAsync("mail", B);
+        await HistoryHasAsync($"mail on {B}: a backup by root@pam has begun");
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, A, "test") { Force = true });
         await RunsAsync("mail", A);
         Assert.NotEqual(0, (await backup).Code);

@@ -48,6 +48,6 @@ internal sealed partial class MigrationLog(string text)
     [GeneratedRegex(@"\] (ActorHa .*)")]
     private static partial Regex Refusal();
 
-    [GeneratedRegex(@"(?:migration status error|ERROR): (.*)")]
+    [GeneratedRegex(@"(?:ERROR: |(?=migration status error: ))(.*)")]
     private static partial Regex FirstError();
 }

@@ -42,7 +42,8 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         var file = await ReadAsync(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         if (file.Node != _self) return new($"Proxmox still has its configuration on {file.Node}");
         if (MigrationObstacles.Of(id, file, _files) is { } obstacle) return new(obstacle);
-        if (await StatusAsync(id) != "running") return new("its guest is paused");
+        // Proxmox's own daemons use the monitor too, and one missed answer should not cost a reboot.
+        if ((await _guests.StatusAsync(id) ?? await StatusAsync(id)) != "running") return new("its guest is paused");
         return new(null) { NeedsSameProcessor = MigrationObstacles.UsesHostProcessor(file) };
     }
 
