@@ -78,7 +78,7 @@ public sealed partial class ProxmoxOperationTests
             await UntilAsync("the agent's next run", async () => (await EventsAsync("witness")).Any(e => e.Name == "AgentStarted"));
             await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.CancelMove, null, "test"));
         }
-        await HistoryHasAsync("was aborted");
+        await HistoryHasAsync($"mail was not moved to {B}");
         await RunsAsync("mail", A);
         Assert.DoesNotContain("mail", (await VmProcessesAsync(B)).Keys);
         Assert.Equal((host, role) != (A, "vm:mail"), Site.BootOf("mail") == boot);
@@ -101,11 +101,37 @@ public sealed partial class ProxmoxOperationTests
         await EndOrRenewAsync();
     }
 
-    private async Task BeginSlowMoveAsync()
+    [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Long")]
+    public async Task A_source_that_loses_power_after_the_commit_leaves_the_guest_running_on_the_target()
     {
-        Site.LimitMigrations(Slow);
+        var (boot, held) = (Site.BootOf("mail"), Path.Combine(Site.Node(B).Store, "held"));
+        await BeginSlowMoveAsync(limit: 100);
+        // The VM's lock on the target keeps the migration from finishing after the configuration has moved.
+        await File.WriteAllTextAsync(held, "");
+        var lockFile = $"/run/qemu-server/lock-{Mail}.conf";
+        var holder = Site.RunAsync(B, "/usr/bin/env", "flock", lockFile, "sh", "-c", $"while [ -e {held} ]; do sleep 0.1; done");
+        await AwaitAsync("the commit", () => Task.FromResult(File.Exists(Site.Node(B).ConfigurationOf(Mail, B))));
+        await Lab.PowerOffAsync(A);
+        File.Delete(held);
+        await holder;
+        Site.LimitMigrations(null);
+        await HistoryHasAsync($"{B} takes mail over from {A}");
+        await RunsAsync("mail", B);
+        await AwaitAsync("the lock to go", () => Task.FromResult(!Site.ConfigurationOf("mail").Contains("lock:")));
+        Assert.Equal("status: running", (await Site.RunAsync(B, "qm", "status", Mail)).Said);
+        Assert.Equal(boot, Site.BootOf("mail"));
+        foreach (var line in await LinesAsync()) Say(line);
+        await EndOrRenewAsync();
+    }
+
+    private async Task BeginSlowMoveAsync(int limit = Slow)
+    {
+        Site.LimitMigrations(limit);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, B, "test"));
-        await AwaitAsync("the copy to begin", async () =>
-            await Site.VmAsync("mail", A) is { Move.Percent: not null } && (await VmProcessesAsync(B)).ContainsKey("mail"));
+        await HistoryHasAsync($"{B} starts the process that receives mail");
+        string[] reported = ["/usr/bin/env", "grep", "-q", "migration active", $"/run/actorha/vms/.proxmox/{Mail}.migrate"];
+        await AwaitAsync("the copy to begin", async () => (await Site.RunAsync(A, reported)).Code == 0);
+        Assert.NotNull((await Site.VmAsync("mail", A))!.Move!.Percent);
     }
 }
