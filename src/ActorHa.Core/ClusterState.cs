@@ -91,6 +91,9 @@ public sealed record ClusterState
     /// <summary>True when <paramref name="host"/> owns the VM in its newest life.</summary>
     public bool Owns(MemberName host, VmName vm) => Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
 
+    /// <summary>Whether memory that was saved on this host is current. An owner that was lost may have resumed it unrecorded.</summary>
+    public bool MayRestore(VmName vm, MemberName host) => Vm(vm).SavedOn == host && (Vm(vm).Owner is null || IsOwned(vm));
+
     /// <summary>
     /// The VM's open operation; null = none. One on a single host ends with that host's ownership. A migration ends only with a search.
     /// </summary>

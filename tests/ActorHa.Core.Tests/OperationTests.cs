@@ -43,6 +43,15 @@ public sealed class OperationTests
     }
 
     [Fact]
+    public void Saved_memory_is_not_restored_again_if_its_host_was_lost_during_the_first_restore()
+    {
+        var restore = new RequestStart(Mail, Start) { RestoresMemory = true };
+        var c = Stopped().And(new VmHibernated(Mail, B)).After(restore).And(Joins(B, 2), Admits(B, 2), new HostReported(B, I(2), []));
+        c.As(B, life: 2).Commands(restore).ThenNothing("has run since its memory was saved");
+        Assert.Null(c.And(new VmAssigned(Mail, B, I(2), E(9))).State.Vm(Mail).SavedOn);
+    }
+
+    [Fact]
     public void A_stop_through_the_hypervisor_stays_stopped() =>
         EndedBy(SiteOf("proxmox"), Stop).Decides()
             .ThenBecause("stopped by ann").ThenRecords<VmWanted>(w => !w.Running).ThenRecordsNo<VmFailed>();

@@ -108,7 +108,7 @@ internal static class StartGrants
     private static string? WhyNotOnTheseDisks(ClusterState s, View v, RequestStart c)
     {
         var (vm, state) = (c.Vm, s.Vm(c.Vm));
-        if (c.RestoresMemory && state.SavedOn != v.Self)
+        if (c.RestoresMemory && !s.MayRestore(vm, v.Self))
             return $"{vm} has run since its memory was saved, so restoring it would corrupt its disks: start it without the saved memory";
         if (state.Pin is { } pin && pin.Host != v.Self) return $"{vm} has a disk that only {pin.Host} has";
         if ((s.Derived.Disks(v).WhyWait(vm) ?? DiskRules.WhyUnsettled(vm, state)) is { } why) return $"{vm} {why}";

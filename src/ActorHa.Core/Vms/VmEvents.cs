@@ -21,7 +21,7 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
             Operation = null,
             Move = null,
             FailedMove = null,
-            SavedOn = v.SavedOn == Host ? Host : null,
+            SavedOn = s.MayRestore(Vm, Host) ? Host : null,
             // A host that reports or adopts a process keeps what was known of its disks.
             Writes = v.Owner == new Owner(Host, Incarnation) || v.Search is not null ? v.Writes : null,
             Since = index,
