@@ -29,7 +29,8 @@ public sealed class LibvirtHookedSite : SiteUnderTest
             .Replace("file.locking=off", "file.locking=off,readonly=on")
             .Replace("</devices>", $"{disk}</devices>");
         await File.AppendAllTextAsync(
-            Paths.ClusterConf, $"\ncluster.vms.tickets.definition = \"\"\"{tickets}\"\"\"\ncluster.vms.lists.on-guest-shutdown = stay-off\n");
+            Paths.ClusterConf,
+            $"\ncluster.vms.tickets.definition = \"\"\"{tickets}\"\"\"\ncluster.vms.lists.on-guest-shutdown = stay-off\n");
     }
 }
 
@@ -80,6 +81,15 @@ public abstract class LibvirtHookedTests(LibvirtHookedSite site, ITestOutputHelp
     /// <summary>Waits for an entry with this sentence after that index.</summary>
     protected Task RecordedAsync(long after, string sentence) => UntilAsync($"an entry that says \"{sentence}\"", async () =>
         (await Running.HistoryAsync("witness", after)).Any(entry => entry.Because.Contains(sentence, StringComparison.Ordinal)));
+
+    /// <summary>Adds a hook that holds the host's libvirt when it has created a process, until the returned file is deleted.</summary>
+    protected async Task<string> HoldStartsAsync(string host)
+    {
+        var hold = Path.Combine(Site.Paths.Disk(host), "libvirt/etc/hooks/qemu.d/hold");
+        await File.WriteAllTextAsync(hold, "#!/bin/sh\ncat >/dev/null\nwhile [ $2 = started ] && [ -e $0 ]; do sleep 0.1; done\n");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(hold, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        return hold;
+    }
 
     protected async Task<long> IndexAsync() => (await Running.StatusAsync("witness"))!.Index;
 

@@ -24,7 +24,8 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
 
         var copy = Path.Combine(Site.Paths.Shared, "mail.xml");
         await File.WriteAllTextAsync(copy, await VirshAsync(Here, "dumpxml --inactive mail"));
-        Assert.Contains("mail is on applejack", (await Assert.ThrowsAsync<LabException>(() => VirshAsync(There, $"create {copy}"))).Message);
+        var refused = await Assert.ThrowsAsync<LabException>(() => VirshAsync(There, $"create {copy}"));
+        Assert.Contains("mail is on applejack", refused.Message);
         await EndWithoutFailureAsync();
     }
 
@@ -68,10 +69,7 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
     {
         await HookAsync();
         var (began, before, pid) = (LabClock.Now, await IndexAsync(), (await VmProcessesAsync(Here))["mail"]);
-        // A further hook holds the target's libvirt when it has created the process.
-        var hold = Path.Combine(Site.Paths.Disk(There), "libvirt/etc/hooks/qemu.d/hold");
-        await File.WriteAllTextAsync(hold, "#!/bin/sh\ncat >/dev/null\nwhile [ $2 = started ] && [ -e $0 ]; do sleep 0.1; done\n");
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(hold, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var hold = await HoldStartsAsync(There);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, There, "test") { Live = true });
         await UntilAsync("the process that receives it", async () => (await VmProcessesAsync(There)).ContainsKey("mail"));
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.CancelMove, null, "test"));

@@ -18,6 +18,6 @@ internal sealed class LibvirtOwnMigration(LabClient lab, LabPaths paths) : IOwnM
     }
 
     /// <inheritdoc/>
-    public Task MigrateAsync(string from, string to) =>
-        lab.AskAsync("inside", [from, "virsh", "-c", "qemu:///system", "migrate", "--live", IOwnMigration.Vm, LibvirtFiles.UriOf(paths, to)]);
+    public Task MigrateAsync(string from, string to) => lab.AskAsync(
+        "inside", [from, "virsh", "-c", "qemu:///system", "migrate", "--live", IOwnMigration.Vm, LibvirtFiles.UriOf(paths, to)]);
 }

@@ -78,7 +78,7 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
         return "";
     }
 
-    /// <summary>Writes the cluster's definition. False while the VM runs under another name or identity, which libvirt would refuse.</summary>
+    /// <summary>Writes the cluster's definition. False while the VM runs under another name or identity.</summary>
     internal bool Write(LibvirtConnection connection, VmName vm, string definition)
     {
         if (follower.Of(vm) is { HasEnded: false } running && running.Name != vm.Value) return false;

@@ -4,7 +4,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>ActorHa's own start of a domain: from the cluster's definition, or from memory that <c>virsh managedsave</c> has saved.</summary>
+/// <summary>ActorHa's own start of a domain: from the cluster's definition, or from a managed save.</summary>
 internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Permits permits, DomainFollower follower)
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);

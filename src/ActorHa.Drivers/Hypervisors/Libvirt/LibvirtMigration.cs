@@ -18,7 +18,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     /// <summary>An abort takes milliseconds, unless the daemon hangs.</summary>
     private static readonly TimeSpan AbortWithin = TimeSpan.FromSeconds(25);
 
-    /// <summary>virterror.h: operation invalid, configuration unsupported, migration unsafe, operation unsupported, incompatible CPU.</summary>
+    /// <summary>virterror.h: operation invalid, config unsupported, migration unsafe, operation unsupported, CPU incompatible.</summary>
     private static readonly int[] Refusals = [LibvirtCalls.OperationInvalid, 67, 81, 84, 91];
 
     private readonly ConcurrentDictionary<VmName, Task> _calls = new();
