@@ -4,9 +4,12 @@ namespace ActorHa.Core;
 [Since("0.3.0")]
 public sealed record VmMovePlanned(VmName Vm, MoveMode Mode, string Operator) : Event
 {
+    /// <summary>See <see cref="MovePlan.IsForced"/>.</summary>
+    public bool IsForced { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vm(Vm).MoveTo is null ? s : s.With(Vm, v => v with { Move = new MovePlan(index, Mode, Operator) });
+        s.Vm(Vm).MoveTo is null ? s : s.With(Vm, v => v with { Move = new MovePlan(index, Mode, Operator) { IsForced = IsForced } });
 }
 
 /// <summary>A live move is given up. The VM stays where it is.</summary>
@@ -19,7 +22,9 @@ public sealed record VmMoveFailed(VmName Vm, string Reason) : Event
         : s.With(Vm, v => v with { MoveTo = null, Move = null, FailedMove = new FailedMove(index, Reason) });
 }
 
-/// <summary>The source or the target of a migration goes on to a phase, and permits its agent process the step that belongs to it.</summary>
+/// <summary>
+/// The source or the target of a migration goes on to a phase, and permits its agent process the step that belongs to it.
+/// </summary>
 [Since("0.3.0")]
 public sealed record VmMigrationAdvanced(VmName Vm, MemberName Host, AgentRun Run, MigrationPhase Phase) : Event
 {

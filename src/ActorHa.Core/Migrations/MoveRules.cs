@@ -13,11 +13,12 @@ internal static class MoveRules
     public static bool IsLive(VmState state) => state is { MoveTo: not null, Move.Mode: not MoveMode.Offline, Active: true, Wanted: true };
 
     /// <summary>The events that order a move. Beside an older member it is offline.</summary>
-    public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person)
+    public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
         var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters;
-        return needsPlan && OperationRules.CanRecord(s) ? [ordered, new VmMovePlanned(vm, mode, person)] : [ordered];
+        var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
+        return needsPlan && OperationRules.CanRecord(s) ? [ordered, planned] : [ordered];
     }
 
     /// <summary>Why no VM can be moved live in this cluster; null if one can.</summary>
@@ -65,7 +66,8 @@ internal static class MoveRules
             if ((check.HasFailed ? check.Text : WhyNotLive(state, config)) is { } why) return GiveUp(s, vm, why, isImpossible: true);
             if (WhyNotThere(s, target, config) is { } unfit) return GiveUp(s, vm, unfit, isImpossible: false);
             if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
-            if (v.SinceLearned(plan.Index) > TargetSilence) return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
+            if (v.SinceLearned(plan.Index) > TargetSilence)
+                return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
         }
         return null;
     }
@@ -78,9 +80,10 @@ internal static class MoveRules
             return Decision.Record(
                 "move-offline",
                 $"{vm} cannot be moved live, so it is stopped and started on {state.MoveTo}: {why}",
-                new VmMovePlanned(vm, MoveMode.Offline, plan.Operator));
+                new VmMovePlanned(vm, MoveMode.Offline, plan.Operator) { IsForced = plan.IsForced });
         var what = isImpossible ? "cannot be moved live" : "was not moved";
-        return Decision.Record("move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));
+        return Decision.Record(
+            "move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));
     }
 
     private static string? WhyNotLive(VmState state, VmConfig config)
@@ -95,7 +98,8 @@ internal static class MoveRules
 
     private static string? WhyNotThere(ClusterState s, MemberName target, VmConfig config)
     {
-        if (!s.Config.Hosts.ContainsKey(target) || s.Host(target) is not { IsFit: true, Leaving: false }) return $"{target} may not take it";
+        if (!s.Config.Hosts.ContainsKey(target) || s.Host(target) is not { IsFit: true, Leaving: false })
+            return $"{target} may not take it";
         return Placer.HasRoom(s, target, config) ? null : $"{target} has not enough free memory";
     }
 
