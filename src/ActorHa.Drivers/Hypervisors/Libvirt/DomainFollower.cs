@@ -67,7 +67,7 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
         foreach (var (_, domain) in _domains)
         {
             if (domain.Name != name || domain.HasEnded) continue;
-            if (domain.Read()) _ = domain.SyncRecordsAsync();
+            if (domain.Read() && !domain.IsInTransit) _ = domain.SyncRecordsAsync();
         }
     }
 

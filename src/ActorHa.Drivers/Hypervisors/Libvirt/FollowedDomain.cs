@@ -38,6 +38,11 @@ internal sealed class FollowedDomain
 
     internal bool HasEnded => _hasEnded;
 
+    /// <summary>It is being migrated, or waits to be resumed after that. Questions to libvirt would lengthen the guest's pause.</summary>
+    internal bool IsInTransit =>
+        _status.Job is DomainStatus.Sending or DomainStatus.Receiving
+        || (_process.CameByMigration && _stamped == 0 && _status.State == "paused");
+
     /// <summary>It still ran when its VM left the cluster: nobody has newer disks or records.</summary>
     internal bool RanLast { get; set; }
 

@@ -28,6 +28,20 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         return ask(connection);
     }
 
+    /// <summary>The same on the connection that is open already, for one short call that a paused guest waits for.</summary>
+    /// <exception cref="IOException">libvirt cannot be reached, or refuses; the message says why.</exception>
+    internal T AskAtOnce<T>(Func<LibvirtConnection, T> ask)
+    {
+        try
+        {
+            return Volatile.Read(ref _events) is { IsAlive: true } open ? ask(open) : Ask(ask);
+        }
+        catch (ObjectDisposedException)
+        {
+            return Ask(ask);
+        }
+    }
+
     /// <summary>Has something done on a thread of its own: whoever waits for the answer may stop waiting.</summary>
     internal static Task<T> OnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -107,7 +107,8 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
         Task.FromResult(StatusOf(vm) is { Job: "" } and ({ State: "running" } or { State: "paused", Reason: "user" }));
 
     /// <inheritdoc/>
-    public Task ResumeAsync(WatchedVm vm) => WithAsync(vm, domain => ResumeIf(domain, DomainPause.ByUser));
+    public Task ResumeAsync(WatchedVm vm) =>
+        LibvirtClient.OnThread(() => line.AskAtOnce(connection => With(connection, vm, domain => ResumeIf(domain, DomainPause.ByUser))));
 
     /// <inheritdoc/>
     public async Task AbortAsync(WatchedVm vm, bool mayResume)
@@ -192,10 +193,12 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
 
     private Task<T> WithAsync<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => LibvirtClient.OnThread(() => With(vm, ask));
 
-    private T With<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => line.Ask(connection =>
+    private T With<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => line.Ask(connection => With(connection, vm, ask));
+
+    private static T With<T>(LibvirtConnection connection, WatchedVm vm, Func<LibvirtDomainRef, T> ask)
     {
         using var domain = connection.Find(NameOf(vm.Process));
         // After its end, the name may be that of another process.
         return domain is null || vm.Ended.IsCompleted ? throw new IOException("its process has ended") : ask(domain);
-    });
+    }
 }
