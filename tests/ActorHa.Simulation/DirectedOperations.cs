@@ -40,7 +40,7 @@ public static class DirectedOperations
         }, 20, With("qemu")),
         new("libvirt loses the target's answer, and the source its power", w =>
         {
-            Once(w, StepKind.Task, "confirm", before: true, () => w.Cut("applejack", "rainbowdash"));
+            Once(w, StepKind.Task, "confirm", before: true, () => w.Isolate("applejack"));
             Once(w, StepKind.Task, "confirm", before: false, () => w["applejack"].Machine.PowerOff(fence: false));
             Move(w);
         }, 20, With("libvirt")),

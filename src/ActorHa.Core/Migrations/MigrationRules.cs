@@ -47,6 +47,13 @@ internal static class MigrationRules
         return m.SourceWaits || m.IsCommittedByHypervisor;
     }
 
+    /// <summary>libvirt ends the source's process while the guest is paused. An entry about that would delay the hand-over.</summary>
+    public static bool IsHandOverDue(ClusterState s, VmName vm) => s.OperationOf(vm) is
+    {
+        IsEnding: false,
+        Migration: { IsCommittedByHypervisor: false, Failure: null, Phase: MigrationPhase.Sending or MigrationPhase.Sent },
+    };
+
     /// <summary>Whether a process without permission belongs to a migration that is under way. It is left alone until that ends.</summary>
     public static bool IsPartOfOne(ClusterState s, View v, in SeenVm found) =>
         found.State.Operation is { IsMigrating: true } operation

@@ -72,6 +72,7 @@ internal static class VmRules
             var lost = state.Phase == VmPhase.Active && IsGone(seen);
             var ended = state.Start is { } start && start.Run == v.Run && seen.Order == start.Index && IsGone(seen) && seen.Condition != VmCondition.Absent;
             if (!lost && !ended) continue;
+            if (MigrationRules.IsHandOverDue(s, vm)) continue;
             if (s.Maintenance is not null)
             {
                 no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");

@@ -135,7 +135,9 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
             var root = $"/proc/{Init().Pid}/root";
             if (site.Systemd) Mask(root, $"actorha-{service}.service", hold);
             else if (hold) File.WriteAllText($"{root}/{HostProcesses.InitDirectory}/hold.{service}", "");
-            else File.Delete($"{root}/{HostProcesses.InitDirectory}/hold.{service}");
+            // A host that has just booted may not have that folder yet.
+            else if (Directory.Exists($"{root}/{HostProcesses.InitDirectory}"))
+                File.Delete($"{root}/{HostProcesses.InitDirectory}/hold.{service}");
         }
     }
 

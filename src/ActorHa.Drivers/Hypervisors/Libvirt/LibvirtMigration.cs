@@ -84,9 +84,8 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
             hasCopied = true;
             progress(percent);
         }, abort));
-        await Task.WhenAny(call, vm.Ended);
-        // The guest is paused, and libvirt takes another fifth of a second to notice the end of the process.
-        if (vm.Ended.IsCompleted && IsConfirmed(vm.Process)) return MigrationAnswer.Done;
+        // The guest is paused, and must not wait until its old process has freed its memory and libvirt has noticed that.
+        if (await WaitForConfirmationAsync(vm, call)) return MigrationAnswer.Done;
         try
         {
             await call;
@@ -138,10 +137,25 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     /// Whether libvirt had the target's word that the copy is complete. Otherwise it may have resumed the guest before the process ended,
     /// and the target's copy would be out of date.
     /// </summary>
-    internal bool IsConfirmed(VmProcess process)
+    internal bool IsConfirmed(VmProcess process) => IsConfirmed(StatusOf(process) ?? Followed(process));
+
+    /// <summary>From this phase on libvirt only ends the source's process, also after a restart of its daemon.</summary>
+    private static bool IsConfirmed(DomainStatus? status) => status is { Job: DomainStatus.Sending, Phase: "confirm3" };
+
+    private DomainStatus? Followed(VmProcess process) =>
+        follower.Of(process.Vm) is { } domain && domain.Pid == process.Pid ? domain.Status : null;
+
+    /// <summary>False if the call or the process has ended without a confirmation.</summary>
+    private async Task<bool> WaitForConfirmationAsync(WatchedVm vm, Task call)
     {
-        var followed = follower.Of(process.Vm) is { } domain && domain.Pid == process.Pid ? domain.Status : null;
-        return (StatusOf(process) ?? followed) is { Job: DomainStatus.Sending, Phase: "confirm3" };
+        while (!call.IsCompleted && !vm.Ended.IsCompleted)
+        {
+            var status = Followed(vm.Process);
+            if (IsConfirmed(status)) return true;
+            await Task.WhenAny(call, vm.Ended, Task.Delay(status?.State == "paused" ? 1 : 10));
+        }
+
+        return vm.Ended.IsCompleted && IsConfirmed(vm.Process);
     }
 
     /// <summary>Reports the progress of a call, and aborts it when told to. An abort is repeated: the job may not have begun yet.</summary>
