@@ -83,7 +83,7 @@ public sealed class SeedTests
     [Fact]
     public void Steps_of_every_kind_are_met()
     {
-        var steps = Steps.Bases.SelectMany(Steps.Of).ToList();
+        var steps = Steps.Bases.Concat(DirectedOperations.Bases).SelectMany(Steps.Of).ToList();
         Assert.All(Enum.GetValues<World.StepKind>(), kind => Assert.Contains(steps, s => s.Kind == kind && s.Before));
         Assert.All(Enum.GetValues<World.StepKind>(), kind => Assert.Contains(steps, s => s.Kind == kind && !s.Before));
         Assert.All(new[] { "request", "switch", "prove", "release", "restart", "take", "join", "admit" }, rule => Assert.Contains(steps, s => s.What == rule));

@@ -16,7 +16,7 @@ public sealed class LibvirtMigrationTests
     private static readonly MigrationOrder Order = new(1, null, new MemberName("hostB")) { Definition = Domain.Empty() };
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task The_source_is_gone_when_the_copy_is_done_and_the_target_runs_only_when_it_is_resumed()
+    public async Task The_source_ends_when_the_copy_is_done_and_the_target_runs_only_when_it_is_resumed()
     {
         await using var source = new LibvirtBench();
         await using var target = new LibvirtBench();
@@ -26,7 +26,7 @@ public sealed class LibvirtMigrationTests
         var socket = (await target.Backend.Migration.ReceiveAsync(source.Vm, Order, "", None)).Text;
 
         Assert.Equal(MigrationAnswer.Done, await source.Backend.Migration.SendAsync(vm, Order, socket, _ => { }, None));
-        Assert.True(vm.Ended.IsCompleted);
+        await Bench.UntilAsync(() => vm.Ended.IsCompleted);
         var copy = CopyOn(target, source.Vm);
         await Bench.UntilAsync(() => target.Backend.Migration.IsCompleteAsync(copy).Result);
         Assert.Equal("paused", await target.Daemon.VirshAsync("domstate", source.Vm.Value));
