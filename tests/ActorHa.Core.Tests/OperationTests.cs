@@ -13,6 +13,13 @@ public sealed class OperationTests
     private static Case InBackup() => SiteOf("proxmox").And(new VmOperationBegan(Mail, A, I(1), Backup)).As(A)
         .Sees(Mail, seen => seen with { Activity = new() { Task = Backup, IsBusy = true } });
 
+    private static Case Migrated() => SiteOf("proxmox").And(
+        new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "ann", ""))
+        {
+            Migration = new(B, I(1)) { IsCommittedByHypervisor = true, Phase = MigrationPhase.Sending },
+        },
+        new VmExited(Mail, E(1), false), new VmMigrationEnded(Mail), new VmSearchBegan(Mail, false)).As(B);
+
     private static Case EndedBy(Case c, HypervisorTask by) =>
         c.As(A).Sees(Mail, VmCondition.Ended, 1).Sees(Mail, seen => seen with { EndedBy = by });
 
@@ -108,6 +115,29 @@ public sealed class OperationTests
         c.Settle();
         c.After(new RequestStart(Mail, rollback)).Sees(Mail, VmCondition.Running, epoch).Settle();
         Assert.True(c.State.Vm(Mail) is { Active: true, Wanted: true, Stop: null, Operation: null });
+    }
+
+    [Fact]
+    public void A_granted_start_keeps_the_disks_that_a_file_takes_from_it_before_its_adoption()
+    {
+        var c = InBackup().And(new VmStartGranted(Mail, A, Backup), new VmDisksKept(Mail, new(["a"])), new VmProcessAdopted(Mail, E(1), 7));
+        Assert.True(c.State.Vm(Mail).Writes?.Has("a"));
+    }
+
+    [Fact]
+    public void After_a_migration_the_target_is_not_killed_for_what_an_earlier_search_saw()
+    {
+        var c = Migrated().Sees(Mail, VmCondition.Running)
+            .Sees(Mail, seen => seen with { Activity = new() { CameByMigration = true, IsInert = true } });
+        c.Decides().ThenRecords<VmStrayFound>();
+        c.Sees(Mail, seen => seen with { SearchedSince = c.Index - 1 }).Decides().ThenRecordsNo<VmStrayFound>();
+    }
+
+    [Fact]
+    public void A_vm_is_not_removed_before_its_migration_has_ended()
+    {
+        var c = Migrated();
+        c.Commands(FileWith(c, b => b.Vms.Remove(Mail))).ThenNothing("mail is being migrated, and the file removes it");
     }
 
     [Fact]

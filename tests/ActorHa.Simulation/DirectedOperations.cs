@@ -12,7 +12,7 @@ public static class DirectedOperations
     /// <summary>The stories in which every fault meets every step.</summary>
     public static readonly ImmutableArray<Base> Bases =
     [
-        .. new[] { "qemu", "libvirt", "proxmox" }.Select(driver => new Base($"live move with {driver}", Move, 20, With(driver))),
+        .. new[] { "qemu", "libvirt", "proxmox" }.Select(driver => new Base($"live move with {driver}", Move, 30, With(driver))),
         .. Enum.GetValues<TaskScript>().Except([TaskScript.Start, TaskScript.Hibernate, TaskScript.ShutdownTimesOut])
             .Select(script => Story($"task {script}", w => Task(w, script))),
         Story("task Hibernate, then Start", w =>
@@ -24,7 +24,7 @@ public static class DirectedOperations
         {
             w["witness"].Command(new WantVm(Vm, false, "operator"));
             In(w, 4, () => Task(w, TaskScript.Backup));
-        }) with { Length = 30 },
+        }),
     ];
 
     /// <summary>These, and stories that lead to where one rule holds.</summary>
@@ -57,7 +57,7 @@ public static class DirectedOperations
 
     private static Variant With(string driver) => Variant.Plain with { Operations = driver };
 
-    private static Base Story(string name, Action<WorldModel> begin) => new(name, begin, 20, With("proxmox"));
+    private static Base Story(string name, Action<WorldModel> begin) => new(name, begin, 30, With("proxmox"));
 
     private static void Move(WorldModel w) => w["witness"].Command(new MoveVm(Vm, new("rainbowdash"), "operator") { Mode = MoveMode.Live });
 

@@ -110,14 +110,17 @@ public sealed class HypervisorTasks
     private void Start(Action<SimProcess?> then, bool isPaused = false, Epoch? epoch = null)
     {
         long? saved = _task.Kind == OperationKind.Start && Hypervisor.Saved.TryGetValue(_vm, out var run) ? run : null;
+        // The hypervisor has read the definition when it calls the hook.
+        var disks = _world.Storage.Configured(_vm);
         SimProcess Create(bool isGranted)
         {
             if (!isPaused) Hypervisor.Saved.Remove(_vm);
             var guest = new SimGuest { State = isPaused ? GuestState.Paused : GuestState.Executing, Run = saved, IsLeftToPeople = true };
+            guest.Disks = disks;
             return _host.Machine.SpawnByHypervisor(_vm, isGranted, guest, epoch);
         }
 
-        var request = new RequestStart(_vm, _task) { RestoresMemory = saved is not null, Disks = _world.Storage.Configured(_vm) };
+        var request = new RequestStart(_vm, _task) { RestoresMemory = saved is not null, Disks = disks };
         Hypervisor.Start(request, Create, then);
     }
 

@@ -56,7 +56,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     internal bool IsStarting(VmName vm) => _starting.Contains(vm);
 
     /// <summary>Begins a task, unless the VM has one. Null is one that names nobody: our own, or Proxmox VE's cleanup.</summary>
-    internal bool Lock(VmName vm, HypervisorTask? task) => _tasks.TryAdd(vm, task);
+    internal bool Lock(VmName vm, HypervisorTask? task) => Machine.Powered && _tasks.TryAdd(vm, task);
 
     /// <summary>The VM's task is over.</summary>
     internal void Unlock(VmName vm) => _tasks.Remove(vm);

@@ -15,6 +15,8 @@ internal sealed class DiskChanges
     {
         (_s, _v, Config) = (s, v, c.Config);
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
+        foreach (var vm in s.Derived.Operated.Where(vm => !c.Config.Vms.ContainsKey(vm) && s.OperationOf(vm)!.IsMigration))
+            Refusal ??= $"{vm} is being migrated, and the file removes it: try again when that has ended";
         var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
         var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
         if (isRecorded) _events.AddRange(kept);

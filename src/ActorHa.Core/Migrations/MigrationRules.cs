@@ -62,7 +62,8 @@ internal static class MigrationRules
     /// <summary>Whether a process is what a migration has left behind. It is killed, and never adopted.</summary>
     public static bool IsLeftOver(View v, in SeenVm found)
     {
-        if (found.Seen.Activity.IsInert == true) return true;
+        // What was still receiving at an earlier search may be running the guest by now.
+        if (found.Seen.Activity.IsInert == true && found.Seen.SearchedSince >= found.State.Search?.Index) return true;
         if (found.State.Operation is not { Migration: { IsCommittedByHypervisor: false } m } operation) return false;
         return v.Self == (m.Phase == MigrationPhase.HandedOver ? operation.Host : m.Target);
     }

@@ -25,8 +25,9 @@ public sealed record VmOperationBegan(VmName Vm, MemberName Host, Incarnation In
 public sealed record VmStartGranted(VmName Vm, MemberName Host, HypervisorTask Task) : Event
 {
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) =>
-        s.Owns(Host, Vm) ? s.With(Vm, v => v with { Start = null, Stop = null, Waiting = null }) : s;
+    public override ClusterState Apply(ClusterState s, long index) => s.Owns(Host, Vm)
+        ? s.With(Vm, v => v with { Start = null, Stop = null, Waiting = null, StartedWith = null, Writes = null })
+        : s;
 }
 
 /// <summary>The process that an operation has started on the owner becomes the VM. It is known by its process id.</summary>
@@ -40,8 +41,6 @@ public sealed record VmProcessAdopted(VmName Vm, Epoch Epoch, int Pid) : Event
         Adopted = Pid,
         Start = null,
         Waiting = null,
-        StartedWith = null,
-        Writes = null,
         SavedOn = null,
         Since = index,
     });
