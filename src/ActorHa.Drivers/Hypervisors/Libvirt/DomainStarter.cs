@@ -69,6 +69,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     /// <summary>The VM has no process, but libvirt may still be clearing away what it had for the last one.</summary>
     private void Create(LibvirtConnection connection, string xml)
     {
+        // libvirt's calls block, so a start has a thread of its own, which may sleep.
         for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(Soon))
         {
             try

@@ -161,6 +161,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     /// <summary>Reports the progress of a call, and aborts it when told to. An abort is repeated: the job may not have begun yet.</summary>
     private bool Supervise(WatchedVm vm, Task call, Action<int> progress, CancellationToken abort)
     {
+        // libvirt's calls block, and it has no event for progress: this polls on a thread of its own.
         for (Thread.Sleep(Poll); !call.IsCompleted && !vm.Ended.IsCompleted; Thread.Sleep(Poll))
         {
             try
