@@ -1,5 +1,6 @@
 using System.Data.Common;
 using ActorHa.Agent.Quorum;
+using ActorHa.Core;
 using ActorHa.Ports;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -29,6 +30,7 @@ public sealed class JournalArchiver(
     : IDisposable
 {
     private const string ClusterNote = "cluster";
+    private const int MostWaits = 5;
     private readonly SemaphoreSlim _woken = new(0, 1);
     private readonly HistoryTable _history = new(database);
     private JournalFollower? _follower;
@@ -99,8 +101,7 @@ public sealed class JournalArchiver(
             {
                 if (readModel.Now is { ReadOnly: null, Head.Index: > 0 } to) await FollowAsync(connection, to, cancel);
                 await _woken.WaitAsync(pace.Look, cancel);
-                // What is being recovered comes first.
-                await Task.Delay(pace.Calm, cancel);
+                await WaitForCalmAsync(cancel);
             }
 
             HistoryLog.ThrownAway(log, database.Name, "its file was deleted");
@@ -111,6 +112,17 @@ public sealed class JournalArchiver(
             await CloseAsync();
         }
     }
+
+    /// <summary>A failover or a migration comes first: the database would take the processor and the disk while a guest is down.</summary>
+    private async Task WaitForCalmAsync(CancellationToken cancel)
+    {
+        await Task.Delay(pace.Calm, cancel);
+        for (var waits = 0; waits < MostWaits && readModel.Now is { State: var state } && IsBusy(state); waits++)
+            await Task.Delay(pace.Calm, cancel);
+    }
+
+    private static bool IsBusy(ClusterState s) =>
+        s.Hosts.Values.Any(host => host.IsClosed) || s.Vms.Values.Any(vm => vm.Operation is { IsMigration: true });
 
     private async Task FollowAsync(DbConnection connection, Snapshot to, CancellationToken cancel)
     {

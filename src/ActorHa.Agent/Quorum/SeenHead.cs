@@ -5,11 +5,14 @@ namespace ActorHa.Agent.Quorum;
 
 /// <summary>
 /// The highest head that this member ever saw, on its own disk: a journal that does not extend it (a restored snapshot, a
-/// card that lost synced writes) makes the agent read-only. It is written beside the mind, which waits for no disk: a lost newest
-/// one only weakens the check by an entry.
+/// card that lost synced writes) makes the agent read-only. It is written in the background, a moment later: if that is
+/// lost, the check only misses the newest entries.
 /// </summary>
 public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 {
+    /// <summary>Entries come in bursts, and etcd's sync of the next one would wait behind this file's.</summary>
+    private static readonly TimeSpan AfterBurst = TimeSpan.FromMilliseconds(150);
+
     private readonly string _path = Path.Combine(stateDirectory, "seen-head");
     private readonly TimeSpan _retry = retry ?? TimeSpan.FromSeconds(10);
     private readonly Lock _door = new();
@@ -60,8 +63,10 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 
     private async Task WriteAsync()
     {
-        while (Next() is { } head)
+        while (true)
         {
+            await Task.Delay(AfterBurst);
+            if (Next() is not { } head) return;
             try
             {
                 Write(head);
