@@ -145,8 +145,18 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimProces
 
     private void Confirm()
     {
-        if (!IsReachable || IsBroken) Fail("the target's answer is lost");
-        else Leave(MigrationAnswer.Done);
+        if (!IsReachable || IsBroken)
+        {
+            Fail("the target's answer is lost");
+            return;
+        }
+        from.Guest.State = GuestState.Left;
+        // The source's agent resumes the target through the tunnel.
+        Step("resume", () =>
+        {
+            if (IsReachable && HasTarget && HasTunnel()) _target.Machine.Resume(_to!);
+            Leave(MigrationAnswer.Done);
+        }, needsProcess: false);
     }
 
     private void Commit()

@@ -3,12 +3,16 @@
  *
  * LIBVIRT=0: the source stays paused after a complete copy, whose last bytes may arrive late. LIBVIRT=1: the hypervisor ends the source
  * when the target confirms, and resumes it by itself if that answer is lost.
+ * CONFIRM_BEFORE_RESUME=0: with libvirt, the source's agent resumes the target without waiting for that confirmation.
  * CANCEL_BEFORE_RESUME=0: the source resumes its guest without an entry.
  * SENT_BEFORE_HAND_OVER=0: a target takes a complete copy from a dead source that has not recorded it as sent, also with libvirt.
  */
 #include "rules.pml"
 #ifndef LIBVIRT
 #define LIBVIRT 0
+#endif
+#ifndef CONFIRM_BEFORE_RESUME
+#define CONFIRM_BEFORE_RESUME 1
 #endif
 #ifndef CANCEL_BEFORE_RESUME
 #define CANCEL_BEFORE_RESUME 1
@@ -38,8 +42,9 @@ init {
   :: d_step { !off_a && done && (phase == SENDING || (LIBVIRT && phase == CANCELLING)) -> phase = SENT }
   :: d_step { !off_a && (phase == SENDING || phase == SENT) -> phase = CANCELLING; may_a = 1 }
   :: d_step { (may_a || !CANCEL_BEFORE_RESUME) && src == PAUSED && !confirming -> src = RUNS; stale = 1 }
+  :: d_step { LIBVIRT && (done || !CONFIRM_BEFORE_RESUME) && dst == PAUSED -> dst = RUNS }
   /* the target's agent */
-  :: d_step { dst == PAUSED -> complete = 1 }
+  :: d_step { dst == PAUSED || dst == RUNS -> complete = 1 }
   :: d_step { !off_b && complete && (phase == SENT || (phase == SENDING && off_a && (!LIBVIRT || !SENT_BEFORE_HAND_OVER))) ->
               phase = HANDED_OVER; may_b = 1 }
   :: d_step { (may_b || !HAND_OVER_BEFORE_RESUME) && dst == PAUSED -> dst = RUNS }

@@ -43,7 +43,7 @@ public enum MigrationPhase
     /// <summary>The source has permitted itself to copy the guest.</summary>
     Sending,
 
-    /// <summary>The copy is complete. The guest is paused on both hosts, and neither resumes it without a further entry.</summary>
+    /// <summary>The copy is complete. The source does not resume the guest without a further entry.</summary>
     Sent,
 
     /// <summary>The target owns the VM, and resumes the guest.</summary>

@@ -16,7 +16,7 @@ public sealed class LibvirtMigrationTests
     private static readonly MigrationOrder Order = new(1, null, new MemberName("hostB")) { Definition = Domain.Empty() };
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task The_source_ends_when_the_copy_is_done_and_the_target_runs_only_when_it_is_resumed()
+    public async Task The_source_ends_when_the_copy_is_done_and_the_target_runs()
     {
         await using var source = new LibvirtBench();
         await using var target = new LibvirtBench();
@@ -29,10 +29,25 @@ public sealed class LibvirtMigrationTests
         await Bench.UntilAsync(() => vm.Ended.IsCompleted);
         var copy = CopyOn(target, source.Vm);
         await Bench.UntilAsync(() => target.Backend.Migration.IsCompleteAsync(copy).Result);
-        Assert.Equal("paused", await target.Daemon.VirshAsync("domstate", source.Vm.Value));
+        await Bench.UntilAsync(() => target.Daemon.VirshAsync("domstate", source.Vm.Value).Result == "running");
         await target.Backend.Migration.ResumeAsync(copy);
-        Assert.Equal("running", await target.Daemon.VirshAsync("domstate", source.Vm.Value));
         Assert.False(await target.Backend.IsInertAsync(copy));
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task When_the_targets_last_answer_is_lost_the_source_runs_again_and_the_target_stays_paused()
+    {
+        await using var source = new LibvirtBench();
+        await using var target = new LibvirtBench();
+        var vm = await StartAsync(source, Domain.Empty());
+        target.Agent();
+        DomainStatus? Copy() => DomainStatus.Read(target.Daemon.Options.RuntimeDirectory, source.Vm.Value);
+        using var relay = new SocketRelay(target.Daemon.Options.Socket, () => Copy() is { Job: "" });
+
+        var answer = await source.Backend.Migration.SendAsync(vm, Order, relay.Path, _ => { }, None);
+        Assert.Equal(MigrationOutcome.Failed, answer.Outcome);
+        Assert.Equal("running", await source.VirshAsync("domstate"));
+        Assert.Equal("paused", await target.Daemon.VirshAsync("domstate", source.Vm.Value));
     }
 
     [NeedsFact(Virsh.Programs, root: true)]

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
 /// Live migration by libvirt. The source's daemon reaches the target's through the agents' tunnel, and sends the guest over that
-/// connection. It ends the source's process by itself; the target's guest stays paused until the journal has the hand-over.
+/// connection. The target's guest stays paused until the source's daemon has confirmed the migration, and so can only end its process.
 /// </summary>
 internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient line, DomainFollower follower) : IMigrationBackend
 {
@@ -17,6 +17,9 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
 
     /// <summary>An abort takes milliseconds, unless the daemon hangs.</summary>
     private static readonly TimeSpan AbortWithin = TimeSpan.FromSeconds(25);
+
+    /// <summary>If the target's daemon takes longer to resume the guest, the hand-over goes ahead, and the target does it.</summary>
+    private static readonly TimeSpan ResumeWithin = TimeSpan.FromMilliseconds(200);
 
     /// <summary>virterror.h: operation invalid, config unsupported, migration unsafe, operation unsupported, CPU incompatible.</summary>
     private static readonly int[] Refusals = [LibvirtCalls.OperationInvalid, 67, 81, 84, 91];
@@ -85,7 +88,14 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
             progress(percent);
         }, abort));
         // The guest is paused, and must not wait until its old process has freed its memory and libvirt has noticed that.
-        if (await WaitForConfirmationAsync(vm, call)) return MigrationAnswer.Done;
+        var confirmed = WaitForConfirmationAsync(vm, call);
+        var resumed = LibvirtClient.OnThread(() => ResumeOnTarget(vm, socket, confirmed));
+        if (await confirmed)
+        {
+            await Task.WhenAny(resumed, Task.Delay(ResumeWithin, CancellationToken.None));
+            return MigrationAnswer.Done;
+        }
+
         try
         {
             await call;
@@ -122,6 +132,24 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
 
         // libvirt resumes the guest by itself, unless it was restarted and cannot tell whether the target has it.
         if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPause.ForMigration));
+    }
+
+    /// <summary>Rule 22: after the confirmation the guest can never run here again, so it need not wait for the journal.</summary>
+    private bool ResumeOnTarget(WatchedVm vm, string socket, Task<bool> confirmed)
+    {
+        try
+        {
+            // Opened while the guest still runs.
+            using var target = LibvirtConnection.Open(options.UriVia(socket));
+            if (!confirmed.GetAwaiter().GetResult()) return false;
+            using var domain = target.Find(NameOf(vm.Process));
+            return domain is not null && ResumeIf(domain, DomainPause.ByUser);
+        }
+        catch (IOException)
+        {
+            // The target resumes it after the hand-over.
+            return false;
+        }
     }
 
     private static bool ResumeIf(LibvirtDomainRef domain, DomainPause pause)
