@@ -8,6 +8,7 @@ using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Setup;
 using ActorHa.Agent.Vms;
 using ActorHa.Agent.Watching;
 using ActorHa.Configuration;
@@ -56,6 +57,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var monitors = new MonitorModule(_agent, vms);
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
+        SetupModule.Register(_agent);
         HookModule.Register(_agent, _cluster);
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications);

@@ -1,0 +1,106 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Text.Json;
+using ActorHa.Configuration;
+
+namespace ActorHa.Setup.Joining;
+
+/// <summary>Gives a machine with a valid token what it needs to become a member.</summary>
+/// <param name="files">This member's files.</param>
+/// <param name="settings">This member's settings, whose secrets are passed on.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Told who was let in or refused.</param>
+public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimeProvider time, Action<string> log)
+{
+    private const int MostConnections = 16, MostGuesses = 5, MostAddresses = 1024;
+    private static readonly TimeSpan GuessWindow = TimeSpan.FromMinutes(1);
+
+    private readonly TokenStore _tokens = new(files, time);
+    private readonly Dictionary<IPAddress, int> _guesses = [];
+    private readonly Lock _gate = new();
+    private DateTimeOffset _windowBegan;
+    private int _connections;
+
+    /// <summary>Serves a socket that listens, until cancelled.</summary>
+    public async Task RunAsync(Socket listener, CancellationToken cancel)
+    {
+        while (true)
+        {
+            var accepted = await listener.AcceptAsync(cancel);
+            if (Volatile.Read(ref _connections) >= MostConnections) accepted.Dispose();
+            else _ = ServeAsync(accepted, cancel);
+        }
+    }
+
+    private async Task ServeAsync(Socket accepted, CancellationToken cancel)
+    {
+        Interlocked.Increment(ref _connections);
+        try
+        {
+            await using var tls = new SslStream(new NetworkStream(accepted, ownsSocket: true));
+            var from = ((IPEndPoint)accepted.RemoteEndPoint!).Address;
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(JoinProtocol.Timeout);
+            using var own = files.Own.Load();
+            var options = new SslServerAuthenticationOptions { ServerCertificate = own, EnabledSslProtocols = SslProtocols.Tls13 };
+            await tls.AuthenticateAsServerAsync(options, limit.Token);
+            var greeting = new JoinGreeting(await File.ReadAllTextAsync(files.AuthorityCertificate, limit.Token));
+            await JoinProtocol.SendAsync(tls, greeting, JoinJson.Default.JoinGreeting, limit.Token);
+            var request = await JoinProtocol.ReceiveAsync(tls, JoinJson.Default.JoinRequest, limit.Token);
+            await JoinProtocol.SendAsync(tls, Answer(request, from), JoinJson.Default.JoinAnswer, limit.Token);
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException
+            or JsonException)
+        {
+            // A port scan, or a client that was interrupted. A real client says what went wrong.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _connections);
+        }
+    }
+
+    /// <summary>One at a time, so that two machines cannot both use a token.</summary>
+    private JoinAnswer Answer(JoinRequest request, IPAddress from)
+    {
+        lock (_gate)
+        {
+            var (now, self) = (time.GetUtcNow(), settings.Name);
+            if ((now - _windowBegan).Duration() > GuessWindow)
+            {
+                _windowBegan = now;
+                _guesses.Clear();
+            }
+
+            if (_guesses.GetValueOrDefault(from) >= MostGuesses || _guesses.Count >= MostAddresses)
+                return new($"{self} was sent too many wrong tokens: try again in a minute");
+            if (_tokens.Find(request.Secret) is not { } token)
+            {
+                _guesses[from] = _guesses.GetValueOrDefault(from) + 1;
+                log($"{from} has sent a wrong token");
+                return new($"{self} does not know this token, or has issued a newer one: run actorha member add NAME there");
+            }
+
+            var name = token.Member.Name;
+            if (token.Expires <= now) return new($"this token has expired: run actorha member add {name} on {self} for a new one");
+            if (request.Claim is not { } claim) return new(Offer: new JoinOffer(settings.Cluster, token.Member, token.IsWitness, now));
+            if (token.ClaimHash is { } first && !CryptographicOperations.FixedTimeEquals(first, SHA256.HashData(claim)))
+                return new($"this token has been used already: run actorha member add {name} on {self} for a new one");
+            _tokens.Save(token with { ClaimHash = SHA256.HashData(claim) });
+            log($"{from} has received the secrets to join as {name}");
+            return new(Setup: SetupOf(token));
+        }
+    }
+
+    private MemberSetup SetupOf(IssuedToken token) => new(
+        settings.Cluster,
+        token.Member,
+        token.IsWitness,
+        [.. MemberAddress.AllOf(settings).Where(member => member.Name != token.Member.Name)],
+        files.Authority,
+        Convert.ToHexStringLower(settings.Heartbeat.Key.Reveal()),
+        settings.Secrets.Where(secret => secret.Key != "postgresql-password").ToDictionary(s => s.Key, s => s.Value.RevealText()));
+}

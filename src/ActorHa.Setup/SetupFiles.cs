@@ -1,0 +1,188 @@
+using System.Net;
+using System.Text;
+using ActorHa.Configuration;
+using ActorHa.Hocon;
+using ActorHa.Hooks;
+
+namespace ActorHa.Setup;
+
+/// <summary>All that a machine needs to become a member.</summary>
+/// <param name="Cluster">The cluster's name.</param>
+/// <param name="Self">The new member.</param>
+/// <param name="IsWitness">It runs no VMs.</param>
+/// <param name="Peers">The other members.</param>
+/// <param name="Authority">The CA. Every member has its key, so that none is needed to renew or to add the others.</param>
+/// <param name="HeartbeatKey">In hexadecimal.</param>
+/// <param name="Passwords">By their names in <c>member.secrets</c>, without <c>-file</c>.</param>
+public sealed record MemberSetup(
+    string Cluster,
+    MemberAddress Self,
+    bool IsWitness,
+    IReadOnlyList<MemberAddress> Peers,
+    KeyPair Authority,
+    string HeartbeatKey,
+    IReadOnlyDictionary<string, string> Passwords)
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"the set-up of {Self.Name}";
+}
+
+/// <summary>The files of a member in <c>/etc/actorha</c>, as <c>init</c> and <c>join</c> write them.</summary>
+public sealed class SetupFiles(Host host)
+{
+    private const string Folder = "/etc/actorha";
+    private const UnixFileMode Public = AtomicFile.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    /// <summary>The agent's file. It is written last: where it exists, all others do.</summary>
+    public string Member => At("actorha.conf");
+
+    /// <summary>The cluster's configuration, on the member that ran <c>init</c>.</summary>
+    public string Cluster => At("cluster.conf");
+
+    /// <summary>The other members' addresses. Where this file exists, the agent keeps it current.</summary>
+    public string Peers => At("peers.conf");
+
+    /// <summary>The CA's certificate.</summary>
+    public string AuthorityCertificate => At("tls/ca.crt");
+
+    /// <summary>The CA's key. Where it exists, the agent renews its certificate and lets members join.</summary>
+    public string AuthorityKey => At("tls/ca.key");
+
+    /// <summary>etcd's database.</summary>
+    public string EtcdData => host.At("/var/lib/actorha-etcd/data");
+
+    /// <summary>The agent's state.</summary>
+    public string State => host.At("/var/lib/actorha");
+
+    /// <summary>The CA with its key.</summary>
+    public KeyPair Authority => new(File.ReadAllText(AuthorityCertificate), File.ReadAllText(AuthorityKey));
+
+    /// <summary>This member's certificate with its key.</summary>
+    public KeyPair Own => new(File.ReadAllText(At("tls/member.crt")), File.ReadAllText(At("tls/member.key")));
+
+    /// <summary>A path below the folder.</summary>
+    public string At(string name) => host.At($"{Folder}/{name}");
+
+    /// <summary>Writes a file that only root may read.</summary>
+    public static void WritePrivate(string path, string text) => Write(path, text, AtomicFile.Private);
+
+    /// <summary>Writes a file that everybody may read.</summary>
+    public static void WritePublic(string path, string text) => Write(path, text, Public);
+
+    /// <summary>Writes all files but etcd's settings.</summary>
+    /// <exception cref="SetupException">etcd's user cannot be given its key.</exception>
+    public void Install(MemberSetup setup, KeyPair own)
+    {
+        foreach (var folder in new[] { "tls", "etcd" })
+        {
+            WritePublic(At($"{folder}/ca.crt"), setup.Authority.Certificate);
+            WritePublic(At($"{folder}/member.crt"), own.Certificate);
+            WritePrivate(At($"{folder}/member.key"), own.Key);
+        }
+
+        if (host.Run("chown", ["etcd", At("etcd/member.key")]) is { } why) throw new SetupException($"etcd cannot be given its key: {why}");
+        WritePrivate(AuthorityKey, setup.Authority.Key);
+        WritePrivate(At("heartbeat.key"), setup.HeartbeatKey + "\n");
+        foreach (var (name, password) in setup.Passwords) WritePrivate(PasswordFile(name), password + "\n");
+        WritePeers(setup.Peers);
+        WritePublic(Member, MemberText(setup));
+    }
+
+    /// <summary>Where a password is kept.</summary>
+    /// <exception cref="SetupException">That is not the name of a secret.</exception>
+    public string PasswordFile(string name) =>
+        name.EndsWith("-password", StringComparison.Ordinal) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '-')
+            ? host.At(DeviceSecrets.FileOf(name))
+            : throw new SetupException($"{name} is not the name of a password");
+
+    /// <summary>Replaces the list of the other members.</summary>
+    public void WritePeers(IEnumerable<MemberAddress> peers)
+    {
+        var text = new StringBuilder("# The other members. The agent rewrites this file when a member is added, replaced or removed.\n");
+        foreach (var peer in peers.OrderBy(p => p.Name, StringComparer.Ordinal))
+        {
+            var etcd = peer.Etcd is null ? "none" : HoconPrinter.Quoted(peer.Etcd);
+            text.Append($"member.peers.{peer.Name} {{ heartbeat = {HoconPrinter.Quoted(peer.Heartbeat)}, etcd = {etcd} }}\n".AsSpan());
+        }
+
+        WritePublic(Peers, text.ToString());
+    }
+
+    /// <summary>Writes etcd's settings.</summary>
+    /// <param name="self">This member.</param>
+    /// <param name="members">All etcd members, this one included, as <c>NAME=PEER-URL</c>.</param>
+    /// <param name="foundsCluster">Only for the very first start: with an empty disk, etcd would otherwise found a second cluster.</param>
+    public void WriteEtcd(MemberAddress self, IEnumerable<string> members, bool foundsCluster)
+    {
+        var loopback = IPAddress.IsLoopback(self.Address) ? "" : $"https://127.0.0.1:{MemberAddress.EtcdPort},";
+        WritePublic(At("etcd.env"), $"""
+            # This member's settings for actorha-etcd.service. The ETCD_INITIAL lines count only while its data directory is empty.
+            ETCD_NAME={self.Name}
+            ETCD_LISTEN_CLIENT_URLS={loopback}{self.Etcd}
+            ETCD_ADVERTISE_CLIENT_URLS={self.Etcd}
+            ETCD_LISTEN_PEER_URLS={self.EtcdPeer}
+            ETCD_INITIAL_ADVERTISE_PEER_URLS={self.EtcdPeer}
+            ETCD_INITIAL_CLUSTER={string.Join(',', members)}
+            ETCD_INITIAL_CLUSTER_TOKEN={Convert.ToHexStringLower(Certificates.Fingerprint(File.ReadAllText(AuthorityCertificate)))}
+            ETCD_INITIAL_CLUSTER_STATE={(foundsCluster ? "new" : "existing")}
+
+            """);
+    }
+
+    /// <summary>Renews this member's certificate if that is due. etcd and the agent read it again for each connection.</summary>
+    /// <returns>Whether it was.</returns>
+    public bool RenewCertificate(DateTimeOffset now)
+    {
+        var isRenewed = false;
+        foreach (var file in new[] { At("etcd/member.crt"), At("tls/member.crt") }.Where(File.Exists))
+        {
+            if (Certificates.Renew(Authority, File.ReadAllText(file), now) is not { } renewed) continue;
+            WritePublic(file, renewed);
+            isRenewed = true;
+        }
+
+        return isRenewed;
+    }
+
+    private static void Write(string path, string text, UnixFileMode mode)
+    {
+        MakeFolder(Path.GetDirectoryName(path)!);
+        AtomicFile.Write(path, text, durable: true, mode);
+    }
+
+    /// <summary>etcd's user must get through it, whatever the umask.</summary>
+    private static void MakeFolder(string folder)
+    {
+        if (Directory.Exists(folder)) return;
+        MakeFolder(Path.GetDirectoryName(folder)!);
+        Directory.CreateDirectory(folder);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(folder, Public | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+    }
+
+    private string MemberText(MemberSetup setup)
+    {
+        var secrets = setup.Passwords.Keys.Order(StringComparer.Ordinal)
+            .Select(name => $"\n  secrets.{name}-file = {HoconPrinter.Quoted(PasswordFile(name))}");
+        var copy = setup.IsWitness ? "\n  # A host answers actorha history.\n  copy.enabled = no" : "";
+        return $$"""
+            # This member's own settings. reference.conf in /usr/share/doc/actorha explains every key.
+            # After a change: actorha config check {{Folder}}/actorha.conf, then systemctl restart actorha-agent.
+            include "peers.conf"
+
+            member {
+              name = {{HoconPrinter.Quoted(setup.Self.Name)}}
+              cluster = {{HoconPrinter.Quoted(setup.Cluster)}}
+              role = {{(setup.IsWitness ? "witness" : "host")}}{{copy}}
+              heartbeat { listen = {{HoconPrinter.Quoted(setup.Self.Heartbeat)}}, key-file = "heartbeat.key" }
+              etcd {
+                endpoint = {{HoconPrinter.Quoted(setup.Self.Etcd!)}}
+                ca-file = "tls/ca.crt"
+                certificate-file = "tls/member.crt"
+                key-file = "tls/member.key"
+              }{{string.Concat(secrets)}}
+            }
+
+            """;
+    }
+}
