@@ -95,6 +95,7 @@ public static class ClusterConfigReader
         reader.Root.Value("akka");
         var cluster = reader.Root.Child("cluster");
         var name = cluster.Name("name");
+        var observeFirst = cluster.Boolean("observe-first");
         var timers = TimerKeys.Read(cluster.Child("timers"));
         var choices = cluster.Child("policies");
         var policies = ReadPolicies(choices);
@@ -120,14 +121,19 @@ public static class ClusterConfigReader
         if (policies.RequireTwoProofs && hosts.FirstOrDefault(h => h.Value.Watchdog is null || h.Value.Fencing.IsEmpty) is { Value: { } poor } one)
             choices.Violate("require-two-proofs", $"yes, and {one.Key} has no {(poor.Watchdog is null ? "watchdog" : "fence device")}",
                 "a fencing level and a watchdog for each host", "VMs of a host with one proof would wait for a manual confirmation");
+        var config = new ClusterConfig(name, hosts, witnesses, vms, devices, timers, policies)
+        {
+            Notify = notify,
+            ObserveFirst = observeFirst,
+        };
         // What could not be read may hold them.
-        if (reader.Broken) return new(name, hosts, witnesses, vms, devices, timers, policies) { Notify = notify };
+        if (reader.Broken) return config;
         if (hosts.Count < 2)
             cluster.Violate("hosts", hosts.Count == 1 ? "1 host" : "no host", "at least 2 hosts", "the virtual machines of a lost host need another one");
         else if (hosts.Count == 2 && witnesses.Count == 0 && !cluster.IsBad("witnesses"))
             cluster.Violate("witnesses", "2 hosts and no witness", "a witness",
                 "if one of two hosts fails, the other has no quorum and cannot fail over");
-        return new(name, hosts, witnesses, vms, devices, timers, policies) { Notify = notify };
+        return config;
     }
 
     private static Policies ReadPolicies(Section section) => new()

@@ -16,6 +16,7 @@ public static class ConfigDiff
     {
         var lines = new List<string>();
         Compare(lines, "name", before.Name, after.Name);
+        Compare(lines, "observe-first", YesNo(before.ObserveFirst), YesNo(after.ObserveFirst));
         foreach (var key in TimerKeys.All)
             Compare(lines, $"timers.{key.Key}", Units.Print(key.Get(before.Timers)), Units.Print(key.Get(after.Timers)));
         CompareValues(lines, "policies", Show(before.Policies), Show(after.Policies));

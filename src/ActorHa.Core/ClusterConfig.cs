@@ -29,6 +29,10 @@ public sealed record ClusterConfig(
     /// <summary>Who is told of alarms and recoveries, by name.</summary>
     [Since("0.2.0")]
     public ImmutableSortedDictionary<string, NotifyConfig> Notify { get; init; } = ImmutableSortedDictionary<string, NotifyConfig>.Empty;
+
+    /// <summary>A cluster whose first configuration says so begins in observe mode. In a later configuration it changes nothing.</summary>
+    [Since("0.3.0")]
+    public bool ObserveFirst { get; init; }
 }
 
 /// <summary>One way to people.</summary>

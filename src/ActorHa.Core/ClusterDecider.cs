@@ -59,8 +59,18 @@ public static class ClusterDecider
         MemberRules.Names,
     ];
 
+    // In observe mode no rule is asked that could permit an action.
+    private static readonly ImmutableArray<Rule> Observing =
+    [
+        MemberRules.Join,
+        MemberRules.Admit,
+        FenceRules.Arm,
+        MemberRules.Tolerance,
+        MemberRules.Names,
+    ];
+
     /// <summary>The next entry of this member, if any, and every refusal that stands.</summary>
-    public static Findings Decide(ClusterState s, View v) => Decide(s, v, Rules);
+    public static Findings Decide(ClusterState s, View v) => Decide(s, v, s.IsObserving ? Observing : Rules);
 
     /// <summary>What a member without a majority needs.</summary>
     private static string WayBack(ClusterState s, View v)

@@ -57,6 +57,14 @@ public sealed record ClusterState
     /// <summary>Hands off, when set.</summary>
     public Maintenance? Maintenance { get; init; }
 
+    /// <summary>Set in observe mode: nothing is switched, started, stopped or changed.</summary>
+    [Since("0.3.0")]
+    public Observation? Observation { get; init; }
+
+    /// <summary>Whether the cluster is in observe mode.</summary>
+    [JsonIgnore]
+    public bool IsObserving => Observation is not null;
+
     /// <summary>What follows from this state, worked out once.</summary>
     internal Derived Derived => _beside.Of(this);
 

@@ -146,10 +146,12 @@ public static class CommandDecider
         var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key))
             .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb))
             .Where(vm => s.AllRead(vm));
+        Event[] observes = number == 1 && c.Config.ObserveFirst ? [new ObservationBegan(c.Operator)] : [];
+        var mode = observes.Length > 0 ? "; the cluster only observes until actorha protect" : "";
         return Decision.Record(
             "config apply",
-            $"{c.Operator} applied configuration {number}{disks.Notes}",
-            [isNoted ? noting : applied, .. takenOut, .. disks.Events]);
+            $"{c.Operator} applied configuration {number}{disks.Notes}{mode}",
+            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes]);
     }
 
     private static Decision Want(ClusterState s, WantVm c)

@@ -55,7 +55,10 @@ public sealed class StatusPage(
             Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
             Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
             Vms: [.. new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause)],
-            Beats: Beats(beats()));
+            Beats: Beats(beats()))
+        {
+            Observing = s.IsObserving,
+        };
     }
 
     /// <summary>Its state stays "active", which clients of earlier versions know: they show the reason.</summary>
