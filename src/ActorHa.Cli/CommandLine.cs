@@ -58,6 +58,9 @@ public sealed class CommandLine
         root.Subcommands.Add(Notify());
         root.Subcommands.Add(Import());
         root.Subcommands.Add(HookCommands.Make(Act));
+        var setup = new Setup.SetupCommands(Act);
+        foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), Doctor.DoctorCommand.Make(Act) })
+            root.Subcommands.Add(command);
     }
 
     /// <summary>Runs one command line and gives the exit code.</summary>

@@ -48,11 +48,17 @@ public sealed class SetupFiles(Host host)
     /// <summary>The CA's key. Where it exists, the agent renews its certificate and lets members join.</summary>
     public string AuthorityKey => At("tls/ca.key");
 
+    /// <summary>Exists until etcd has founded the cluster.</summary>
+    public string Founding => At("founding");
+
+    /// <summary>Exists while a join is unfinished. It holds random bytes that bind the token to this machine.</summary>
+    public string Joining => At("joining");
+
+    /// <summary>Exists between the end of the membership and the end of the services.</summary>
+    public string Leaving => At("leaving");
+
     /// <summary>etcd's database.</summary>
     public string EtcdData => host.At("/var/lib/actorha-etcd/data");
-
-    /// <summary>The agent's state.</summary>
-    public string State => host.At("/var/lib/actorha");
 
     /// <summary>The CA with its key.</summary>
     public KeyPair Authority => new(File.ReadAllText(AuthorityCertificate), File.ReadAllText(AuthorityKey));

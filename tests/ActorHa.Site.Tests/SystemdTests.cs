@@ -57,6 +57,35 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
         await EndAsync();
     }
 
+    /// <summary>The package is stood in for by its unit and its command, at their places.</summary>
+    [SiteFact]
+    public async Task A_member_that_was_installed_by_hand_is_adopted_under_running_VMs()
+    {
+        var (before, agent) = (await VmProcessesAsync("applejack"), await AgentAsync("applejack"));
+        await ShellAsync("""
+            cp /etc/systemd/system/actorha-*.service /lib/systemd/system/
+            mkdir /run/upper /run/work
+            mount -t overlay -o lowerdir=/usr/bin,upperdir=/run/upper,workdir=/run/work overlay /usr/bin
+            printf '#!/bin/sh\nexec %s /opt/actorha/actorha.dll "$@"\n' "$(command -v dotnet)" >/usr/bin/actorha
+            chmod 755 /usr/bin/actorha
+            rm -f /etc/systemd/system/actorha-agent.service.d/dotnet.conf
+            mount -t tmpfs local /usr/local/bin
+            echo old >/usr/local/bin/actorha
+            """);
+        var console = new MemberConsole(Lab, Say);
+        Assert.Contains("is not the key", await console.RefusedAsync("applejack", "init --adopt --yes --ca-key /etc/actorha/tls/member.key"));
+        await console.RunAsync("applejack", "init --adopt --yes");
+        Assert.NotEqual(agent, await AgentAsync("applejack"));
+        Assert.Contains("lib/systemd/system/", await ShellAsync("systemctl show --property=FragmentPath --value actorha-agent"));
+        Assert.Equal("/usr/bin/actorha", await ShellAsync("readlink /usr/local/bin/actorha"));
+        await VmsAreActiveAsync();
+        Assert.Equal(before, await VmProcessesAsync("applejack"));
+        await console.RunAsync("applejack", "init --adopt --yes");
+        await NobodyFencedAsync();
+        await RenewAsync();
+        Site.IsUnfinished = false;
+    }
+
     /// <summary>Either holds the storage alone: the order of our own scopes, and the unit for those of other hypervisors.</summary>
     [SiteTheory]
     [InlineData("systemctl stop actorha-storage")]

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>Where a system's own messages go.</summary>
-public sealed class AkkaLogSetup(ILogger log) : Setup
+public sealed class AkkaLogSetup(ILogger log) : Akka.Actor.Setup.Setup
 {
     /// <summary>The log.</summary>
     public ILogger Log => log;

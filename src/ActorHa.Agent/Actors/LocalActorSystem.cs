@@ -96,7 +96,7 @@ public sealed class LocalActorSystem : IAsyncDisposable
 public sealed record Escalation(string Actor, string Reason);
 
 /// <summary>What the actors of one mind share. Akka hands it to whatever it makes by a class name.</summary>
-internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Setup
+internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.Setup.Setup
 {
     private int _unfinished;
 

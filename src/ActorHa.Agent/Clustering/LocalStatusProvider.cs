@@ -20,12 +20,19 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     /// <summary>What keeps others from starting VMs on this host; null on a witness.</summary>
     public Func<HooksDto?> Hooks { get; set; } = () => null;
 
+    /// <summary>What the checks of this machine have found; null before they have run.</summary>
+    public Func<IReadOnlyList<FindingDto>?> Findings { get; set; } = () => null;
+
     /// <summary>The word now.</summary>
     public OwnWordDto Say()
     {
         var runs = (long)Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
         var etcd = store.Now is { } s ? new StoreDto(s.Version, s.Leads, Round(s.Sync), Round(s.SlowSync), s.Bytes) : null;
-        var word = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks());
+        var word = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks())
+        {
+            Findings = Findings(),
+            Clock = DateTimeOffset.UtcNow,
+        };
         return known()?.View is not { } view ? word : word with
         {
             Hears = [.. view.Peers.Where(p => p.Value.IsHeard).Select(p => p.Key.Value)],

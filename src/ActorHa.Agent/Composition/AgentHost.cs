@@ -58,6 +58,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
         SetupModule.Register(_agent);
+        DoctorModule.Register(_agent, _cluster);
         HookModule.Register(_agent, _cluster);
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications);

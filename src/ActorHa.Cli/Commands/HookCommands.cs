@@ -46,7 +46,7 @@ internal static class HookCommands
         return driver;
     }
 
-    private static async Task<int> OnAsync(Call call, string? driver)
+    public static async Task<int> OnAsync(Call call, string? driver)
     {
         if (Chosen(call, driver) is not { Count: > 0 } hooks) return await RefuseAsync(call, driver);
         // The agent says where it keeps what a hook reads, and who else has one.

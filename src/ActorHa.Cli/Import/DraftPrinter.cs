@@ -31,6 +31,39 @@ internal sealed class DraftPrinter(string source)
         Note($"{FillIn} marks required values that the input did not contain; actorha config check FILE lists them.");
         Open("cluster");
         if (!vmsOnly) PrintSite(draft);
+        PrintVms(draft);
+        Close();
+        if (!vmsOnly) PrintMembers(draft);
+        return text.ToString();
+    }
+
+    /// <summary>The cluster section of a new cluster, in which nothing is left to fill in.</summary>
+    public string PrintNew(Draft draft, string? witness, string memory)
+    {
+        Note($"The cluster's configuration, written by {source}. reference.conf in /usr/share/doc/actorha explains every key.");
+        Note("The journal holds the copy that counts. After a change here, run actorha config apply with this file.");
+        Open("cluster");
+        Set("name", draft.Name);
+        Note("Nothing is started, stopped or fenced before actorha protect.");
+        Set("observe-first", "yes");
+        Note("Whom to tell of alarms and failovers. Try it with actorha notify test.");
+        Note("notify.ops { by = mail, server = \"mail.example.org:587\", from = \"ha@example.org\", to = [ \"ops@example.org\" ] }");
+        if (witness is not null) Line($"witnesses = [ {Value(witness)} ]");
+        text.Append('\n');
+        PrintDevices(draft);
+        Open("hosts");
+        Note("memory: the total available to VMs. fencing: how the host is powered off; without it, its VMs do not fail over.");
+        foreach (var host in draft.Hosts)
+            Line($"{host.Name} {{ memory = {Value(memory)}, fencing = [ {string.Join(", ", host.Fencing.Select(Level))} ] }}");
+        Close();
+        text.Append('\n');
+        PrintVms(draft);
+        Close();
+        return text.ToString();
+    }
+
+    private void PrintVms(Draft draft)
+    {
         Open("vms");
         if (draft.Vms.Exists(v => v.MemoryMb is not null)) Note("memory: guest memory plus the overhead of its QEMU process.");
         foreach (var vm in draft.Vms)
@@ -39,9 +72,15 @@ internal sealed class DraftPrinter(string source)
             PrintVm(vm);
         }
         Close();
+    }
+
+    private void PrintDevices(Draft draft)
+    {
+        Open("devices");
+        if (draft.Devices.Count == 0) Note("Devices that power a host off and report its power state: docs/fencing.md.");
+        foreach (var device in draft.Devices) PrintDevice(device);
         Close();
-        if (!vmsOnly) PrintMembers(draft);
-        return text.ToString();
+        text.Append('\n');
     }
 
     private void PrintSite(Draft draft)
@@ -49,11 +88,7 @@ internal sealed class DraftPrinter(string source)
         if (draft.Name is null) Note("Cluster name: a-z, 0-9 and -.");
         Set("name", draft.Name);
         text.Append('\n');
-        Open("devices");
-        if (draft.Devices.Count == 0) Note("Devices that power a host off and report its power state: docs/fencing.md.");
-        foreach (var device in draft.Devices) PrintDevice(device);
-        Close();
-        text.Append('\n');
+        PrintDevices(draft);
         PrintHosts(draft.Hosts);
         text.Append('\n');
         if (draft.Hosts.Count <= 2)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorHa.Ports.Api;
 
 /// <summary>The whole site: what each member says of itself, as the answering member has heard it just now.</summary>
@@ -31,7 +33,16 @@ public sealed record OwnWordDto(
     StoreDto? Etcd,
     DateTimeOffset? CertificateEnds,
     IReadOnlyList<string> Vms,
-    HooksDto? Hooks = null);
+    HooksDto? Hooks = null)
+{
+    /// <summary>What it has found on its own machine for <c>actorha doctor</c>; null if it has not looked.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FindingDto>? Findings { get; init; }
+
+    /// <summary>Its clock; null before version 0.3.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Clock { get; init; }
+}
 
 /// <summary>One member's check of the fencing of one host.</summary>
 /// <param name="Host">The host.</param>

@@ -46,7 +46,7 @@ public static class LabBuilder
             new LabNetwork(site).Create();
             progress($"network: {site.Chassis.Name} {site.Chassis.Address}, {string.Join(", ", site.Members.Select(m => $"{m.Name} {m.Address}"))}");
             await StartDaemonAsync(site, paths, client, progress);
-            await AwaitEtcdAsync(client, progress);
+            if (!site.Unconfigured) await AwaitEtcdAsync(client, progress);
         }
         catch
         {

@@ -17,6 +17,27 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         var etc = Path.Combine(paths.Etc(member.Name), "installed");
         var own = Path.Combine(etc, "actorha");
         var units = Path.Combine(etc, "systemd", "system");
+        Directory.CreateDirectory(own);
+        if (!site.Unconfigured) Configure(member, own);
+        var packaged = Path.Combine(paths.Etc(member.Name), "packaged");
+        if (site.Unconfigured) Directory.CreateDirectory(packaged);
+        var unitFolder = site.Unconfigured ? packaged : units;
+        foreach (var service in new[] { "actorha-etcd", "actorha-agent" })
+        {
+            Directory.CreateDirectory(Path.Combine(units, $"{service}.service.d"));
+            File.WriteAllText(Path.Combine(unitFolder, $"{service}.service"), SiteFiles.Resource($"{service}.service"));
+            var dropIn = DropIn(service["actorha-".Length..], paths.Logs(member.Name));
+            File.WriteAllText(Path.Combine(units, $"{service}.service.d", "lab.conf"), dropIn);
+        }
+        if (member.Slot is null) return;
+        File.WriteAllText(Path.Combine(unitFolder, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
+        File.WriteAllText(Path.Combine(unitFolder, "actorha-evacuate.service"), SiteFiles.Resource("actorha-evacuate.service"));
+        Directory.CreateDirectory(Path.Combine(units, "actorha-vm-.scope.d"));
+        File.WriteAllText(Path.Combine(units, "actorha-vm-.scope.d", "order.conf"), SiteFiles.Resource("order.conf"));
+    }
+
+    private void Configure(MemberDescription member, string own)
+    {
         var tls = site.Etcd.Tls ?? throw new LabException("a member that is installed needs certificates");
         foreach (var dir in new[] { Path.Combine(own, "etcd"), Path.Combine(own, "tls") })
         {
@@ -30,17 +51,6 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         File.WriteAllText(Path.Combine(own, "actorha.conf"), string.Create(CultureInfo.InvariantCulture, $"include \"{Example}\"\nmember = ${{members.{member.Name}}}\n"));
         SiteFiles.WriteSecret(Path.Combine(own, "heartbeat.key"), File.ReadAllText(paths.HeartbeatKey));
         SiteFiles.WriteSecret(Path.Combine(own, "ims.password"), site.Chassis.Password + "\n");
-        foreach (var service in new[] { "actorha-etcd", "actorha-agent" })
-        {
-            Directory.CreateDirectory(Path.Combine(units, $"{service}.service.d"));
-            File.WriteAllText(Path.Combine(units, $"{service}.service"), SiteFiles.Resource($"{service}.service"));
-            File.WriteAllText(Path.Combine(units, $"{service}.service.d", "lab.conf"), DropIn(service["actorha-".Length..], paths.Logs(member.Name)));
-        }
-        if (member.Slot is null) return;
-        File.WriteAllText(Path.Combine(units, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
-        File.WriteAllText(Path.Combine(units, "actorha-evacuate.service"), SiteFiles.Resource("actorha-evacuate.service"));
-        Directory.CreateDirectory(Path.Combine(units, "actorha-vm-.scope.d"));
-        File.WriteAllText(Path.Combine(units, "actorha-vm-.scope.d", "order.conf"), SiteFiles.Resource("order.conf"));
     }
 
     // The journal of systemd does not run here; the lab finds a service's process by its file.

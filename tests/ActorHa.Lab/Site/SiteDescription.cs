@@ -52,6 +52,9 @@ public sealed record SiteDescription
     /// </summary>
     public bool Systemd { get; init; }
 
+    /// <summary>With <see cref="Systemd"/>: programs and units lie where the package puts them, and nothing is set up or started.</summary>
+    public bool Unconfigured { get; init; }
+
     /// <summary>Parses <c>site.json</c>, or a description that a person wrote.</summary>
     /// <exception cref="LabException">The text is no site, or one that cannot be built.</exception>
     public static SiteDescription Parse(string json, string source)
@@ -87,6 +90,7 @@ public sealed record SiteDescription
         if (twice != null) throw new LabException($"'{twice.Key}' occurs twice in the site");
         if (Systemd && Etcd.Plain)
             throw new LabException("systemd's unit of etcd knows no http: the site needs certificates (not etcd.plain)");
+        if (Unconfigured && !Systemd) throw new LabException("unconfigured members need systemd");
         if (Etcd.Plain && Etcd.Tls is not null) throw new LabException("etcd.plain and etcd.tls: one or the other");
         if (!Drivers.Contains(Driver))
             throw new LabException($"the lab's VMs run with {string.Join(" or ", Drivers)}, not with '{Driver}'");

@@ -31,8 +31,15 @@ cp -a "$LAB_HOME/etc/installed/." /run/lab/etc/
 cp "$LAB_HOME/etc/hosts" /run/lab/etc/hosts
 echo "$LAB_HOST" >/run/lab/etc/hostname
 mount --bind /run/lab/etc /etc
-chown -R root:root /etc/actorha
-chown -R etcd /etc/actorha/etcd
+packaged=$LAB_HOME/etc/packaged
+if [ -d "$packaged" ]; then
+  # What actorha init and join write must outlive the host's power.
+  for folder in actorha systemd/system; do mount --bind "$LAB_HOME/etc/installed/$folder" "/etc/$folder"; done
+  cp "$packaged"/* /run/lab/units/
+else
+  chown -R root:root /etc/actorha
+  chown -R etcd /etc/actorha/etcd
+fi
 
 for unit in $kept; do cp "$units/$unit" /run/lab/units/; done
 mount --bind /run/lab/units "$units"
@@ -49,7 +56,7 @@ if [ ! -x /usr/bin/dotnet ]; then
   printf '[Service]\nExecStart=\nExecStart=%s /opt/actorha/actorha-agent.dll --config /etc/actorha/actorha.conf\n' \
     "$(command -v dotnet)" >/etc/systemd/system/actorha-agent.service.d/dotnet.conf
 fi
-SYSTEMD_OFFLINE=1 systemctl --quiet enable actorha-etcd actorha-agent
+[ -d "$packaged" ] || SYSTEMD_OFFLINE=1 systemctl --quiet enable actorha-etcd actorha-agent
 
 ip link set lo up
 ip addr add "$LAB_ADDRESS" dev eth0

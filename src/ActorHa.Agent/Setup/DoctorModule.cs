@@ -1,0 +1,48 @@
+using System.Net.NetworkInformation;
+using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Checks;
+
+namespace ActorHa.Agent.Setup;
+
+/// <summary>Checks this machine for <c>actorha doctor</c>. The findings go out with this member's status report.</summary>
+public static class DoctorModule
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Registers its job. The checks run in the background because a cluster's file system may hang.</summary>
+    public static void Register(AgentContext agent, ClusterModule cluster)
+    {
+        IReadOnlyList<FindingDto>? findings = null;
+        cluster.LocalStatus.Findings = () => findings;
+        var card = new Lazy<string?>(() => NetworkInterface.GetAllNetworkInterfaces()
+            .FirstOrDefault(n => n.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(agent.Settings.Heartbeat.Listen.Address)))?.Name);
+        agent.Jobs.Add("machine checks", stop => PeriodicLoop.RunAsync(Interval, TimeProvider.System, Check, stop, atOnce: false));
+
+        void Check()
+        {
+            if (agent.ReadModel.Now is not { State: { ConfigNumber: > 0 } state, View: var view }) return;
+            var self = agent.Who.Name;
+            var machine = new CheckedMachine(Host.This, self, state.Config)
+            {
+                Interface = card.Value,
+                Peers = [.. MemberAddress.AllOf(agent.Settings).Skip(1)],
+                IsObserving = state.IsObserving,
+            };
+            var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
+            findings = [.. waiting, .. MachineChecks.Run(machine)];
+        }
+    }
+
+    private static FindingDto WouldWait(VmName vm, MemberName host, string why) => new(
+        "failover",
+        vm.Value,
+        IsSerious: true,
+        $"it would not run again if {host} failed: {why}",
+        "add memory, make less important VMs preemptible, or set failover = no for it");
+}

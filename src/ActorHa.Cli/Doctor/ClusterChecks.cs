@@ -1,0 +1,146 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Doctor;
+
+/// <summary>What the checks of the cluster look at.</summary>
+/// <param name="Status">What this member knows.</param>
+/// <param name="Site">Each member's own report.</param>
+/// <param name="Config">The configuration in force.</param>
+/// <param name="Now">This machine's clock, when the reports came.</param>
+internal sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfig Config, DateTimeOffset Now)
+{
+    /// <summary>The members that have answered.</summary>
+    public IEnumerable<(string Name, OwnWordDto Report)> Reports => Site.Members.Where(m => m.Word is not null).Select(m => (m.Name, m.Word!));
+
+    public IEnumerable<MemberDto> Hosts => Status.Members.Where(m => m.Role == "host");
+}
+
+/// <summary>The checks of <c>actorha doctor</c> that concern the cluster as a whole.</summary>
+internal static class ClusterChecks
+{
+    /// <summary>The time that the reports take is part of the difference.</summary>
+    private static readonly TimeSpan MostClockDifference = TimeSpan.FromSeconds(10);
+
+    /// <summary>A certificate that renews itself never gets this close to its end.</summary>
+    private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(90);
+
+    /// <summary>Fence agents of controllers that are powered by their host.</summary>
+    private static readonly string[] BmcAgents =
+        ["fence_ipmilan", "fence_idrac", "fence_ilo", "fence_imm", "fence_redfish", "fence_drac", "fence_rsa", "fence_amt", "fence_irmc"];
+
+    private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
+        [Alarms, Members, Fencing, Capacity, Hooks, Clocks, Certificates, Versions, Notifications];
+
+    /// <summary>All findings, the serious ones first.</summary>
+    public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>
+        [.. All.SelectMany(check => check(cluster)).Distinct().OrderByDescending(finding => finding.IsSerious)];
+
+    /// <summary>They cover disks, etcd, expiring certificates, and what a VM lacks on another host. Fencing has a check of its own.</summary>
+    private static IEnumerable<FindingDto> Alarms(CheckedCluster c) => c.Status.Alarms.Concat(c.Site.Alarms)
+        .Where(alarm => alarm.Name != "not-protected")
+        .Select(alarm => new FindingDto(alarm.Name, c.Status.Cluster, IsSerious(alarm), alarm.Because, $"actorha alarm {alarm.Name}"));
+
+    private static bool IsSerious(AlarmDto alarm) => alarm.Name is not ("not-in-site" or "late-beats" or "history-not-kept" or "slow-disk"
+        or "nobody-is-told" or "long-operation" or "many-entries" or "job-failing");
+
+    private static IEnumerable<FindingDto> Members(CheckedCluster c)
+    {
+        foreach (var member in c.Site.Members)
+        {
+            if (member.Version.Length == 0 && member.Word is null)
+                yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
+            else if (member.Word is null)
+                yield return new("member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
+            else if (member.Word.Findings is null)
+                yield return new("member", member.Name, false, "its agent has not checked its machine", "wait 10 s, or upgrade it");
+            foreach (var finding in member.Word?.Findings ?? []) yield return finding;
+        }
+    }
+
+    private static IEnumerable<FindingDto> Fencing(CheckedCluster c)
+    {
+        foreach (var host in c.Hosts)
+        {
+            if (c.Config.Hosts.GetValueOrDefault(new(host.Name)) is not { } config) continue;
+            // In observe mode fencing is not armed, so only the members' own checks of the device count.
+            var checks = c.Reports.SelectMany(member => member.Report.Checks).Where(check => check.Host == host.Name);
+            var trouble = c.Status.Observing ? checks.FirstOrDefault(check => !check.Ready)?.Detail : WhyUnprotected(host);
+            if (config.Fencing.IsEmpty)
+                yield return new("fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");
+            else if (trouble is not null) yield return new("fencing", host.Name, true, $"it cannot be fenced: {trouble}", "actorha protection");
+            else if (!c.Status.Observing && host.Protection is { Drill: null })
+                yield return new(
+                    "drill",
+                    host.Name,
+                    IsSerious: false,
+                    "its fencing has never been drilled",
+                    $"on another member: actorha standby on {host.Name}; actorha fence drill {host.Name}; actorha standby off {host.Name}");
+            if (config is { Fencing.IsEmpty: false, Watchdog: null } && config.Fencing.All(level => level.Plugs.Any(p => IsBmc(c.Config, p))))
+                yield return new(
+                    "bmc",
+                    host.Name,
+                    IsSerious: false,
+                    "its BMC loses power with it, so after a pulled cord its VMs wait for actorha fence confirm",
+                    $"add a PDU to its fencing, or set cluster.hosts.{host.Name}.watchdog (docs/fencing.md)");
+        }
+    }
+
+    private static string? WhyUnprotected(MemberDto host) => host.Protection is { Ready: false } protection ? protection.Detail : null;
+
+    private static bool IsBmc(ClusterConfig config, FencePlug plug) =>
+        config.Devices[plug.Device].Options.TryGetValue("agent", out var agent)
+        && BmcAgents.Any(bmc => agent.StartsWith(bmc, StringComparison.Ordinal));
+
+    /// <summary>Each host's agent reports what would wait if that host were lost; this adds VMs that have nowhere to go at all.</summary>
+    private static IEnumerable<FindingDto> Capacity(CheckedCluster c) => c.Config.Vms
+        .Where(vm => vm.Value is { Failover: true, Hosts.Length: 1 })
+        .Select(vm => new FindingDto(
+            "failover", vm.Key.Value, true, $"it may only run on {vm.Value.Hosts[0]}", "add another host to its hosts, or set failover = no"));
+
+    private static IEnumerable<FindingDto> Hooks(CheckedCluster c) =>
+        from member in c.Reports
+        from hook in member.Report.Hooks?.Hypervisors ?? []
+        where !c.Status.Observing && hook is { On: false, Vms: > 0 }
+        select new FindingDto(
+            "hook", member.Name, true, $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}", $"actorha hook on, on {member.Name}");
+
+    private static IEnumerable<FindingDto> Clocks(CheckedCluster c) =>
+        from member in c.Reports
+        let difference = (member.Report.Clock - c.Now)?.Duration()
+        where difference > MostClockDifference
+        select new FindingDto(
+            "clock",
+            member.Name,
+            IsSerious: false,
+            $"its clock differs from that of {c.Status.Member} by {difference.Value.TotalSeconds:0} s",
+            "timedatectl set-ntp true, on both");
+
+    private static IEnumerable<FindingDto> Certificates(CheckedCluster c) =>
+        from member in c.Reports
+        where member.Report.CertificateEnds - c.Now < CertificateWarning
+        select new FindingDto(
+            "certificate",
+            member.Name,
+            IsSerious: false,
+            $"its certificate ends on {member.Report.CertificateEnds:yyyy-MM-dd}, and has not renewed itself",
+            $"actorha init --adopt --ca-key FILE, on {member.Name}");
+
+    private static IEnumerable<FindingDto> Versions(CheckedCluster c)
+    {
+        string? Differences(Func<OwnWordDto, string?> version) =>
+            c.Reports.Select(m => (m.Name, Version: version(m.Report))).Where(m => m.Version is not null).ToList() is var all
+            && all.DistinctBy(m => m.Version).Count() > 1
+                ? string.Join(", ", all.Select(m => $"{m.Name} {m.Version}"))
+                : null;
+
+        if (Differences(report => report.Version) is { } agents)
+            yield return new("versions", c.Status.Cluster, false, $"the agents' versions differ: {agents}", "install one package on all");
+        if (Differences(report => report.Etcd is { } etcd ? string.Join('.', etcd.Version.Split('.').Take(2)) : null) is { } stores)
+            yield return new("versions", c.Status.Cluster, false, $"etcd's versions differ: {stores}", "upgrade all to one Debian release");
+    }
+
+    private static IEnumerable<FindingDto> Notifications(CheckedCluster c) => c.Config.Notify.IsEmpty && !c.Status.Observing
+        ? [new("notify", c.Status.Cluster, false, "nobody is told of alarms and failovers", "set cluster.notify, then actorha notify test")]
+        : [];
+}

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Ports.Api;
+using ClusterConfig = ActorHa.Core.ClusterConfig;
+
+namespace ActorHa.Cli.Doctor;
+
+/// <summary><c>actorha doctor</c>: everything on any member that could spoil a failover, worst first.</summary>
+internal static class DoctorCommand
+{
+    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var bundle = FileWords.Option("--bundle", "FILE", "Also write a .tar.gz for a bug report, without secrets");
+        var command = new Command("doctor", "Check all members, and say how to fix what is found; exits with code 4 if anything is")
+        {
+            json, bundle,
+        };
+        act(command, (call, parsed) => RunAsync(call, parsed.GetValue(json), parsed.GetValue(bundle)));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(Call call, bool json, string? bundle)
+    {
+        var (cluster, findings) = await CheckAsync(call);
+        var output = call.Terminal.Out;
+        if (json) await output.WriteLineAsync(JsonSerializer.Serialize(findings, DoctorJson.Default.IReadOnlyListFindingDto));
+        else Print(output, findings, cluster);
+        if (bundle is not null)
+        {
+            await Bundle.WriteAsync(call, bundle, findings, cluster);
+            await call.Terminal.Error.WriteLineAsync($"actorha: wrote {bundle}; it has names and addresses, so read it before you send it");
+        }
+
+        if (cluster is null) return ExitCodes.NoAnswer;
+        return findings.Count == 0 ? ExitCodes.Ok : ExitCodes.NotWell;
+    }
+
+    private static async Task<(CheckedCluster?, IReadOnlyList<FindingDto>)> CheckAsync(Call call)
+    {
+        try
+        {
+            var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+            var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
+            var site = await call.Agent.GetAsync<SiteDto>(ApiContract.Site, call.Cancel);
+            var now = call.Terminal.Clock.GetUtcNow();
+            var read = ClusterConfigReader.Parse(current.Text);
+            var cluster = new CheckedCluster(status, site, read.Config ?? ClusterConfig.None, now);
+            if (current.Number == 0 || read.Config is not null) return (cluster, ClusterChecks.Run(cluster));
+            FindingDto unread = new(
+                "configuration", status.Cluster, true, $"this version refuses it: {read.Errors[0]}", "actorha config show, and correct that");
+            return (cluster, [unread, .. ClusterChecks.Run(cluster with { Config = ClusterConfig.None with { Name = status.Cluster } })]);
+        }
+        catch (NoAnswerException e)
+        {
+            return (null, [new("agent", "this machine", true, e.Message, "systemctl status actorha-agent; on a new machine, actorha init")]);
+        }
+    }
+
+    private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
+    {
+        foreach (var finding in findings)
+        {
+            output.WriteLine(Terminal.Plain($"{(finding.IsSerious ? "SERIOUS" : "warning")}  {finding.Subject}: {finding.Problem}"));
+            output.WriteLine(Terminal.Plain($"         fix: {finding.Fix}"));
+        }
+
+        if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");
+        if (cluster is { Status.Observing: true }) output.WriteLine("The cluster only observes: actorha protect turns protection on.");
+    }
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, WriteIndented = true)]
+[JsonSerializable(typeof(IReadOnlyList<FindingDto>))]
+[JsonSerializable(typeof(StatusDto))]
+[JsonSerializable(typeof(HistoryDto))]
+internal sealed partial class DoctorJson : JsonSerializerContext;

@@ -1,0 +1,56 @@
+using ActorHa.Cli.Import;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The fence devices that <c>init</c> sets up by itself. Any other goes into the configuration by hand.</summary>
+internal static class FenceChoices
+{
+    public static readonly string[] Kinds = ["ipmi", "modular-server", "none"];
+
+    /// <summary>Adds the device, and a plug for each host.</summary>
+    /// <exception cref="BadRequestException">A value is missing or wrong.</exception>
+    public static void Add(Draft draft, InitOptions options, InitAnswers answers)
+    {
+        var choices = string.Join(", ", Kinds);
+        var kind = answers.Get(options.Fence, "--fence", $"Fence device ({choices})", null, text => Kinds.Contains(text) ? null : choices);
+        if (options.Plugs.FirstOrDefault(plug => !draft.Hosts.Exists(h => IsOf(plug, h))) is { } stray)
+            throw new BadRequestException(Terminal.Plain($"--plug: found {stray}, expected HOST=PLUG with the name of a host"));
+        if (kind == "none") return;
+        var isIpmi = kind == "ipmi";
+        var device = isIpmi ? Ipmi(options, answers) : Chassis(options, answers);
+        draft.Devices.Add(device);
+        foreach (var host in draft.Hosts)
+        {
+            var given = options.Plugs.LastOrDefault(plug => IsOf(plug, host))?[(host.Name.Length + 1)..];
+            var question = isIpmi ? $"IP address of the BMC of {host.Name}" : $"Slot of {host.Name} in the chassis";
+            var plug = answers.Get(given, $"--plug {host.Name}=PLUG", question, null, isIpmi ? InitAnswers.WhyNoAddress : WhyNoSlot);
+            host.Fencing.Add([new PlugDraft(device.Name, plug)]);
+        }
+    }
+
+    private static bool IsOf(string plug, HostDraft host) => plug.StartsWith($"{host.Name}=", StringComparison.Ordinal);
+
+    private static string? WhyNoSlot(string text) => Numbers.Whole(text, 1, 6) is null ? "a number from 1 to 6" : null;
+
+    private static DeviceDraft Ipmi(InitOptions options, InitAnswers answers)
+    {
+        var user = answers.Get(options.FenceUser, "--fence-user", "IPMI user that may switch the power", null, InitAnswers.WhyEmpty);
+        return new DeviceDraft("ipmi")
+        {
+            Notes = { "The hosts' BMCs; a host's plug is the address of its BMC. The password is in ipmi.password on each member." },
+            Keys = { ("driver", "fence-agent"), ("agent", "fence_ipmilan") },
+            Options = [("username", user), ("lanplus", "1"), ("port_as_ip", "1")],
+        };
+    }
+
+    private static DeviceDraft Chassis(InitOptions options, InitAnswers answers)
+    {
+        var address = answers.Get(options.FenceAddress, "--fence-address", "IP address of the chassis", null, InitAnswers.WhyNoAddress);
+        var user = answers.Get(options.FenceUser, "--fence-user", "SNMPv3 user that may switch the power", "snmpv3user", InitAnswers.WhyEmpty);
+        return new DeviceDraft("ims")
+        {
+            Notes = { "The chassis' management module; a host's plug is its slot. The password is in ims.password on each member." },
+            Keys = { ("driver", "modular-server"), ("address", address), ("user", user), ("auth", "SHA"), ("level", "authNoPriv") },
+        };
+    }
+}

@@ -1,0 +1,103 @@
+using System.Net;
+using System.Text;
+using ActorHa.Cli.Import;
+using ActorHa.Configuration;
+using ActorHa.Setup;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The options of <c>actorha init</c>. On a terminal, what is missing is asked.</summary>
+internal sealed record InitOptions
+{
+    public string? Name { get; init; }
+
+    /// <summary>As <c>NAME=ADDRESS</c>.</summary>
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>As <c>NAME=ADDRESS</c>.</summary>
+    public string? Witness { get; init; }
+
+    public string? Memory { get; init; }
+
+    /// <summary>One of <see cref="FenceChoices.Kinds"/>.</summary>
+    public string? Fence { get; init; }
+
+    public string? FenceAddress { get; init; }
+
+    public string? FenceUser { get; init; }
+
+    public string? PasswordFile { get; init; }
+
+    /// <summary>As <c>HOST=PLUG</c>.</summary>
+    public IReadOnlyList<string> Plugs { get; init; } = [];
+
+    /// <summary>A file with the cluster section, in place of a generated one.</summary>
+    public string? Config { get; init; }
+
+    public bool NoVms { get; init; }
+
+    public bool Yes { get; init; }
+}
+
+/// <summary>Gets a value from an option, from the person at the terminal, or from its default, in that order.</summary>
+internal sealed class InitAnswers(Terminal terminal, bool asks)
+{
+    /// <summary>Whether a person is asked.</summary>
+    public bool Asks => asks;
+
+    /// <summary>One value. A wrong answer is asked again; a wrong option is refused.</summary>
+    /// <exception cref="BadRequestException">It is missing or wrong.</exception>
+    public string Get(string? given, string option, string question, string? usual, Func<string, string?> whyNot)
+    {
+        if (given is not null || !asks)
+        {
+            var value = given ?? usual ?? throw new BadRequestException($"{option} is missing ({question}): give it, or use a terminal");
+            return whyNot(value) is { } why ? throw new BadRequestException(Terminal.Plain($"{option}: found {value}, expected {why}")) : value;
+        }
+
+        while (true)
+        {
+            terminal.Out.Write(Terminal.Plain(usual is { Length: > 0 } ? $"{question} [{usual}]: " : $"{question}: "));
+            terminal.Out.Flush();
+            var answer = ReadLine().Trim() is { Length: > 0 } typed ? typed : usual ?? "";
+            if (whyNot(answer) is not { } why) return answer;
+            terminal.Out.WriteLine($"Expected {why}.");
+        }
+    }
+
+    /// <summary>A password, which is not shown while it is typed.</summary>
+    /// <exception cref="BadRequestException">Nobody can be asked.</exception>
+    public string Password(string question, string file)
+    {
+        if (!asks) throw new BadRequestException($"a password is missing ({question}): give --fence-password-file, or put it into {file}");
+        terminal.Out.Write($"{question}: ");
+        terminal.Out.Flush();
+        if (terminal.In != Console.In) return ReadLine();
+        var typed = new StringBuilder();
+        for (ConsoleKeyInfo key; (key = Console.ReadKey(intercept: true)).Key != ConsoleKey.Enter;)
+        {
+            if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - 1);
+            else if (!char.IsControl(key.KeyChar)) typed.Append(key.KeyChar);
+        }
+
+        terminal.Out.WriteLine();
+        return typed.ToString();
+    }
+
+    /// <summary>A member, by name and address.</summary>
+    public MemberAddress Member(string? given, string option, string role, string? name, IPAddress? address)
+    {
+        var parts = given?.Split('=', 2);
+        name = Get(parts?[0], option, $"Name of {role}", name, WhyNoName);
+        var text = Get(parts?.ElementAtOrDefault(1), $"{option} {name}=ADDRESS", $"IP address of {name}", address?.ToString(), WhyNoAddress);
+        return MemberAddress.At(name, IPAddress.Parse(text));
+    }
+
+    public static string? WhyNoName(string text) => Names.IsName(text) ? null : Names.Form;
+
+    public static string? WhyNoAddress(string text) => MemberDraft.AddressIn(text) is null ? "an IP address, such as 192.0.2.11" : null;
+
+    public static string? WhyEmpty(string text) => text.Length == 0 ? "some text" : null;
+
+    private string ReadLine() => terminal.In.ReadLine() ?? throw new BadRequestException("the input has ended: nothing was changed");
+}

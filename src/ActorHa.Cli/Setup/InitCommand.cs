@@ -1,0 +1,147 @@
+using System.Security.Cryptography;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Joining;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary><c>actorha init</c>. Once the member's files are written, the same command continues with them.</summary>
+internal sealed class InitCommand(Call call, Machine machine)
+{
+    private const int LeastSnmpPassword = 8;
+
+    private readonly SetupFiles _files = machine.Files;
+
+    public async Task<int> RunAsync(InitOptions options)
+    {
+        using var held = machine.Lock();
+        if (File.Exists(_files.Member)) Continue();
+        else if (!Install(options)) return ExitCodes.Bad;
+        var settings = machine.Settings();
+        using var etcd = EtcdAdmin.Of(settings);
+        var members = await StartEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
+        machine.Say("Starting the agent.");
+        await machine.StartAgentAsync();
+        var config = await machine.RetryAsync("the configuration cannot be applied", ApplyAsync);
+        var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
+        if (missing.Count == 0)
+        {
+            machine.Say($"All members of {settings.Cluster} have joined: see actorha status.");
+            return ExitCodes.Ok;
+        }
+
+        machine.Say($"{settings.Cluster} is set up in observe mode, which changes nothing. Its configuration is {_files.Cluster}.");
+        foreach (var member in missing) PrintToken(machine, call, settings, member, config.Witnesses.Contains(new(member.Name)));
+        call.Terminal.Out.WriteLine();
+        machine.Say("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
+        AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
+        return ExitCodes.Ok;
+    }
+
+    /// <summary>Issues a token, and prints the command that uses it.</summary>
+    public static void PrintToken(Machine machine, Call call, MemberSettings settings, MemberAddress member, bool isWitness)
+    {
+        var token = new TokenStore(machine.Files, call.Terminal.Clock).Issue(settings.Heartbeat.Listen.Address, member, isWitness);
+        call.Terminal.Out.WriteLine();
+        machine.Say($"On {member.Name} ({member.Address}), run within {TokenStore.Lifetime.TotalMinutes:0} minutes:");
+        machine.Say($"  actorha join {token.ToText()}");
+    }
+
+    private void Continue()
+    {
+        var settings = machine.Settings();
+        if (!File.Exists(_files.Cluster) || !File.Exists(_files.Peers) || !File.Exists(_files.AuthorityKey))
+            throw new SetupException(
+                $"this machine is already {settings.Name} of {settings.Cluster}: see actorha member --help, "
+                + "or actorha init --adopt for an installation by hand");
+        machine.Say($"Continuing with {settings.Cluster}, as it is in {_files.Cluster}.");
+    }
+
+    /// <summary>All questions and checks, then this member's files. False if the person has not confirmed.</summary>
+    private bool Install(InitOptions options)
+    {
+        var answers = new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes);
+        var plan = InitPlan.Make(call.Terminal.Host, options, answers);
+        var self = plan.Members.FirstOrDefault(m => Machine.Addresses.Contains(m.Address)) ?? plan.Members[0];
+        var isWitness = plan.Config.Witnesses.Contains(new(self.Name));
+        var passwords = Passwords(plan, options, answers);
+        Machine.Refuse(machine.Obstacles(self, isWitness));
+        machine.Say($"Cluster {plan.Config.Name}: {string.Join(", ", plan.Members.Select(m => $"{m.Name} ({m.Address})"))}");
+        machine.Say(plan.Config.Vms.Count == 0 ? "No VMs yet." : $"VMs: {string.Join(", ", plan.Config.Vms.Keys)}");
+        foreach (var note in plan.Notes) machine.Say($"Note: {note}");
+        if (!options.Yes && !call.Terminal.Confirm("Set it up in observe mode?")) return false;
+        var now = call.Terminal.Clock.GetUtcNow();
+        var setup = new MemberSetup(
+            plan.Config.Name,
+            self,
+            isWitness,
+            [.. plan.Members.Where(member => member != self)],
+            Certificates.NewAuthority(plan.Config.Name, now),
+            RandomNumberGenerator.GetHexString(64, lowercase: true),
+            passwords);
+        SetupFiles.WritePublic(_files.Cluster, plan.Text);
+        SetupFiles.WritePublic(_files.Founding, "");
+        _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
+        return true;
+    }
+
+    private Dictionary<string, string> Passwords(InitPlan plan, InitOptions options, InitAnswers answers)
+    {
+        Dictionary<string, string> passwords = [];
+        foreach (var (device, config) in plan.Config.Devices)
+        {
+            foreach (var name in DeviceSecrets.Of(device, config))
+            {
+                var kept = _files.PasswordFile(name);
+                var file = passwords.Count == 0 && options.PasswordFile is { } given ? given : kept;
+                if (file != kept && !File.Exists(file)) throw new BadRequestException($"--fence-password-file: there is no file {file}");
+                var password = File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : answers.Password($"Password ({name})", kept);
+                var least = config.Driver == "modular-server" ? LeastSnmpPassword : 1;
+                if (password.Length < least || password.Any(char.IsControl))
+                    throw new BadRequestException($"the password {name} must be one line of at least {least} characters");
+                passwords[name] = password;
+            }
+        }
+
+        return passwords;
+    }
+
+    private async Task<IReadOnlyList<EtcdMember>> StartEtcdAsync(EtcdAdmin etcd, MemberAddress self)
+    {
+        machine.Say("Starting etcd.");
+        string[] alone = [$"{self.Name}={self.EtcdPeer}"];
+        if (File.Exists(_files.Founding)) _files.WriteEtcd(self, alone, foundsCluster: true);
+        machine.Systemctl("enable", "--now", Machine.Etcd);
+        var members = await machine.RetryAsync($"etcd does not start (journalctl -u {Machine.Etcd})", () => etcd.ListAsync(call.Cancel));
+        if (!File.Exists(_files.Founding)) return members;
+        _files.WriteEtcd(self, alone, foundsCluster: false);
+        File.Delete(_files.Founding);
+        return members;
+    }
+
+    private async Task<Core.ClusterConfig> ApplyAsync()
+    {
+        var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
+        if (current.Number > 0) return ClusterConfigReader.Parse(current.Text).Whole();
+        var read = ClusterConfigReader.Load(_files.Cluster);
+        var config = read.Whole();
+        var command = new ApplyConfigCommand(read.Text, 0, call.Terminal.Operator);
+        var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
+        return result.Accepted ? config : throw new SetupException(result.Because);
+    }
+
+    private void AdviseOnProxmox(MemberAddress? witness)
+    {
+        if (!machine.IsProxmox) return;
+        machine.Say("After actorha protect, run actorha hook on on each host: Proxmox VE then asks the cluster before it starts a VM.");
+        var corosync = call.Terminal.Host.At("/etc/pve/corosync.conf");
+        if (witness is null || !File.Exists(corosync) || !new CorosyncFile(File.ReadAllText(corosync)).NeedsBothNodes) return;
+        machine.Say("Proxmox VE loses its own quorum with one host. To give it a third vote on the witness:");
+        machine.Say($"  on {witness.Name}: apt-get install corosync-qnetd");
+        machine.Say("  on each host: apt-get install corosync-qdevice");
+        machine.Say($"  on one host: pvecm qdevice setup {witness.Address}");
+    }
+}

@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using ActorHa.Cli.Commands;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Joining;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary><c>actorha join</c>. Each step can be repeated, so the same command continues a join that was interrupted.</summary>
+internal sealed class JoinCommand(Call call, Machine machine)
+{
+    private static readonly TimeSpan MostClockDifference = TimeSpan.FromMinutes(5);
+
+    /// <summary>etcd takes one learner at a time. One that does not start within this time was left by an interrupted join.</summary>
+    private static readonly TimeSpan LearnerStartsWithin = TimeSpan.FromSeconds(30);
+
+    private readonly SetupFiles _files = machine.Files;
+    private (string Id, long Since) _otherLearner = ("", 0);
+
+    public async Task<int> RunAsync(string text)
+    {
+        var token = JoinToken.Parse(text);
+        using var held = machine.Lock();
+        if (!File.Exists(_files.Member)) await InstallAsync(new JoinClient(token));
+        var settings = machine.Settings();
+        var isSameCluster = settings.Etcd.Tls is { } tls
+            && Certificates.Fingerprint(File.ReadAllText(tls.CaFile)).AsSpan().SequenceEqual(token.Fingerprint);
+        if (!isSameCluster)
+            throw new SetupException(
+                $"this machine is {settings.Name} of another cluster, {settings.Cluster}: first run actorha member remove {settings.Name}");
+        if (!File.Exists(_files.Joining))
+        {
+            machine.Say($"This machine is already {settings.Name} of {settings.Cluster}.");
+            return ExitCodes.Ok;
+        }
+
+        using var etcd = EtcdAdmin.Of(settings);
+        var voters = await JoinEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
+        machine.Say("Starting the agent.");
+        await machine.StartAgentAsync();
+        var status = await machine.RetryAsync("the cluster has no configuration: finish actorha init", ConfiguredStatusAsync);
+        File.Delete(_files.Joining);
+        machine.Say($"{settings.Name} has joined {settings.Cluster}.");
+        var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
+        if (missing.Count > 0) machine.Say($"Still to join: {string.Join(", ", missing)}.");
+        else if (status.Observing)
+            machine.Say("All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
+        return ExitCodes.Ok;
+    }
+
+    private async Task<StatusDto> ConfiguredStatusAsync() =>
+        await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel) is { ConfigNumber: > 0 } status
+            ? status
+            : throw new SetupException("none is in the journal");
+
+    /// <summary>All checks, then this member's files.</summary>
+    private async Task InstallAsync(JoinClient server)
+    {
+        var offer = await server.AskAsync(call.Cancel);
+        var now = call.Terminal.Clock.GetUtcNow();
+        Machine.Refuse([.. ClockObstacle(now, offer.Now), .. machine.Obstacles(offer.Member, offer.IsWitness)]);
+        if (!File.Exists(_files.Joining)) SetupFiles.WritePrivate(_files.Joining, RandomNumberGenerator.GetHexString(64));
+        var setup = await server.ClaimAsync(await File.ReadAllBytesAsync(_files.Joining, call.Cancel), call.Cancel);
+        var own = Certificates.NewMember(setup.Authority, setup.Self.Name, setup.Self.Address, now);
+        using var etcd = new EtcdAdmin(setup.Peers, setup.Authority.Certificate, own);
+        var members = await machine.RetryAsync("the other members' etcd cannot be asked", () => etcd.ListAsync(call.Cancel));
+        var version = await machine.RetryAsync("etcd does not say its version", () => etcd.VersionAsync(call.Cancel));
+        Machine.Refuse(Membership.WhyNotJoin(setup.Self, members, version, machine.EtcdVersion()!));
+        machine.Say($"Joining {setup.Cluster} as {setup.Self.Name}.");
+        _files.Install(setup, own);
+    }
+
+    internal static IEnumerable<string> ClockObstacle(DateTimeOffset own, DateTimeOffset cluster)
+    {
+        if ((own - cluster).Duration() <= MostClockDifference) yield break;
+        yield return $"this machine's clock says {own.UtcDateTime:yyyy-MM-dd HH:mm}Z, the cluster's {cluster.UtcDateTime:yyyy-MM-dd HH:mm}Z: "
+            + "correct the wrong one (timedatectl set-ntp true)";
+    }
+
+    /// <summary>Joins as a learner, which cannot cost the others their majority, and takes a vote when it has caught up.</summary>
+    /// <returns>The voters.</returns>
+    private async Task<IReadOnlyList<EtcdMember>> JoinEtcdAsync(EtcdAdmin etcd, MemberAddress self)
+    {
+        machine.Say("Starting etcd.");
+        var isStarted = false;
+        return await machine.RetryAsync<IReadOnlyList<EtcdMember>>($"etcd cannot join (journalctl -u {Machine.Etcd})", async () =>
+        {
+            var members = await etcd.ListAsync(call.Cancel);
+            var own = members.FirstOrDefault(m => m.PeerUrl == self.EtcdPeer);
+            if (own is null)
+            {
+                isStarted = false;
+                await AddAsync(etcd, self, members);
+                throw new SetupException("it has only just been added");
+            }
+
+            if (!isStarted)
+            {
+                _files.WriteEtcd(self, members.Select(m => $"{(m == own ? self.Name : m.Name)}={m.PeerUrl}"), foundsCluster: false);
+                machine.Systemctl("enable", "--now", Machine.Etcd);
+                isStarted = true;
+            }
+
+            if (own is { IsLearner: false, Name.Length: > 0 }) return [.. members.Where(m => !m.IsLearner)];
+            // A learner that has never answered counts as caught up while the log is short.
+            if (own.Name.Length > 0) await etcd.PromoteAsync(own, call.Cancel);
+            throw new SetupException($"it has not caught up: check that TCP port {MemberAddress.EtcdPeerPort} is open between the members");
+        });
+    }
+
+    private async Task AddAsync(EtcdAdmin etcd, MemberAddress self, IReadOnlyList<EtcdMember> members)
+    {
+        if (members.FirstOrDefault(m => m.IsLearner) is { } other)
+        {
+            if (_otherLearner.Id != other.Id) _otherLearner = (other.Id, Stopwatch.GetTimestamp());
+            // A learner has no vote, so its removal is harmless. Its own join adds it again.
+            if (Stopwatch.GetElapsedTime(_otherLearner.Since) > LearnerStartsWithin) await etcd.RemoveAsync(other, call.Cancel);
+            throw new SetupException($"another member is joining from {other.PeerUrl}");
+        }
+
+        // The directory did not exist when this join began: what it holds belongs to a learner that was removed.
+        machine.Systemctl("stop", Machine.Etcd);
+        if (Directory.Exists(_files.EtcdData)) Directory.Delete(_files.EtcdData, recursive: true);
+        await etcd.AddLearnerAsync(self.EtcdPeer, call.Cancel);
+    }
+}

@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The machine that is being set up: its checks, its services, and the waits between the steps.</summary>
+internal sealed class Machine(Call call)
+{
+    public const string Agent = "actorha-agent", Etcd = "actorha-etcd";
+
+    /// <summary>A Raspberry Pi with a slow card needs a part of this.</summary>
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
+    private static readonly Version OldestEtcd = new(3, 4);
+
+    /// <summary>Its files.</summary>
+    public SetupFiles Files { get; } = new(call.Terminal.Host);
+
+    /// <summary>Its IP addresses, without loopback and link-local ones.</summary>
+    public static IReadOnlyList<IPAddress> Addresses =>
+    [
+        .. NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(card => card.GetIPProperties().UnicastAddresses.Select(a => a.Address))
+            .Where(address => !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal),
+    ];
+
+    /// <summary>Its host name, as a member would be called.</summary>
+    public static string Name => Environment.MachineName.ToLowerInvariant();
+
+    /// <summary>Whether it is a node of Proxmox VE.</summary>
+    public bool IsProxmox => Directory.Exists(call.Terminal.Host.At("/etc/pve/nodes"));
+
+    /// <summary>The member's settings.</summary>
+    /// <exception cref="SetupException">It is not a member, or its file is wrong.</exception>
+    public MemberSettings Settings()
+    {
+        RequireRoot();
+        if (!File.Exists(Files.Member)) throw new SetupException("this machine is not a member: run actorha init, or actorha join TOKEN");
+        var read = MemberSettingsReader.Load(Files.Member);
+        return read.Settings ?? throw new SetupException($"{read.Errors[0]}");
+    }
+
+    /// <exception cref="SetupException">The user is not root.</exception>
+    public static void RequireRoot()
+    {
+        if (!Environment.IsPrivilegedProcess) throw new SetupException("only root may do this: use sudo");
+    }
+
+    /// <summary>Keeps two set-up commands on one machine apart.</summary>
+    /// <exception cref="SetupException">Another one is running.</exception>
+    public IDisposable Lock()
+    {
+        RequireRoot();
+        try
+        {
+            return new FileStream(call.Terminal.Host.At("/run/actorha-setup.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException e)
+        {
+            throw new SetupException("another actorha init, join or member command is running on this machine: wait for it", e);
+        }
+    }
+
+    /// <summary>Everything that keeps this machine from becoming that member.</summary>
+    public IEnumerable<string> Obstacles(MemberAddress self, bool isWitness)
+    {
+        if (Run("systemctl", "cat", $"{Agent}.service", $"{Etcd}.service") is not null)
+            yield return "the units actorha-agent and actorha-etcd are not installed under systemd: install the actorha package";
+        if (EtcdVersion() is not { } etcd || etcd < OldestEtcd) yield return "etcd 3.4 or later is missing: apt-get install etcd-server";
+        if (Run("systemctl", "is-active", "--quiet", "etcd.service") is null)
+            yield return "etcd.service is running, and needs the same ports: if nothing uses it, run systemctl mask --now etcd.service";
+        if (Directory.Exists(Files.EtcdData))
+            yield return $"{Files.EtcdData} holds the journal of an earlier cluster: move it away if that cluster is gone";
+        if (!isWitness && IsProxmox && self.Name != Name)
+            yield return $"this Proxmox VE node is called {Name}, not {self.Name}: the member must have the node's name";
+        if (!Addresses.Contains(self.Address))
+        {
+            yield return $"{self.Name} is to have the address {self.Address}, and this machine has {string.Join(", ", Addresses)}";
+            yield break;
+        }
+
+        foreach (var port in new[] { MemberAddress.EtcdPort, MemberAddress.EtcdPeerPort, MemberAddress.HeartbeatPort, MemberAddress.JoinPort })
+            if (!IsFree(new(self.Address, port), SocketType.Stream))
+                yield return $"TCP port {port} is in use: ss -tlnp sport = {port} names the program";
+        if (!IsFree(new(self.Address, MemberAddress.HeartbeatPort), SocketType.Dgram))
+            yield return $"UDP port {MemberAddress.HeartbeatPort} is in use: ss -ulnp names the program";
+    }
+
+    /// <summary>The first two numbers of the installed etcd's version; null if there is none.</summary>
+    public Version? EtcdVersion()
+    {
+        var program = call.Terminal.Host.At("/usr/bin/etcd");
+        if (!File.Exists(program)) return null;
+        using var process = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })!;
+        var output = process.StandardOutput.ReadToEndAsync();
+        if (!output.Wait(StepTimeout)) process.Kill();
+        var line = output.Result.Split('\n').FirstOrDefault(l => l.StartsWith("etcd Version:", StringComparison.Ordinal));
+        return Version.TryParse(line?.Split(':', '-')[1], out var version) ? new Version(version.Major, version.Minor) : null;
+    }
+
+    /// <summary>Runs systemctl.</summary>
+    /// <exception cref="SetupException">It has failed.</exception>
+    public void Systemctl(params string[] arguments)
+    {
+        call.Cancel.ThrowIfCancellationRequested();
+        if (Run("systemctl", arguments) is { } why) throw new SetupException($"systemctl {string.Join(' ', arguments)} has failed: {why}");
+    }
+
+    /// <summary>Null if a program succeeds, or else what it said.</summary>
+    public string? Run(string program, params string[] arguments) => call.Terminal.Host.Run(program, arguments);
+
+    /// <summary>Starts the agent, now and at every boot, and waits until it has quorum.</summary>
+    /// <exception cref="SetupException">It does not get that far.</exception>
+    public Task<StatusDto> StartAgentAsync()
+    {
+        Systemctl("enable", "--now", "--no-block", Agent);
+        return RetryAsync($"the agent does not get quorum (journalctl -u {Agent})", async () =>
+        {
+            var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+            return status.Quorate ? status : throw new SetupException(status.QuorateDetail);
+        });
+    }
+
+    /// <summary>Repeats a step until it succeeds.</summary>
+    /// <exception cref="SetupException">It still fails after the time limit.</exception>
+    public async Task<T> RetryAsync<T>(string failure, Func<Task<T>> step)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, call.Cancel))
+        {
+            try
+            {
+                return await step();
+            }
+            catch (Exception e) when (e is SetupException or NoAnswerException)
+            {
+                if (Stopwatch.GetElapsedTime(began) > StepTimeout)
+                    throw new SetupException($"{failure}: {e.Message}; run the same command again to continue", e);
+            }
+        }
+    }
+
+    /// <summary>Prints a line.</summary>
+    public void Say(string line) => call.Terminal.Out.WriteLine(Terminal.Plain(line));
+
+    /// <exception cref="SetupException">There are obstacles; it has one line for each.</exception>
+    public static void Refuse(IEnumerable<string> obstacles)
+    {
+        if (obstacles.ToList() is { Count: > 0 } found) throw new SetupException(string.Join('\n', found));
+    }
+
+    private static bool IsFree(IPEndPoint at, SocketType type)
+    {
+        try
+        {
+            using var socket = new Socket(at.AddressFamily, type, ProtocolType.Unspecified);
+            socket.Bind(at);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}

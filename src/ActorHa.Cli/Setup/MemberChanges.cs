@@ -1,0 +1,200 @@
+using System.Net;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Setup.Joining;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>What <c>actorha member add</c> is told of a member that is not in the configuration yet.</summary>
+internal sealed record NewMember(bool IsWitness, string? Memory, string? Plug);
+
+/// <summary><c>actorha member add</c>, <c>replace</c> and <c>remove</c>. Each can be repeated after an interruption.</summary>
+internal sealed class MemberChanges(Call call, Machine machine)
+{
+    private readonly SetupFiles _files = machine.Files;
+
+    /// <summary>Whether the package may be removed. A member's file is put aside when it has left.</summary>
+    public int CanUninstall()
+    {
+        if (!File.Exists(_files.Member)) return ExitCodes.Ok;
+        // A member that was installed by hand, and never adopted, does not use the package.
+        if (File.Exists(call.Terminal.Host.At($"/etc/systemd/system/{Machine.Agent}.service"))) return ExitCodes.Ok;
+        var name = MemberSettingsReader.Load(_files.Member).Settings?.Name.Value ?? "NAME";
+        throw new SetupException(
+            $"this machine is still a member: run actorha member remove {name} here. To uninstall everywhere, first run actorha unprotect");
+    }
+
+    public async Task<int> AddAsync(string name, string? address, NewMember wanted)
+    {
+        using var held = machine.Lock();
+        var settings = Issuer();
+        var member = AddressOf(settings, name, address);
+        using var etcd = EtcdAdmin.Of(settings);
+        if ((await etcd.ListAsync(call.Cancel)).Any(m => !m.IsLearner && m.Name == name))
+            throw new SetupException($"{name} is a member already: if its machine is gone, run actorha member replace {name}");
+        var (current, config) = await ConfigAsync();
+        var isWitness = config.Witnesses.Contains(new(name));
+        if (!isWitness && !config.Hosts.ContainsKey(new(name)))
+        {
+            isWitness = wanted.IsWitness;
+            await ApplyAsync(current, isWitness ? ConfigEdits.AddWitness(current.Text, name) : WithHost(current, config, name, wanted));
+        }
+
+        InitCommand.PrintToken(machine, call, settings, member, isWitness);
+        return ExitCodes.Ok;
+    }
+
+    public async Task<int> ReplaceAsync(string name, string? address, bool yes)
+    {
+        using var held = machine.Lock();
+        var settings = Issuer();
+        if (name == settings.Name.Value) throw new SetupException($"{name} is this machine: run the command on another member");
+        var (_, config) = await ConfigAsync();
+        var isWitness = config.Witnesses.Contains(new(name));
+        if (!isWitness && !config.Hosts.ContainsKey(new(name))) throw new SetupException($"there is no member {name}");
+        var member = AddressOf(settings, name, address);
+        using var etcd = EtcdAdmin.Of(settings);
+        var members = await etcd.ListAsync(call.Cancel);
+        await CheckAsync(name, etcd, members);
+        if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?")) return ExitCodes.Bad;
+        await RemoveVoteAsync(etcd, name);
+        InitCommand.PrintToken(machine, call, settings, member, isWitness);
+        return ExitCodes.Ok;
+    }
+
+    public async Task<int> RemoveAsync(string name, bool yes)
+    {
+        using var held = machine.Lock();
+        var settings = machine.Settings();
+        var isSelf = name == settings.Name.Value;
+        using var etcd = EtcdAdmin.Of(settings);
+        if (isSelf && (File.Exists(_files.Founding) || File.Exists(_files.Leaving))) return Leave(settings);
+        var members = await etcd.ListAsync(call.Cancel);
+        var voter = members.FirstOrDefault(m => !m.IsLearner && m.Name == name);
+        if (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter)))
+        {
+            // Its join was never finished, or it has been replaced.
+            await CheckOwnMachineAsync();
+            return Leave(settings);
+        }
+
+        var (current, config) = await ConfigAsync();
+        var isConfigured = config.Witnesses.Contains(new(name)) || config.Hosts.ContainsKey(new(name));
+        if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
+        var status = await CheckAsync(name, etcd, members);
+        if (isSelf) await CheckOwnMachineAsync();
+        var text = ConfigEdits.Remove(current.Text, name);
+        var invalid = ConfigEdits.WhyInvalid(text);
+        // A cluster that only observes may be taken apart. actorha protect refuses while members are missing.
+        if (invalid is not null && !status.Observing)
+            throw new SetupException(
+                $"the cluster cannot protect its VMs without {name} ({invalid}): add another member first, or run actorha unprotect");
+        if (!yes && !call.Terminal.Confirm($"Remove {name} from {settings.Cluster}?")) return ExitCodes.Bad;
+        // The journal checks once more, and atomically, that it owns no VM.
+        if (isConfigured && invalid is null) await ApplyAsync(current, text);
+        new TokenStore(_files, call.Terminal.Clock).Revoke(name);
+        if (members.Any(m => !m.IsLearner && m.Name != name)) await RemoveVoteAsync(etcd, name);
+        if (isSelf) return Leave(settings);
+        machine.Say($"{name} is no longer a member. If its machine comes back, run actorha member remove {name} there.");
+        return ExitCodes.Ok;
+    }
+
+    private static bool IsOnAnotherMachine(EtcdMember member) =>
+        IPAddress.TryParse(new Uri(member.PeerUrl).Host, out var address) && !Machine.Addresses.Contains(address);
+
+    private MemberSettings Issuer()
+    {
+        var settings = machine.Settings();
+        return File.Exists(_files.AuthorityKey) && File.Exists(_files.Peers)
+            ? settings
+            : throw new SetupException("this member was installed by hand: first run actorha init --adopt --ca-key FILE on every member");
+    }
+
+    private static MemberAddress AddressOf(MemberSettings settings, string name, string? address)
+    {
+        if (InitAnswers.WhyNoName(name) is { } form) throw new BadRequestException(Terminal.Plain($"NAME: found {name}, expected {form}"));
+        var known = MemberAddress.AllOf(settings);
+        address ??= known.FirstOrDefault(m => m.Name == name)?.Address.ToString()
+            ?? throw new BadRequestException($"the address of {name} is not known here: give it after the name");
+        if (InitAnswers.WhyNoAddress(address) is { } why) throw new BadRequestException(Terminal.Plain($"found {address}, expected {why}"));
+        var member = MemberAddress.At(name, IPAddress.Parse(address));
+        return known.FirstOrDefault(m => m.Name != name && m.Address.Equals(member.Address)) is { } other
+            ? throw new SetupException($"{other.Name} has the address {address} already")
+            : member;
+    }
+
+    private static string WithHost(ConfigDto current, ClusterConfig config, string name, NewMember wanted)
+    {
+        if (wanted.Memory is not { } memory) throw new BadRequestException("a new host needs --memory, a new witness --witness");
+        if (wanted.Plug is not null && config.Devices.Count != 1)
+            throw new SetupException($"--plug needs a cluster with one fence device: add {name} to the configuration, and repeat this");
+        return ConfigEdits.AddHost(current.Text, name, memory, config.Devices.Keys.FirstOrDefault(), wanted.Plug);
+    }
+
+    private async Task<(ConfigDto Current, ClusterConfig Config)> ConfigAsync()
+    {
+        var current = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
+        if (current.Number == 0) throw new SetupException("the cluster has no configuration yet: finish actorha init");
+        return (current, ClusterConfigReader.Parse(current.Text).Whole());
+    }
+
+    private async Task ApplyAsync(ConfigDto current, string text)
+    {
+        if (ConfigEdits.WhyInvalid(text) is { } why) throw new SetupException($"the configuration would be refused: {why}");
+        var command = new ApplyConfigCommand(text, current.Number, call.Terminal.Operator);
+        var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
+        if (!result.Accepted) throw new SetupException(result.Because);
+        machine.Say($"Applied configuration {current.Number + 1}. Make the same change in your own file: see actorha config show.");
+    }
+
+    private async Task<StatusDto> CheckAsync(string name, EtcdAdmin etcd, IReadOnlyList<EtcdMember> members)
+    {
+        var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        if (!status.Quorate) throw new SetupException($"this member is not quorate: {status.QuorateDetail}");
+        var voters = await Task.WhenAll(
+            members.Where(m => !m.IsLearner).Select(async m => KeyValuePair.Create(m.Name, await etcd.IsHealthyAsync(m, call.Cancel))));
+        Machine.Refuse([.. Membership.WhyStillNeeded(name, status), .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
+        return status;
+    }
+
+    /// <summary>Without its agent, a VM that the cluster manages would run unwatched, and an armed watchdog would reset the host.</summary>
+    private async Task CheckOwnMachineAsync()
+    {
+        if (machine.Run("systemctl", "is-active", "--quiet", Machine.Agent) is not null) return;
+        var (status, site) = await Words.WithStatusAsync(call);
+        var running = site?.Members.FirstOrDefault(m => m.Name == status.Member)?.Word?.Vms ?? [];
+        if (running.Count > 0 && !status.Observing)
+            throw new SetupException($"{string.Join(", ", running)} still runs here: run actorha standby on {status.Member}");
+        if (status.ConfigNumber == 0) return;
+        var device = (await ConfigAsync()).Config.Hosts.GetValueOrDefault(new(status.Member))?.Watchdog?.Device;
+        var state = call.Terminal.Host.At($"/sys/class/watchdog/{Path.GetFileName(device)}/state");
+        if (device is not null && File.Exists(state) && File.ReadAllText(state).Trim() == "active")
+            throw new SetupException($"the watchdog {device} is still armed: with nowayout, reboot this host while it has no VMs to protect");
+    }
+
+    /// <summary>etcd refuses for a few seconds after another change, and a member that removes itself may not get to answer.</summary>
+    private Task<bool> RemoveVoteAsync(EtcdAdmin etcd, string name) => machine.RetryAsync($"etcd does not remove {name}", async () =>
+    {
+        if ((await etcd.ListAsync(call.Cancel)).FirstOrDefault(m => m.Name == name) is { } member) await etcd.RemoveAsync(member, call.Cancel);
+        return true;
+    });
+
+    /// <summary>Stops this member's services, and puts aside what would keep the machine from joining again.</summary>
+    private int Leave(MemberSettings settings)
+    {
+        SetupFiles.WritePublic(_files.Leaving, "");
+        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.Driver == "libvirt" && hook.IsHere)) hook.Off();
+        machine.Systemctl("disable", "--now", Machine.Agent);
+        machine.Systemctl("disable", "--now", Machine.Etcd);
+        var suffix = $".left-{call.Terminal.Clock.GetUtcNow():yyyyMMdd-HHmmss}";
+        if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);
+        foreach (var file in new[] { Path.Combine(settings.StateDir, "seen-head"), _files.Cluster, _files.Member }.Where(File.Exists))
+            File.Move(file, file + suffix);
+        foreach (var file in new[] { _files.AuthorityKey, _files.Founding, _files.Joining, _files.Leaving }) File.Delete(file);
+        machine.Say($"{settings.Name} has left {settings.Cluster}. The package can be removed: apt-get purge actorha");
+        return ExitCodes.Ok;
+    }
+}

@@ -1,0 +1,43 @@
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>When a member may join or be taken out. Each method gives the reasons against it.</summary>
+internal static class Membership
+{
+    /// <summary>What etcd's members and version have against a new member.</summary>
+    public static IEnumerable<string> WhyNotJoin(MemberAddress self, IReadOnlyList<EtcdMember> members, Version cluster, Version own)
+    {
+        // A voter that comes back with an empty disk has forgotten its votes.
+        if (members.FirstOrDefault(m => !m.IsLearner && (m.Name == self.Name || m.PeerUrl == self.EtcdPeer)) is { } namesake)
+            yield return $"the cluster already has a member {namesake.Name} at {namesake.PeerUrl}: "
+                + $"if that machine is gone, run actorha member replace {namesake.Name} on another member";
+        var (have, need) = ($"{own.Major}.{own.Minor}", $"{cluster.Major}.{cluster.Minor}");
+        if (own.Major == cluster.Major && own.Minor - cluster.Minor is 0 or 1) yield break;
+        yield return $"this machine has etcd {have}, and the cluster works with {need}: install the Debian release that the others have";
+    }
+
+    /// <summary>What is against taking a member's vote away.</summary>
+    /// <param name="name">The member.</param>
+    /// <param name="voters">All voters by name, and whether each is healthy.</param>
+    public static IEnumerable<string> WhyNoMajority(string name, IReadOnlyDictionary<string, bool> voters)
+    {
+        var left = voters.Where(voter => voter.Key != name).ToList();
+        var down = left.Where(voter => !voter.Value).Select(voter => voter.Key).ToList();
+        if (left.Count == 0 || left.Count - down.Count > left.Count / 2) yield break;
+        yield return $"without {name} there would be no majority, because {string.Join(", ", down)} does not answer: bring that back first";
+    }
+
+    /// <summary>What is against a member's leaving: it must own nothing, or be proven off.</summary>
+    public static IEnumerable<string> WhyStillNeeded(string name, StatusDto status)
+    {
+        if (status.Members.FirstOrDefault(m => m.Name == name) is not { } member) yield break;
+        if (member.Closed) yield return $"{name} is being fenced: wait until that is over";
+        if (name != status.Member && member.Verdict is "alive" or "degraded" or "agent-silent" or "contradiction")
+            yield return $"{name} is still running: run actorha member remove {name} there, or switch it off";
+        var owned = status.Vms.Where(vm => vm.Host == name).Select(vm => vm.Name).ToList();
+        if (status.Observing || member.Off || owned.Count == 0) yield break;
+        yield return $"{name} still owns {string.Join(", ", owned)}: run actorha standby on {name}, or have it proven off";
+    }
+}

@@ -1,0 +1,129 @@
+using System.CommandLine;
+using ActorHa.Cli.Commands;
+using ActorHa.Hocon;
+using ActorHa.Setup;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The commands that create a cluster and change its members.</summary>
+/// <param name="act">Makes a command do something.</param>
+internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+{
+    public Command Init()
+    {
+        var name = Text("--name", "NAME", "Name of the cluster");
+        var hosts = Texts("--host", "NAME=ADDRESS", "A host; repeat it for each. Proxmox VE's nodes are found");
+        var witness = Text("--witness", "NAME=ADDRESS", "The witness; two hosts need one");
+        var memory = Text("--memory", "SIZE", "Memory for VMs on each host (default: this host's, less 2G)");
+        var fence = Text("--fence", "KIND", $"The fence device: {string.Join(", ", FenceChoices.Kinds)}");
+        var address = Text("--fence-address", "ADDRESS", "IP address of a Modular Server's chassis");
+        var user = Text("--fence-user", "USER", "The fence device's user");
+        var password = FileWords.Option("--fence-password-file", "FILE", "File with that user's password");
+        var plugs = Texts("--plug", "HOST=PLUG", "A host's slot in the chassis, or the IP address of its BMC; repeat it for each");
+        var config = FileWords.Option("--config", "FILE", "Use this cluster section instead of generating one");
+        var noVms = new Option<bool>("--no-vms") { Description = "Do not add the VMs that are found" };
+        var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
+        var key = FileWords.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
+        var yes = Yes();
+        var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
+        {
+            name, hosts, witness, memory, fence, address, user, password, plugs, config, noVms, adopt, key, yes,
+        };
+        command.Validators.Add(result =>
+        {
+            bool Has(Option option) => result.GetResult(option) is { Implicit: false };
+            if (Has(key) && !Has(adopt)) result.AddError("--ca-key needs --adopt");
+            Option[] generated = [name, memory, fence, address, user, plugs, noVms];
+            if (Has(config) && generated.FirstOrDefault(Has) is { } ignored) result.AddError($"{ignored.Name} cannot be used with --config");
+        });
+        Act(command, (call, machine, parsed) => parsed.GetValue(adopt)
+            ? new AdoptCommand(call, machine).RunAsync(parsed.GetValue(key), parsed.GetValue(yes))
+            : new InitCommand(call, machine).RunAsync(new InitOptions
+            {
+                Name = parsed.GetValue(name),
+                Hosts = parsed.GetValue(hosts) ?? [],
+                Witness = parsed.GetValue(witness),
+                Memory = parsed.GetValue(memory),
+                Fence = parsed.GetValue(fence),
+                FenceAddress = parsed.GetValue(address),
+                FenceUser = parsed.GetValue(user),
+                PasswordFile = parsed.GetValue(password),
+                Plugs = parsed.GetValue(plugs) ?? [],
+                Config = parsed.GetValue(config),
+                NoVms = parsed.GetValue(noVms),
+                Yes = parsed.GetValue(yes),
+            }));
+        return command;
+    }
+
+    public Command Join()
+    {
+        var token = new Argument<string>("TOKEN") { Description = "As actorha init or actorha member add has printed it" };
+        var command = new Command("join", "Make this machine a member of a cluster") { token };
+        Act(command, (call, machine, parsed) => new JoinCommand(call, machine).RunAsync(parsed.GetRequiredValue(token)));
+        return command;
+    }
+
+    public Command Member()
+    {
+        var name = new Argument<string>("NAME") { Description = "Member name" };
+        var address = new Argument<string?>("ADDRESS") { Description = "Its IP address, if that is new", Arity = ArgumentArity.ZeroOrOne };
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var witness = new Option<bool>("--witness") { Description = "The new member is a witness" };
+        var memory = Text("--memory", "SIZE", "Memory for VMs on a new host");
+        var plug = Text("--plug", "PLUG", "A new host's plug of the cluster's fence device");
+        var yes = Yes();
+        var list = new Command("list", "Show the members, their votes and their versions") { json };
+        var add = new Command("add", "Add a member, or issue a new token for one that has not joined") { name, address, witness, memory, plug };
+        var replace = new Command("replace", "Let a new machine join in place of one that is gone") { name, address, yes };
+        var remove = new Command("remove", "Take a member out of the cluster; run it on that member if it is running") { name, yes };
+        var uninstall = new Command("can-uninstall", "Run by the package before it is removed") { Hidden = true };
+        Act(list, (call, machine, parsed) => MemberListCommand.RunAsync(call, machine, parsed.GetValue(json)));
+        Act(add, (call, machine, parsed) => new MemberChanges(call, machine).AddAsync(
+            parsed.GetRequiredValue(name),
+            parsed.GetValue(address),
+            new NewMember(parsed.GetValue(witness), parsed.GetValue(memory), parsed.GetValue(plug))));
+        Act(replace, (call, machine, parsed) =>
+            new MemberChanges(call, machine).ReplaceAsync(parsed.GetRequiredValue(name), parsed.GetValue(address), parsed.GetValue(yes)));
+        Act(remove, (call, machine, parsed) =>
+            new MemberChanges(call, machine).RemoveAsync(parsed.GetRequiredValue(name), parsed.GetValue(yes)));
+        Act(uninstall, (call, machine, _) => Task.FromResult(new MemberChanges(call, machine).CanUninstall()));
+        return new("member", "List, add, replace or remove members") { list, add, replace, remove, uninstall };
+    }
+
+    private static Option<string?> Text(string name, string form, string description) =>
+        new(name) { Description = description, HelpName = form };
+
+    private static Option<string[]> Texts(string name, string form, string description) =>
+        new(name) { Description = description, HelpName = form };
+
+    private static Option<bool> Yes() => new("--yes") { Description = "Do not ask; use defaults for what is not given" };
+
+    private void Act(Command command, Func<Call, Machine, ParseResult, Task<int>> run) => act(command, async (call, parsed) =>
+    {
+        int Fail(int code, IEnumerable<string> lines)
+        {
+            foreach (var line in lines) call.Terminal.Error.WriteLine($"actorha: {Terminal.Plain(line)}");
+            return code;
+        }
+
+        // Said at once: a step that waits for another program may not get to say it.
+        using var interrupted = call.Cancel.Register(() => Fail(0, ["interrupted: run the same command again to continue"]));
+        try
+        {
+            return await run(call, new Machine(call), parsed);
+        }
+        catch (Exception) when (call.Cancel.IsCancellationRequested)
+        {
+            return ExitCodes.NoAnswer;
+        }
+        catch (Exception e) when (e is SetupException or IOException or UnauthorizedAccessException)
+        {
+            return Fail(ExitCodes.Refused, e.Message.Split('\n'));
+        }
+        catch (HoconException e)
+        {
+            return Fail(ExitCodes.Bad, FileErrors.Once(e.Errors).Select(error => $"{error}"));
+        }
+    });
+}

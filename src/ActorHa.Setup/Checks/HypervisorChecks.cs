@@ -1,0 +1,46 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Setup.Checks;
+
+/// <summary>Checks of what Proxmox VE and libvirt would do by themselves. What all nodes share has the cluster as its subject.</summary>
+internal static class HypervisorChecks
+{
+    public static IEnumerable<FindingDto> ProxmoxQuorum(CheckedMachine machine)
+    {
+        if (!new CorosyncFile(machine.Read("/etc/pve/corosync.conf")).NeedsBothNodes) yield break;
+        var witness = machine.Peers.FirstOrDefault(peer => machine.Config.Witnesses.Contains(new(peer.Name)));
+        yield return new(
+            "proxmox-quorum",
+            machine.Config.Name,
+            IsSerious: false,
+            "Proxmox VE has two votes and no QDevice: it loses its own quorum with one host, which delays a failover",
+            $"install corosync-qnetd on the witness and corosync-qdevice on the hosts, then pvecm qdevice setup {witness?.Address}");
+    }
+
+    /// <summary>In observe mode it is expected.</summary>
+    public static IEnumerable<FindingDto> ProxmoxHa(CheckedMachine machine)
+    {
+        if (machine.IsObserving) yield break;
+        var managed = machine.Rows("/etc/pve/ha/resources.cfg").Select(words => string.Concat(words)).ToHashSet();
+        foreach (var (vm, config) in machine.Config.Vms.Where(vm => vm.Value.Driver == "proxmox"))
+            if (managed.Contains($"vm:{config.Definition}"))
+                yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove vm:{config.Definition}");
+    }
+
+    /// <summary>The agent turns it off by itself, so this finds what it could not change.</summary>
+    public static IEnumerable<FindingDto> Autostart(CheckedMachine machine)
+    {
+        if (machine.IsObserving) yield break;
+        foreach (var (vm, config) in machine.Config.Vms)
+        {
+            var problem = $"its hypervisor starts {vm} at boot, when it may be running elsewhere";
+            if (config.Driver == "libvirt" && machine.Read($"/etc/libvirt/qemu/autostart/{vm}.xml").Length > 0)
+                yield return machine.Serious("autostart", problem, $"virsh autostart --disable {vm}");
+            if (config.Driver != "proxmox") continue;
+            var current = machine.Rows($"/etc/pve/local/qemu-server/{config.Definition}.conf").TakeWhile(row => row is not [['[', ..], ..]);
+            if (current.Any(row => row is ["onboot:", "1"]))
+                yield return machine.Serious("autostart", problem, $"qm set {config.Definition} --onboot 0");
+        }
+    }
+}

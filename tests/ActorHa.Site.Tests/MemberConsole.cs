@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using ActorHa.Lab;
+using ActorHa.Lab.Demo;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>Runs <c>actorha</c> as root on a member under systemd, for as long as it takes.</summary>
+internal sealed class MemberConsole(LabClient lab, Action<string> say)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>A command that must succeed; returns what it printed.</summary>
+    public Task<string> RunAsync(string member, string command) => ExpectAsync(0, member, command);
+
+    /// <summary>A command that must be refused; returns what it printed.</summary>
+    public Task<string> RefusedAsync(string member, string command) => ExpectAsync(1, member, command);
+
+    /// <summary>Runs a command, and presses Ctrl-C when it prints a line that contains <paramref name="interruptAt"/>.</summary>
+    public async Task<(int Code, string Text)> TryAsync(string member, string command, string? interruptAt = null)
+    {
+        var init = (await lab.StatusAsync())[member].Process("init")!.Pid;
+        var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT dotnet /opt/actorha/actorha.dll {command} </dev/null 2>&1";
+        using var process = Process.Start(new ProcessStartInfo("nsenter", [$"--target={init}", "--all", "sh", "-c", script])
+        {
+            RedirectStandardOutput = true,
+        })!;
+        using var limit = new CancellationTokenSource(Timeout);
+        List<string> lines = [];
+        say($"{member}# actorha {command}");
+        while (await process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+        {
+            lines.Add(line);
+            say($"    {line}");
+            if (interruptAt is not null && line.Contains(interruptAt, StringComparison.Ordinal))
+                await ShellAsync(member, "kill -INT $(cat /run/console.pid)");
+        }
+
+        await process.WaitForExitAsync(limit.Token);
+        return (process.ExitCode, string.Join('\n', lines));
+    }
+
+    /// <summary>Runs a short script.</summary>
+    public async Task<string> ShellAsync(string member, string script) => (await lab.AskAsync("inside", member, "sh", "-ec", script)).Text.Trim();
+
+    /// <summary>Waits until a member's systemd takes commands.</summary>
+    public Task BootedAsync(string member) => RunningSite.AwaitConditionAsync($"{member} to boot", async () =>
+        (await lab.StatusAsync())[member].Process("init") is { } init
+        && File.Exists($"/proc/{init.Pid}/root/run/systemd/private"), Timeout);
+
+    private async Task<string> ExpectAsync(int expected, string member, string command)
+    {
+        var (code, text) = await TryAsync(member, command);
+        Assert.True(code == expected, $"actorha {command} on {member} exited with {code}: {text}");
+        return text;
+    }
+}
