@@ -15,7 +15,10 @@ internal static class CopyReader
     private const string Form = "a connection string such as \"Host=db.example.org; Database=actorha; Username=actorha\"";
 
     /// <summary>Reads it.</summary>
-    public static CopySettings Read(Section section, ImmutableSortedDictionary<string, Secret> secrets)
+    public static CopySettings Read(Section section, ImmutableSortedDictionary<string, Secret> secrets) =>
+        ReadDatabase(section, secrets) with { Enabled = section.Boolean("enabled") };
+
+    private static CopySettings ReadDatabase(Section section, ImmutableSortedDictionary<string, Secret> secrets)
     {
         if (section.Value("postgresql") is null) return new(null, null);
         var text = section.Parsed("postgresql", Form, t => NamesServer(t) ? t : null);

@@ -103,7 +103,11 @@ public sealed record TlsFiles(string CaFile, string CertificateFile, string KeyF
 /// <summary>This member's copy of the journal.</summary>
 /// <param name="PostgreSql">Server, database and user, as Npgsql reads them; null = a file in the state directory.</param>
 /// <param name="Password">Of that user; null where the server needs none.</param>
-public sealed record CopySettings(string? PostgreSql, Secret? Password);
+public sealed record CopySettings(string? PostgreSql, Secret? Password)
+{
+    /// <summary>False: this member keeps no history database.</summary>
+    public bool Enabled { get; init; } = true;
+}
 
 /// <summary>The QEMU driver.</summary>
 /// <param name="Binary">Name or path of the program.</param>

@@ -35,6 +35,7 @@ public sealed class ApiModule : IAsyncDisposable
         _server = new ApiServer(agent.Settings.ApiSocket, who.Cluster, page, model, agent.Commands, agent.Logs, history.Queries)
         {
             Give = cluster.Forwarder.GiveAsync,
+            AskHistory = history.Forwarder.AnswerAsync,
         };
         _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);

@@ -60,7 +60,7 @@ public sealed class ApiServer : IAsyncDisposable
     private void Map(string cluster, StatusPage page, ClusterReadModel readModel, CommandGateway gateway, HistoryQueryService history)
     {
         _app.MapGet(ApiContract.Status, () => Json(page.Page()));
-        HistoryRoute.Map(_app, history, readModel);
+        HistoryRoute.Map(_app, query => AskHistory?.Invoke(query) ?? Task.FromResult(HistoryRoute.Answer(query, history, readModel)));
         _app.MapGet(ApiContract.Config, () => readModel.Now is { } now
             ? Json(new ConfigDto(now.State.ConfigNumber, now.State.ConfigSha256, now.State.ConfigText))
             : Problem(StatusCodes.Status503ServiceUnavailable, "the journal has not been read yet"));
@@ -78,6 +78,9 @@ public sealed class ApiServer : IAsyncDisposable
 
     /// <summary>Where orders go that may be for another member; without it each is decided here.</summary>
     public Func<string, string, Command, Task<CommandResult>>? Give { get; set; }
+
+    /// <summary>Where history queries go that another member may have to answer; without it each is answered here.</summary>
+    public Func<HistoryQuery, Task<HistoryDto>>? AskHistory { get; set; }
 
     /// <summary>Adds something to look at. Before <see cref="StartAsync"/>.</summary>
     public void Show<T>(string path, Func<Task<T>> look) => _app.MapGet(path, async () => Json(await look()));

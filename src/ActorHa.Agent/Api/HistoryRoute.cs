@@ -14,8 +14,8 @@ internal static class HistoryRoute
     private const int Most = 1000;
 
     /// <summary>Adds it.</summary>
-    public static void Map(WebApplication app, HistoryQueryService gateway, ClusterReadModel readModel) => app.MapGet(ApiContract.History,
-        (long? after, long? behind, int? limit, string? vm, string? host, string? kind, DateTimeOffset? since, DateTimeOffset? until) =>
+    public static void Map(WebApplication app, Func<HistoryQuery, Task<HistoryDto>> answer) => app.MapGet(ApiContract.History,
+        async (long? after, long? behind, int? limit, string? vm, string? host, string? kind, DateTimeOffset? since, DateTimeOffset? until) =>
         {
             if (limit is < 1 or > Most) return ApiServer.Problem(StatusCodes.Status400BadRequest, $"limit: 1 to {Most}");
             var kinds = kind is null ? [] : KindsOf(kind);
@@ -30,13 +30,15 @@ internal static class HistoryRoute
                 Behind = behind,
                 After = behind is null ? after : null,
             };
-            // What is committed while we look is the next question's.
-            var head = readModel.Now?.Head ?? JournalHead.Empty;
-            return ApiServer.Json(Answer(question, gateway.Find(question), head));
+            return ApiServer.Json(await answer(question));
         });
 
-    private static HistoryDto Answer(HistoryQuery question, HistoryAnswer answer, JournalHead head)
+    /// <summary>This member's own answer.</summary>
+    public static HistoryDto Answer(HistoryQuery question, HistoryQueryService history, ClusterReadModel readModel)
     {
+        // What is committed while we look is the next question's.
+        var head = readModel.Now?.Head ?? JournalHead.Empty;
+        var answer = history.Find(question);
         var end = answer.Entries.Count > 0 ? HistoryQuery.PositionOf(answer.Entries[^1].Entry) : 0;
         var next = question.IsForward && answer.More ? end : Math.Max(end, head.Position);
         return new HistoryDto([.. answer.Entries.Select(Entry)], head.Index, next, answer.More, answer.Missing, question.Chooses);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using ActorHa.Agent.Api;
 using ActorHa.Agent.Modules;
 using ActorHa.Configuration;
 
@@ -6,31 +8,21 @@ namespace ActorHa.Agent.History;
 /// <summary>Archives the journal in this member's history database, and answers queries from it.</summary>
 public sealed class HistoryModule : IDisposable
 {
-    private readonly JournalArchiver _archiver;
+    private JournalArchiver? _archiver;
 
-    /// <summary>Registers the module. The database is not opened yet.</summary>
+    /// <summary>Registers the module. The database is not opened yet; with <c>member.copy.enabled = no</c> there is none.</summary>
     /// <exception cref="ArgumentException">The member's settings have an invalid connection string.</exception>
     public HistoryModule(AgentContext agent)
     {
-        var (settings, model, log) = (agent.Settings, agent.ReadModel, agent.Logs.CreateLogger("copy"));
-        var database = Place(settings);
-        var loader = new SnapshotLoader(database, model, log);
-        _archiver = new JournalArchiver(
-            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
-        Status = new HistoryStatusMapper(settings.Name, () => _archiver.Standing);
-        Queries = new HistoryQueryService(model, database);
-        agent.OnNewHead += _ => _archiver.Wake();
-        agent.Alarms.Add(() => Status.Alarms);
-        var isFirstRun = true;
-        agent.Jobs.Add("history", async stop =>
-        {
-            // The decision loop can begin from the archived state. A restarted job does not offer it again.
-            var offer = isFirstRun;
-            isFirstRun = false;
-            if (offer && await Task.Run(loader.Read, stop) is { } archived) agent.Commands.Tell(archived);
-            await _archiver.RunAsync(stop);
-        });
+        Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Standing ?? new ArchiveStatus(0, null));
+        var (model, hasDatabase) = (agent.ReadModel, agent.Settings.Copy.Enabled);
+        Queries = new HistoryQueryService(model, hasDatabase ? Archive(agent) : null);
+        Forwarder = new HistoryForwarder(query => HistoryRoute.Answer(query, Queries, model), () => model.Now) { HasDatabase = hasDatabase };
+        agent.ClusterServices.Add(Forwarder);
     }
+
+    /// <summary>Exchanges queries with the other members.</summary>
+    public HistoryForwarder Forwarder { get; }
 
     /// <summary>What the status says about the database.</summary>
     public HistoryStatusMapper Status { get; }
@@ -39,7 +31,30 @@ public sealed class HistoryModule : IDisposable
     public HistoryQueryService Queries { get; }
 
     /// <inheritdoc/>
-    public void Dispose() => _archiver.Dispose();
+    public void Dispose() => _archiver?.Dispose();
+
+    // Not inlined, so that a member without a database does not load its assemblies.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private HistoryDatabase Archive(AgentContext agent)
+    {
+        var (settings, model, log) = (agent.Settings, agent.ReadModel, agent.Logs.CreateLogger("copy"));
+        var database = Place(settings);
+        var loader = new SnapshotLoader(database, model, log);
+        var archiver = _archiver = new JournalArchiver(
+            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
+        agent.OnNewHead += _ => archiver.Wake();
+        agent.Alarms.Add(() => Status.Alarms);
+        var isFirstRun = true;
+        agent.Jobs.Add("history", async stop =>
+        {
+            // The decision loop can begin from the archived state. A restarted job does not offer it again.
+            var offer = isFirstRun;
+            isFirstRun = false;
+            if (offer && await Task.Run(loader.Read, stop) is { } archived) agent.Commands.Tell(archived);
+            await archiver.RunAsync(stop);
+        });
+        return database;
+    }
 
     private static HistoryDatabase Place(MemberSettings settings)
     {
