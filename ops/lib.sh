@@ -49,7 +49,10 @@ package_of() {
     timeout) echo coreutils ;;
     spin) echo spin ;;
     strace) echo strace ;;
-    as | ld) echo binutils ;;
+    as | ld | objdump) echo binutils ;;
+    dpkg-deb) echo dpkg ;;
+    debootstrap | lintian | git) echo "$1" ;;
+    qemu-aarch64-static) echo qemu-user-static ;;
     shellcheck) echo shellcheck ;;
     cc) echo 'gcc libc6-dev' ;;
     *) fail "no package is known for the program $1" ;;

@@ -16,6 +16,9 @@ public sealed class BadRequestException(string message) : Exception(message);
 /// <param name="patience">Bound of one question, from connect to the last byte.</param>
 public sealed class AgentClient(string socket, TimeSpan patience)
 {
+    /// <summary>The default of <c>--timeout</c>.</summary>
+    public const int DefaultTimeoutSeconds = 10;
+
     /// <summary>Quotation marks as two characters, not six: what a configuration may have has room in a request.</summary>
     private static readonly JsonSerializerOptions Short = new(ApiContract.Json) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -23,6 +26,9 @@ public sealed class AgentClient(string socket, TimeSpan patience)
 
     /// <summary>Where it listens.</summary>
     public string Socket => socket;
+
+    /// <summary>How answers are read.</summary>
+    public JsonSerializerOptions Json { get; init; } = CliJson.Default;
 
     /// <summary>Asks.</summary>
     /// <exception cref="NoAnswerException">No usable answer in time.</exception>
@@ -47,7 +53,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
             using var connection = await ConnectAsync(bound.Token);
             var (status, body) = await AgentExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, bound.Token);
             if (status is >= 200 and < 300)
-                return JsonSerializer.Deserialize<T>(body.Span, ApiContract.Json) ?? throw new JsonException("null");
+                return JsonSerializer.Deserialize(body.Span, Json.For<T>()) ?? throw new JsonException("null");
             var text = Terminal.Plain(Problem(status, body));
             if (status is >= 400 and < 500) throw new BadRequestException(text);
             throw new NoAnswerException($"the agent cannot answer: {text}{doubt}");
@@ -66,11 +72,11 @@ public sealed class AgentClient(string socket, TimeSpan patience)
         }
     }
 
-    private static string Problem(int status, ReadOnlyMemory<byte> body)
+    private string Problem(int status, ReadOnlyMemory<byte> body)
     {
         try
         {
-            if (JsonSerializer.Deserialize<ApiProblem>(body.Span, ApiContract.Json) is { Error.Length: > 0 } problem) return problem.Error;
+            if (JsonSerializer.Deserialize(body.Span, Json.For<ApiProblem>()) is { Error.Length: > 0 } problem) return problem.Error;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {

@@ -32,7 +32,7 @@ public sealed class CommandLine
         Description = "Timeout for each request to the agent",
         HelpName = "DURATION",
         Recursive = true,
-        DefaultValueFactory = _ => "10s",
+        DefaultValueFactory = _ => $"{AgentClient.DefaultTimeoutSeconds}s",
     };
 
     /// <param name="terminal">Where results go and answers come from.</param>
@@ -63,6 +63,7 @@ public sealed class CommandLine
     /// <summary>Runs one command line and gives the exit code.</summary>
     public async Task<int> RunAsync(IReadOnlyList<string> args, CancellationToken cancel = default)
     {
+        if (args is [ManPage.Directive]) return ManPage.Write(root, terminal.Out);
         // What people try first where a program has commands.
         if (args is ["help", ..]) args = [.. args.Skip(1), "--help"];
         var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
@@ -87,7 +88,7 @@ public sealed class CommandLine
         }
         catch (Exception e)
         {
-            return await FailAsync(e);
+            return await FailAsync(terminal, e);
         }
     }
 
@@ -356,15 +357,14 @@ public sealed class CommandLine
     // On a thread of its own: whatever it waits for (a pipe, an answer typed by a person), the first interruption ends it.
     private void Act(Command command, Func<Call, ParseResult, Task<int>> act) => command.SetAction((parsed, cancel) => Task.Run(async () =>
     {
-        var ofShell = terminal.Variable("ACTORHA_SOCKET") is { Length: > 0 } named ? named : null;
-        var path = parsed.GetValue(socket) ?? ofShell ?? ApiContract.DefaultSocket;
+        var path = parsed.GetValue(socket) ?? terminal.DefaultSocket;
         Units.TryDuration(parsed.GetRequiredValue(timeout), out var patience);
         var agent = new AgentClient(path, patience);
         return await act(new Call(terminal, agent, cancel), parsed);
     }, CancellationToken.None));
 
     // One place where failures become exit codes.
-    private async Task<int> FailAsync(Exception failure)
+    internal static async Task<int> FailAsync(Terminal terminal, Exception failure)
     {
         var (code, why) = failure switch
         {

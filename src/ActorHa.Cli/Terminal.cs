@@ -1,6 +1,7 @@
 using System.Text;
 using ActorHa.Core;
 using ActorHa.Hooks;
+using ActorHa.Ports.Api;
 using Microsoft.Win32.SafeHandles;
 using Spectre.Console;
 
@@ -47,6 +48,9 @@ public sealed record Terminal
 
     /// <summary>Who sends the commands: behind sudo, the person and not root.</summary>
     public string Operator => new[] { Variable("SUDO_USER"), Variable("USER"), Environment.UserName }.First(n => !string.IsNullOrEmpty(n))!;
+
+    /// <summary>The agent's socket, unless <c>--socket</c> names another.</summary>
+    public string DefaultSocket => Variable("ACTORHA_SOCKET") is { Length: > 0 } named ? named : ApiContract.DefaultSocket;
 
     /// <summary>The machine: whose hypervisors are made to ask.</summary>
     public Host Host { get; init; } = Host.This;

@@ -9,7 +9,7 @@ namespace ActorHa.Cli.Commands;
 internal static class StatusCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
-    private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
+    private static readonly JsonSerializerOptions Indented = new(CliJson.Generated) { WriteIndented = true };
 
     public static async Task<int> RunAsync(Call call, bool json, bool watch)
     {
@@ -47,7 +47,7 @@ internal static class StatusCommand
     {
         var (status, site) = await Words.WithStatusAsync(call);
         status = status with { Site = site };
-        if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented));
+        if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.For<StatusDto>()));
         else StatusView.Print(call.Terminal, status);
         return IsWell(status) ? ExitCodes.Ok : ExitCodes.NotWell;
     }

@@ -1,0 +1,14 @@
+# ops/package inserts this file into each maintainer script.
+
+etcd_unit=/etc/systemd/system/etcd.service
+# Exists while the mask of etcd.service is this package's.
+mask_record=/var/lib/actorha-package/etcd-masked
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+reload_units() { if has_systemd; then systemctl daemon-reload || true; fi; }
+
+# Such a member runs other programs than this package's, until "actorha init --adopt". Its services and files are not the package's.
+is_installed_by_hand() {
+  [ -f /etc/systemd/system/actorha-agent.service ] && ! grep -q '^ExecStart=/usr/lib/actorha/' /etc/systemd/system/actorha-agent.service
+}

@@ -1,0 +1,34 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli;
+
+/// <summary>The settings of <see cref="ApiContract.Json"/>, with generated code for the messages of <c>actorha status</c>.</summary>
+public static class CliJson
+{
+    /// <summary>Uses no reflection, and knows only the messages of <c>actorha status</c>.</summary>
+    public static JsonSerializerOptions Generated { get; } = new(ApiContract.Json) { TypeInfoResolver = StatusJsonContext.Default };
+
+    /// <summary>Reads all other messages by reflection, where the program has it.</summary>
+#if NATIVE_STATUS
+    public static JsonSerializerOptions Default => Generated;
+#else
+    public static JsonSerializerOptions Default { get; } = new(ApiContract.Json)
+    {
+        TypeInfoResolver = JsonTypeInfoResolver.Combine(StatusJsonContext.Default, new DefaultJsonTypeInfoResolver()),
+    };
+#endif
+
+    /// <summary>The contract of one message.</summary>
+    /// <exception cref="NotSupportedException">These settings do not know the type.</exception>
+    public static JsonTypeInfo<T> For<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+}
+
+/// <summary>The types that these contain are included.</summary>
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(StatusDto))]
+[JsonSerializable(typeof(SiteDto))]
+[JsonSerializable(typeof(ApiProblem))]
+internal sealed partial class StatusJsonContext : JsonSerializerContext;

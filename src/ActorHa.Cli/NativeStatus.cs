@@ -1,0 +1,58 @@
+using System.Runtime.InteropServices;
+using ActorHa.Cli.Commands;
+
+namespace ActorHa.Cli;
+
+/// <summary>
+/// The package's <c>/usr/bin/actorha</c> on amd64, compiled to native code. It runs <c>status</c>, which monitoring systems call all day,
+/// without starting a runtime. For any other command line it replaces itself with the full program, because reading a configuration
+/// needs reflection.
+/// </summary>
+/// <param name="Json">The option <c>--json</c>.</param>
+/// <param name="Socket">The option <c>--socket</c>, or null.</param>
+public sealed record NativeStatus(bool Json, string? Socket)
+{
+    private const string FullProgram = "../lib/actorha/actorha";
+
+    /// <summary>Null for every command line that the full program must handle, including all mistakes.</summary>
+    public static NativeStatus? Parse(string[] args) => args switch
+    {
+        ["status"] => new(false, null),
+        ["status", "--json"] => new(true, null),
+        ["--socket", ['/', ..] path, .. var rest] => WithSocket(rest, path),
+        [.. var rest, "--socket", ['/', ..] path] => WithSocket(rest, path),
+        _ => null,
+    };
+
+    /// <summary>Prints the status and returns the exit code.</summary>
+    public async Task<int> RunAsync(Terminal terminal)
+    {
+        var timeout = TimeSpan.FromSeconds(AgentClient.DefaultTimeoutSeconds);
+        var agent = new AgentClient(Socket ?? terminal.DefaultSocket, timeout) { Json = CliJson.Generated };
+        try
+        {
+            return await StatusCommand.RunAsync(new Call(terminal, agent, CancellationToken.None), Json, watch: false);
+        }
+        catch (Exception e)
+        {
+            return await CommandLine.FailAsync(terminal, e);
+        }
+    }
+
+    /// <summary>Replaces this process. Returns only if that fails.</summary>
+    public static int RunFullProgram(string[] args)
+    {
+        var program = Path.GetFullPath(FullProgram, Path.GetDirectoryName(Environment.ProcessPath)!);
+        nint[] words = [.. args.Prepend(program).Select(Marshal.StringToCoTaskMemUTF8), 0];
+        _ = Execute(words[0], words);
+        var reason = Marshal.GetLastPInvokeErrorMessage();
+        Console.Error.WriteLine($"actorha: cannot start {program}: {reason}; reinstall the package");
+        return ExitCodes.NoAnswer;
+    }
+
+    private static NativeStatus? WithSocket(string[] rest, string path) =>
+        Parse(rest) is { Socket: null } status ? status with { Socket = path } : null;
+
+    [DllImport("libc", EntryPoint = "execv", SetLastError = true)]
+    private static extern int Execute(nint path, nint[] words);
+}
