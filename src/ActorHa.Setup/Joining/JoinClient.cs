@@ -18,14 +18,14 @@ public sealed class JoinClient(JoinToken token, int port = MemberAddress.JoinPor
     /// <summary>Whom the token is for. This does not use it up.</summary>
     /// <exception cref="SetupException">It is refused, or there is no answer.</exception>
     public async Task<JoinOffer> AskAsync(CancellationToken cancel) =>
-        (await ExchangeAsync(null, cancel)).Offer ?? throw new SetupException($"{_server} has made no offer");
+        (await ExchangeAsync([], cancel)).Offer ?? throw new SetupException($"{_server} has made no offer");
 
     /// <summary>Uses the token. Only a request with the same claim is answered again.</summary>
     /// <exception cref="SetupException">It is refused, or there is no answer.</exception>
     public async Task<MemberSetup> ClaimAsync(byte[] claim, CancellationToken cancel) =>
         (await ExchangeAsync(claim, cancel)).Setup ?? throw new SetupException($"{_server} has sent no settings");
 
-    private async Task<JoinAnswer> ExchangeAsync(byte[]? claim, CancellationToken cancel)
+    private async Task<JoinAnswer> ExchangeAsync(byte[] claim, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(JoinProtocol.Timeout);

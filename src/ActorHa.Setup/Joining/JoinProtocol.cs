@@ -10,8 +10,8 @@ namespace ActorHa.Setup.Joining;
 internal sealed record JoinGreeting(string Authority);
 
 /// <param name="Secret">Of the token.</param>
-/// <param name="Claim">Null only asks whom the token is for. Otherwise random bytes that bind the token to this machine.</param>
-internal sealed record JoinRequest(byte[] Secret, byte[]? Claim);
+/// <param name="Claim">Empty only asks whom the token is for. Otherwise random bytes that bind the token to this machine.</param>
+internal sealed record JoinRequest(byte[] Secret, byte[] Claim);
 
 /// <summary>Whom a token is for. It contains no secret.</summary>
 /// <param name="Cluster">The cluster's name.</param>

@@ -86,10 +86,11 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
 
             var name = token.Member.Name;
             if (token.Expires <= now) return new($"this token has expired: run actorha member add {name} on {self} for a new one");
-            if (request.Claim is not { } claim) return new(Offer: new JoinOffer(settings.Cluster, token.Member, token.IsWitness, now));
-            if (token.ClaimHash is { } first && !CryptographicOperations.FixedTimeEquals(first, SHA256.HashData(claim)))
+            if (request.Claim.Length == 0) return new(Offer: new JoinOffer(settings.Cluster, token.Member, token.IsWitness, now));
+            var claim = SHA256.HashData(request.Claim);
+            if (token.ClaimHash.Length > 0 && !CryptographicOperations.FixedTimeEquals(token.ClaimHash, claim))
                 return new($"this token has been used already: run actorha member add {name} on {self} for a new one");
-            _tokens.Save(token with { ClaimHash = SHA256.HashData(claim) });
+            _tokens.Save(token with { ClaimHash = claim });
             log($"{from} has received the secrets to join as {name}");
             return new(Setup: SetupOf(token));
         }

@@ -8,8 +8,8 @@ namespace ActorHa.Setup.Joining;
 /// <param name="IsWitness">That member runs no VMs.</param>
 /// <param name="SecretHash">SHA-256 of its secret.</param>
 /// <param name="Expires">Its end.</param>
-/// <param name="ClaimHash">SHA-256 of the claim of the machine that has used it; null while it is unused.</param>
-internal sealed record IssuedToken(MemberAddress Member, bool IsWitness, byte[] SecretHash, DateTimeOffset Expires, byte[]? ClaimHash);
+/// <param name="ClaimHash">SHA-256 of the claim of the machine that has used it; empty while it is unused.</param>
+internal sealed record IssuedToken(MemberAddress Member, bool IsWitness, byte[] SecretHash, DateTimeOffset Expires, byte[] ClaimHash);
 
 /// <summary>The tokens that this member has issued: one file for each future member, without the secret itself.</summary>
 public sealed class TokenStore(SetupFiles files, TimeProvider time)
@@ -26,7 +26,7 @@ public sealed class TokenStore(SetupFiles files, TimeProvider time)
     public JoinToken Issue(IPAddress server, MemberAddress member, bool isWitness)
     {
         var secret = RandomNumberGenerator.GetBytes(JoinToken.SecretBytes);
-        Save(new IssuedToken(member, isWitness, SHA256.HashData(secret), time.GetUtcNow() + Lifetime, null));
+        Save(new IssuedToken(member, isWitness, SHA256.HashData(secret), time.GetUtcNow() + Lifetime, []));
         return new JoinToken(server, Certificates.Fingerprint(File.ReadAllText(files.AuthorityCertificate)), secret);
     }
 

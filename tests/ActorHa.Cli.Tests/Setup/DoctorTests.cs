@@ -1,0 +1,141 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using ActorHa.Cli.Doctor;
+using ActorHa.Configuration;
+using ActorHa.Ports.Api;
+using ActorHa.Setup.Checks;
+
+namespace ActorHa.Cli.Tests.Setup;
+
+public sealed class DoctorTests : IDisposable
+{
+    internal const string TwoNodes = """
+        nodelist {
+          node {
+            name: pve1
+            ring0_addr: 192.0.2.11
+          }
+          node {
+            name: pve2
+            ring0_addr: 192.0.2.12
+          }
+        }
+        totem {
+          cluster_name: office
+        }
+        """;
+
+    private const string Config = """
+        cluster {
+          name = ppnrw, witnesses = [ witness ]
+          devices.ims { driver = modular-server, address = 192.0.2.2, user = fencer }
+          hosts.applejack { memory = 8G, fencing = [ { device = ims, plug = 1 } ] }
+          hosts.rainbowdash { memory = 8G, fencing = [ { device = ims, plug = 2 } ] }
+          vms.mail { driver = proxmox, definition = 101 }
+          vms.lists { memory = 1G, definition = [ "-drive", "file=/srv/vms/lists.img", "-spice", "password=console-word,port=5901" ] }
+          notify.chat { by = webhook, url = "https://chat.example.org/hooks/hidden-path" } # comment-word
+        }
+        """;
+
+    private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
+    private static readonly OwnWordDto Healthy = new("0.3.0", 1, [], [], null, Noon.AddYears(1), []) { Findings = [], Clock = Noon };
+
+    private static readonly StatusDto Drilled = Samples.Well with
+    {
+        Members = [.. Samples.Well.Members.Select(m => m with { Protection = m.Protection is { } p ? p with { Drill = "good" } : null })],
+    };
+
+    private readonly TestMachine _machine = new();
+
+    public void Dispose() => _machine.Dispose();
+
+    [Theory]
+    [InlineData("/etc/pve/corosync.conf", TwoNodes, "proxmox-quorum")]
+    [InlineData("/etc/pve/ha/resources.cfg", "vm: 101\n\tstate started\n", "proxmox-ha")]
+    [InlineData("/etc/pve/ha/resources.cfg", "vm: 1010\n", "")]
+    [InlineData("/etc/pve/local/qemu-server/101.conf", "onboot: 1\n", "autostart")]
+    [InlineData("/etc/pve/local/qemu-server/101.conf", "onboot: 0\n[snapshot]\nonboot: 1\n", "")]
+    [InlineData("/etc/pve/local/qemu-server/200.conf", "net0: virtio=BC:24:11:00:00:13,bridge=vmbr0\n", "witness-on-host")]
+    [InlineData("/proc/mounts", "nas:/vms /srv/vms nfs rw,vers=3,hard 0 0\n", "storage-locks")]
+    [InlineData("/proc/mounts", "nas:/vms /srv/vms nfs rw,vers=3,hard,nolock 0 0\nnas:/iso /srv/iso nfs rw,vers=3,soft 0 0\n", "")]
+    [InlineData("/proc/mounts", "nas:/vms /mnt/pve/nas nfs4 rw,vers=4.2,soft 0 0\n", "storage")]
+    [InlineData("/proc/meminfo", "MemTotal:        4000000 kB\n", "memory")]
+    [InlineData("/sys/class/net/bond0/bonding/mode", "802.3ad 4\n", "bond")]
+    [InlineData("/sys/class/net/bond0/bonding/mode", "active-backup 1\n", "")]
+    [InlineData("/sys/class/net/bond1/bonding/mode", "802.3ad 4\n", "")]
+    public void A_host_finds_on_its_own_machine(string file, string text, string check) =>
+        Assert.Equal(check, string.Join(' ', OnMachine(file, text, Config)));
+
+    [Theory]
+    [InlineData("slow 0", "bond")]
+    [InlineData("fast 1", "")]
+    public void A_fast_LACP_bond_is_accepted_with_a_longer_timer(string rate, string check)
+    {
+        _machine.With("/sys/class/net/bond0/bonding/lacp_rate", rate);
+        var config = $"{Config}\ncluster.timers.suspect-after = 5s";
+        Assert.Equal(check, string.Join(' ', OnMachine("/sys/class/net/bond0/bonding/mode", "802.3ad 4", config)));
+    }
+
+    [Fact]
+    public void Each_fault_of_the_cluster_is_one_finding_and_the_serious_ones_come_first()
+    {
+        Assert.Equal("", Find(Drilled, Healthy));
+        Assert.Equal("drill drill", Find(Samples.Well, Healthy));
+        Assert.Equal("", Find(Samples.Well with { Observing = true }, Healthy));
+        Assert.Equal("fencing", Find(Samples.Well with { Observing = true }, Healthy with { Checks = [new("applejack", false, "", 1, 1)] }));
+        Assert.Equal("member", Find(Drilled, null));
+        Assert.Equal("clock", Find(Drilled, Healthy with { Clock = Noon.AddMinutes(-1) }));
+        Assert.Equal("certificate", Find(Drilled, Healthy with { CertificateEnds = Noon.AddDays(60) }));
+        Assert.Equal("versions", Find(Drilled, Healthy with { Version = "0.2.0" }));
+        Assert.Equal("hook", Find(Drilled, Healthy with { Hooks = new("", "", null, [new("proxmox", false, false, 1, "")]) }));
+        Assert.Equal("failover", Find(Drilled, Healthy, $"{Config}\ncluster.vms.mail.hosts = [ applejack ]"));
+        Assert.Equal("notify", Find(Drilled, Healthy, Config.Replace("notify.chat", "# ")));
+        var ipmi = Config.Replace("modular-server, address = 192.0.2.2, user = fencer", "fence-agent, agent = fence_ipmilan");
+        Assert.Equal("bmc bmc", Find(Drilled, Healthy, ipmi));
+        Assert.Equal("disk-full slow-disk", Find(Drilled with { Alarms = [new("slow-disk", ""), new("disk-full", "")] }, Healthy));
+    }
+
+    [Fact]
+    public async Task The_exit_code_says_whether_there_are_findings_and_the_bundle_has_no_secret()
+    {
+        _machine.Found();
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /site"] = Site(Healthy);
+        agent.Answers["GET /config"] = new ConfigDto(7, "", Config);
+        agent.Answers["GET /history"] = Samples.History;
+        agent.Answers["GET /status"] = Drilled;
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "doctor")).Code);
+
+        agent.Answers["GET /status"] = Drilled with { Alarms = [new("other", $"{TestMachine.Password} at /hooks/hidden-path")] };
+        var file = _machine.Host.At("/bundle.tar.gz");
+        var (code, printed, _) = await new Run { Host = _machine.Host }.Of(["doctor", "--bundle", file, "--socket", agent.Socket]);
+        Assert.Equal(ExitCodes.NotWell, code);
+        Assert.Contains("fix: actorha alarm other", printed);
+        await using var archive = new TarReader(new GZipStream(File.OpenRead(file), CompressionMode.Decompress));
+        var all = "";
+        while (await archive.GetNextEntryAsync() is { } entry) all += await new StreamReader(entry.DataStream!).ReadToEndAsync();
+        Assert.All(["lists.img", "port=5901", "member.peers.witness", "fence requested"], kept => Assert.Contains(kept, all));
+        string[] secrets = [TestMachine.Password, TestMachine.HeartbeatKey, "hidden-path", "console-word", "comment-word", "PRIVATE KEY"];
+        Assert.All(secrets, secret => Assert.DoesNotContain(secret, all));
+    }
+
+    private static SiteDto Site(OwnWordDto? second) =>
+        new(true, "", [new("applejack", "0.3.0", "", Healthy), new("rainbowdash", "0.3.0", "", second)], []);
+
+    private static string Find(StatusDto status, OwnWordDto? second, string config = Config) => string.Join(
+        ' ', ClusterChecks.Run(new(status, Site(second), ClusterConfigReader.Parse(config).Whole(), Noon)).Select(f => f.Check));
+
+    private IEnumerable<string> OnMachine(string file, string text, string config)
+    {
+        _machine
+            .With("/proc/net/arp", "IP address HW type Flags HW address Mask Device\n192.0.2.13 0x1 0x2 bc:24:11:00:00:13 * vmbr0\n")
+            .With("/sys/class/net/vmbr0/lower_bond0", "")
+            .With(file, text);
+        var machine = new CheckedMachine(_machine.Host, new("applejack"), ClusterConfigReader.Parse(config).Whole())
+        {
+            Interface = "vmbr0",
+            Peers = [TestMachine.Member("witness", 13)],
+        };
+        return MachineChecks.Run(machine).Select(finding => finding.Check);
+    }
+}

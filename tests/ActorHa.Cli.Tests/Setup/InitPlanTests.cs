@@ -1,0 +1,87 @@
+using ActorHa.Cli.Setup;
+
+namespace ActorHa.Cli.Tests.Setup;
+
+public sealed class InitPlanTests : IDisposable
+{
+    private static readonly InitOptions Chassis = new()
+    {
+        Hosts = ["a=192.0.2.11", "b=192.0.2.12"],
+        Witness = "witness=192.0.2.13",
+        Fence = "modular-server",
+        FenceAddress = "192.0.2.2",
+        Plugs = ["a=1", "b=2"],
+    };
+
+    private readonly TestMachine _machine = new();
+    private readonly StringWriter _asked = new();
+
+    public static TheoryData<string, string> Mistakes => new()
+    {
+        { "hosts a=192.0.2.11 a=192.0.2.12", "two members have a" },
+        { "hosts a=192.0.2.11 b=192.0.2.13", "two members have 192.0.2.13" },
+        { "hosts a=192.0.2.11 B_=192.0.2.12", "found B_, expected a name" },
+        { "hosts a=192.0.2.11 b=b.example.org", "expected an IP address" },
+        { "hosts a=192.0.2.11", "--host is missing" },
+        { "plugs a=1", "--plug b=PLUG is missing" },
+        { "plugs a=1 b=7", "from 1 to 6" },
+        { "plugs a=1 c=2", "the name of a host" },
+    };
+
+    public void Dispose()
+    {
+        _machine.Dispose();
+        _asked.Dispose();
+    }
+
+    [Fact]
+    public void On_Proxmox_VE_the_nodes_and_VMs_are_found_and_the_rest_is_asked_until_it_is_right()
+    {
+        _machine
+            .With("/etc/pve/corosync.conf", DoctorTests.TwoNodes)
+            .With("/etc/pve/storage.cfg", "nfs: nas\n\tpath /mnt/pve/nas\n\tserver 192.0.2.5\n\texport /vms\n")
+            .With("/etc/pve/nodes/pve1/qemu-server/101.conf", "name: mail\nmemory: 2048\nscsi0: nas:101/vm-101-disk-0.raw\n");
+        var plan = Make(new InitOptions(), typed: "\n\n\n\nnonsense\n192.0.2.13\n60G\nipmi\nfencer\n192.0.2.21\n192.0.2.22\n");
+
+        Assert.Equal("office", plan.Config.Name);
+        Assert.True(plan.Config.ObserveFirst);
+        Assert.Equal([TestMachine.Member("pve1", 11), TestMachine.Member("pve2", 12), TestMachine.Member("witness", 13)], plan.Members);
+        Assert.Equal(("mail", "101"), plan.Config.Vms.Select(vm => (vm.Key.Value, vm.Value.Definition)).Single());
+        Assert.Equal("192.0.2.22", plan.Config.Hosts[new("pve2")].Fencing[0].Plugs[0].Plug);
+        Assert.Contains("Expected an IP address", _asked.ToString());
+    }
+
+    [Fact]
+    public void With_libvirt_this_hosts_domains_are_found_unless_that_is_declined()
+    {
+        _machine.With("/etc/libvirt/qemu/mail.xml", """
+            <domain type='kvm'><name>mail</name><uuid>4dea22b3-1d52-d8f3-2516-782e98ab3fa0</uuid><memory unit='MiB'>256</memory></domain>
+            """);
+        Assert.Equal("libvirt", Make(Chassis with { Memory = "8G" }).Config.Vms[new("mail")].Driver);
+        Assert.Empty(Make(Chassis with { NoVms = true }).Config.Vms);
+    }
+
+    [Fact]
+    public void A_configuration_of_ones_own_begins_in_observe_mode_too()
+    {
+        var file = Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf");
+        var plan = Make(new InitOptions { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"], Witness = Chassis.Witness });
+        Assert.True(plan.Config.ObserveFirst);
+        Assert.Equal(6, plan.Config.Vms.Count);
+    }
+
+    [Theory]
+    [MemberData(nameof(Mistakes))]
+    public void A_wrong_or_missing_option_is_named(string change, string said)
+    {
+        var words = change.Split(' ');
+        var options = words[0] == "hosts" ? Chassis with { Hosts = words[1..] } : Chassis with { Plugs = words[1..] };
+        Assert.Contains(said, Assert.Throws<BadRequestException>(() => Make(options)).Message);
+    }
+
+    private InitPlan Make(InitOptions options, string? typed = null)
+    {
+        var terminal = new Terminal { Out = _asked, Error = _asked, In = new StringReader(typed ?? "") };
+        return InitPlan.Make(_machine.Host, options, new InitAnswers(terminal, asks: typed is not null));
+    }
+}
