@@ -46,6 +46,7 @@ public sealed class CommandLine
         root.Subcommands.Add(Status());
         root.Subcommands.Add(Alarm());
         root.Subcommands.Add(Protection());
+        foreach (var command in ObserveCommands.Make(Act)) root.Subcommands.Add(command);
         root.Subcommands.Add(History());
         root.Subcommands.Add(Config());
         root.Subcommands.Add(VmCommands.Make(Act));

@@ -28,11 +28,13 @@ public static class ExitCodes
           4  needs attention:
              status: this member is not quorate, or no configuration is applied
              status: maintenance is on
+             status: the cluster is in observe mode
              status: a host is not alive, not admitted or not protected
              status: a VM that should be running is lost, waiting or failed
              status: one of these alarms is active: degraded, etcd-silent, failover-would-fail, guest-stands-still,
                large-packets, local-disk, no-host-left, no-tolerance, read-only, vm-disks, vm-search
              protection: a host is not protected
              hook status: a hypervisor's hook is not active
+             unprotect: a host has not finished giving its VMs back
         """;
 }

@@ -63,8 +63,16 @@ public static class ClusterDecider
     private static readonly ImmutableArray<Rule> Observing =
     [
         MemberRules.Join,
+        ObserveRules.Restored,
+        ObserveRules.Back,
         MemberRules.Admit,
+        TrialRules.Step,
         FenceRules.Arm,
+        ObserveRules.Disarm,
+        ObserveRules.GiveBack,
+        ObserveRules.Vms,
+        ObserveRules.Silence,
+        DescribeRules.Describe,
         MemberRules.Tolerance,
         MemberRules.Names,
     ];

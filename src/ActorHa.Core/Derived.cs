@@ -25,12 +25,16 @@ internal sealed class Derived(ClusterState state)
     private OthersOf? _others;
     private SeenBy? _seen;
     private PlanFor? _plan;
+    private ClusterState? _trial;
 
     /// <summary>The state that all of this is about.</summary>
     public ClusterState State => state;
 
     /// <summary>See <see cref="JournalCodec.Hash(ClusterState)"/>.</summary>
     public string Hash => _hash ??= JournalCodec.WorkHash(state);
+
+    /// <summary>See <see cref="Core.Trial"/>.</summary>
+    public ClusterState Trial => _trial ??= Core.Trial.Work(state);
 
     /// <summary>All hosts, in the order of their names.</summary>
     public KeyValuePair<MemberName, HostState>[] Hosts => _hosts ??= [.. state.Hosts];

@@ -21,10 +21,16 @@ public static class Invariants
         return closed > brake ? $"I4: {closed} hosts are closed at once" : null;
     }
 
+    private static bool Acts(Event e) =>
+        Orders.IsPermission(e)
+        || e is VmAssigned or VmAdopted or HostReported { Running.IsEmpty: false } or FenceRequested or WatchdogArmed;
+
     private static bool Unarmed(ClusterState s, MemberName host) => s.Config.Hosts.GetValueOrDefault(host)?.Watchdog is not null && s.Host(host).Watchdog is null;
 
     private static string? Breach(ClusterState s, Event e) => e switch
     {
+        // Observe mode: nothing is owned, permitted or promised.
+        _ when s.IsObserving && Acts(e) => $"{e.GetType().Name} is recorded in observe mode",
         // I2: a VM leaves an owner only on proof, and goes only to a host that may own it.
         VmAssigned a when s.IsOwned(a.Vm) => $"I2: {a.Vm} is assigned to {a.Host} while {s.Vm(a.Vm).Owner!.Host} owns it",
         VmAssigned a when !s.Host(a.Host).IsFit || s.Host(a.Host).Joined != a.Incarnation => $"I2: {a.Vm} is assigned to {a.Host}, which may not own VMs",

@@ -17,6 +17,8 @@ public sealed record Orders(
     /// <summary>The orders that follow from the state.</summary>
     public static Orders Of(ClusterState s, View v)
     {
+        // No VM has an owner or a permission then, so each is only watched.
+        if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v) };
         // A host that finds its own life declared over kills all its VMs at once: somebody else may be running them.
         var over = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
         if (over || v.Replaced) return Nothing with { KillAll = true };

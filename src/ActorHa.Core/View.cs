@@ -111,6 +111,12 @@ public sealed record View
     /// <summary>Members whose name another machine has, too, and when that was last heard of it.</summary>
     public ImmutableSortedDictionary<MemberName, Instant> Namesakes { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;
 
+    /// <summary>The hosts' silences, measured in observe mode only.</summary>
+    public Silences Silences { get; init; } = Silences.None;
+
+    /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>
+    public GiveBackSaid? GiveBack { get; init; }
+
     /// <summary>This boot had joined, and another one has joined in its place while it lived.</summary>
     public bool Replaced { get; init; }
 

@@ -35,6 +35,12 @@ public interface IFenceDevice : IAsyncDisposable
     /// <param name="patience">Bound of the whole check.</param>
     /// <param name="cancel">Ends it.</param>
     Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel);
+
+    /// <summary>
+    /// <see cref="CheckAsync"/> for observe mode: it only reads, and so may not learn whether it has the right to switch.
+    /// </summary>
+    Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        Task.FromResult(new ProtectionCheck(false, $"{Name} is not checked in observe mode", TimeSpan.Zero));
 }
 
 /// <summary>Bounds the time in which SETs can take effect. What it holds is the driver's own.</summary>

@@ -92,6 +92,9 @@ internal sealed class MortalDevice(IFenceDevice inner, DeathWish wish) : IFenceD
 
     public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) => inner.CheckAsync(hostMacs, timeout, cancel);
 
+    public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) =>
+        inner.InspectAsync(hostMacs, timeout, cancel);
+
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }
 

@@ -37,6 +37,7 @@ public sealed class ApiModule : IAsyncDisposable
             Give = cluster.Forwarder.GiveAsync,
         };
         _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
+        Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
         var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System);
         _server.Take<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);

@@ -41,6 +41,7 @@ public sealed class CommandParser
         Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator));
         Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
         Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force });
+        Add<ModeCommand>(ApiContract.Unprotect, c => new Unprotect(c.Operator));
         Add<JournalAcceptCommand>(ApiContract.JournalAccept, c => new AcceptJournal(c.TypedName, c.Operator));
     }
 

@@ -18,7 +18,21 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
     /// <summary>All that are configured.</summary>
-    public IEnumerable<VmDto> All => s.Config.Vms.Select(vm => Of(vm.Key, vm.Value));
+    public IEnumerable<VmDto> All =>
+        s.Config.Vms.Select(vm => s.IsObserving ? Observed(vm.Key, vm.Value) : Of(vm.Key, vm.Value));
+
+    /// <summary>Where it was last seen. The cluster does not own it.</summary>
+    private VmDto Observed(VmName name, VmConfig config)
+    {
+        var host = Trial.HostOf(s, name);
+        var (state, reason) = host switch
+        {
+            null => (VmStateDto.Stopped, "not seen running"),
+            { } at when at == v.Self || v.Peer(at).IsHeard => (VmStateDto.Active, "observed, not managed"),
+            { } at => (VmStateDto.Waiting, $"last seen there; {at} is {Heard(at)}"),
+        };
+        return new(name.Value, config.Priority, host is not null, state, host?.Value, 0, null, reason, config.MemoryMb, s.MayMove(name));
+    }
 
     private VmDto Of(VmName name, VmConfig config)
     {

@@ -26,6 +26,9 @@ public sealed record AgentParts(
     Func<ValueTask> Dispose,
     Func<WatchdogConfig, IWatchdogDevice>? MakeWatchdog = null)
 {
+    /// <summary>Asks how many voting members the journal's store has; null = it does not say.</summary>
+    public Func<CancellationToken, Task<int?>> CountVoters { get; init; } = _ => Task.FromResult<int?>(null);
+
     /// <summary>Wraps each background job, by its name.</summary>
     public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
 }

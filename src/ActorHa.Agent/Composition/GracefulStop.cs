@@ -24,6 +24,7 @@ internal sealed class GracefulStop(AgentContext agent, ClusterSystemHost cluster
     {
         if (!agent.Who.IsHost || agent.ReadModel.Now?.State.Config.Policies.Shutdown != ShutdownPolicy.Migrate)
             return new(true, "nothing is migrated: the policy is not shutdown = migrate");
+        if (!agent.Gate.IsOpen) return new(true, "nothing is migrated: the cluster is in observe mode");
         if (!HostShutdown.IsUnderWay(agent.Settings.ApiSocket)) return new(true, "nothing is migrated: this host is not being shut down");
         return await agent.Commands.IssueAsync(new LeaveHost(who));
     }

@@ -51,7 +51,10 @@ public static class RealParts
                 await figures.DisposeAsync();
                 await members.DisposeAsync();
             },
-            settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null);
+            settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
+        {
+            CountVoters = new EtcdVoters(members).CountAsync,
+        };
     }
 
     private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => new()

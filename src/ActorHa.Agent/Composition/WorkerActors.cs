@@ -37,6 +37,7 @@ public sealed class WorkerActors(
     private IActorRef? _quorum;
     private IActorRef? _host;
     private WatchdogThread? _watchdog;
+    private bool _wasObserving;
 
     /// <summary>Guests of this host that stand still.</summary>
     public GuestStateMonitor Guests { get; init; } = new(who.Name);
@@ -71,6 +72,9 @@ public sealed class WorkerActors(
         hub.Know(state.Config.Timers);
         foreach (var (peer, watcher) in _watchers) watcher.Tell(LifeKnown.Of(state, peer));
         foreach (var (host, fencer) in _fencers) fencer.Tell(new Walk(FenceTarget.Of(state, host)));
+        // Only now may the check find out whether the device's user has the right to switch.
+        foreach (var fencer in _wasObserving && !state.IsObserving ? _fencers.Values : []) fencer.Tell(new CheckProtection());
+        _wasObserving = state.IsObserving;
         if (hypervisor is null || _host is not { } searcher) return;
         (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(h => h, h => IsOver(state.Host(h))));
         // Before any supervisor asks for a search.

@@ -42,6 +42,7 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
     private static IEnumerable<long> SpokenOf(ClusterState state) =>
     [
         state.Maintenance?.Index ?? 0,
+        .. Observing.ReportMapper.EntriesOf(state),
         .. state.Vms.Values.Select(vm => vm.Since),
         .. state.Hosts.Values.SelectMany(h => new[] { h.LastFenced, h.Drilled?.Index ?? 0, h.Request?.Index ?? 0 }),
     ];

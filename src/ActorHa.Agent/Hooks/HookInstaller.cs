@@ -44,6 +44,21 @@ public sealed class HookInstaller(
         }
     }
 
+    /// <summary>With an empty list: gives all VMs of this host the hook settings that they had. Returns what could not be done.</summary>
+    public IReadOnlyList<string> GiveBack()
+    {
+        try
+        {
+            var reports = hooks.Where(h => h.IsHere).Select(h => h.Finish(list)).ToList();
+            foreach (var line in reports.SelectMany(report => report.Done)) HookLog.Done(log, line);
+            return [.. reports.SelectMany(report => report.Trouble)];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return [e.Message];
+        }
+    }
+
     /// <summary>Once for each trouble, not once a minute.</summary>
     private void Complain(string trouble)
     {

@@ -1,7 +1,9 @@
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Observing;
 using ActorHa.Core;
 using ActorHa.Hooks;
+using ActorHa.Ports;
 
 namespace ActorHa.Agent.Hooks;
 
@@ -23,6 +25,12 @@ public static class HookModule
         agent.Alarms.Add(() => list.Alarms);
         cluster.LocalStatus.Hooks = list.Say;
 
-        IEnumerable<MemberName> Hosts() => list.IsFresh && agent.ReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];
+        if (agent.Parts.Hypervisor is IObservesVms hypervisor)
+            agent.Jobs.Add("giving VMs back", new GiveBackJob(agent, hypervisor, Unhook).RunAsync);
+
+        IEnumerable<MemberName> Hosts() =>
+            agent.Gate.IsOpen && list.IsFresh && agent.ReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];
+
+        IReadOnlyList<string> Unhook() => list.IsFresh ? installer.GiveBack() : [list.Fault ?? "its hooks' list of VMs is not empty yet"];
     }
 }

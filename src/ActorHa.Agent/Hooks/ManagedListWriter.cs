@@ -48,7 +48,11 @@ public sealed class ManagedListWriter(
     public string? Fault { get; private set; }
 
     /// <summary>The list has the VMs of the newest configuration, and a majority has just confirmed that it is the newest.</summary>
-    public bool IsFresh => _isCurrent && _kept is { } kept && ReferenceEquals(kept.Config, _seen?.Config);
+    public bool IsFresh => _isCurrent
+        && _kept is { } kept
+        && _seen is { } seen
+        && ReferenceEquals(kept.Config, seen.Config)
+        && kept.IsObserving == seen.IsObserving;
 
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms
@@ -168,6 +172,8 @@ public sealed class ManagedListWriter(
 
     private IEnumerable<ManagedVm> Managed(ClusterState state)
     {
+        // A hook lets every VM start that is not on the list.
+        if (state.IsObserving) return [];
         if (!ReferenceEquals(state.Config, _config))
         {
             _known = [.. state.Config.Vms.SelectMany(vm => Known(vm.Key, vm.Value))];

@@ -1,6 +1,7 @@
 using ActorHa.Agent.Actors;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Composition;
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Quorum;
 using ActorHa.Configuration;
 using ActorHa.Core;
@@ -20,8 +21,11 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     /// <summary>Who this agent is.</summary>
     public MemberIdentity Who => who;
 
-    /// <summary>The drivers.</summary>
-    public AgentParts Parts => parts;
+    /// <summary>Keeps the drivers from acting until the journal says that the cluster is protected.</summary>
+    public ActionGate Gate { get; } = new();
+
+    /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
+    public AgentParts Parts => field ??= Gate.Guard(parts);
 
     /// <summary>Creates loggers.</summary>
     public ILoggerFactory Logs => logs;

@@ -1,4 +1,5 @@
 using ActorHa.Agent.Actors;
+using ActorHa.Agent.Observing;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
@@ -35,6 +36,7 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
         }
         var effects = engine.Receive(message, now, parts.Wall(), Waited);
         if (message is MindTick) After(engine.NextTurn!.Value - now, message);
+        parts.Gate.Follow(engine.View.Self, engine.HasRead ? engine.State : null);
         // A long journal comes in pieces of a thousand entries: the state that each led to would fill the mailboxes of those who are told
         // it, and the last one, the only one that counts, would be lost.
         var newest = effects.LastOrDefault(e => e is StateChanged);
@@ -148,6 +150,9 @@ public sealed record QuorumParts(
     Action<Instant> Turned,
     Func<DateTimeOffset> Wall)
 {
+    /// <summary>Opened when the journal says that the cluster is protected.</summary>
+    public ActionGate Gate { get; init; } = new();
+
     /// <summary>What members tell each other with their pulses.</summary>
     public PeerAlarmExchange Notes { get; init; } = new(new MemberName(""), () => [], TimeProvider.System);
 

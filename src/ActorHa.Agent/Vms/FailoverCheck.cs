@@ -36,7 +36,8 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>Checks the VMs that are due: those that are new or changed, that lacked something, or were last checked long ago.</summary>
     public async Task CheckAsync(CancellationToken cancel)
     {
-        if (readModel.Now is not { State: var s }) return;
+        if (readModel.Now is not { } now) return;
+        var s = Trial.Of(now.State);
         foreach (var gone in _results.Keys.Where(vm => !MayHaveToTake(s, vm)).ToList()) _results.Remove(gone);
         Publish();
         foreach (var (vm, config) in s.Config.Vms.Where(vm => MayHaveToTake(s, vm.Key)))

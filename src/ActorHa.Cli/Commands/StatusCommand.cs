@@ -57,7 +57,7 @@ internal static class StatusCommand
     {
         if (!status.Quorate || status.ConfigNumber == 0) return false;
         // Nothing is recovered meanwhile, and a VM that has ended still counts as active.
-        if (status.Maintenance.On) return false;
+        if (status.Maintenance.On || status.Observing) return false;
         if (status.Alarms.Any(alarm => AlarmKinds.Named(alarm.Name).FailsStatus())) return false;
         if (status.Vms.Any(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed })) return false;
         var hosts = status.Members.Where(m => m.Role == "host").ToList();

@@ -16,6 +16,8 @@ internal static class StatusView
     {
         var canvas = terminal.Canvas();
         var now = terminal.Clock.GetUtcNow();
+        if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
+        if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
         Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
         Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}", status.Quorate ? Good : Bad);
         if (status.Maintenance.On)

@@ -134,6 +134,8 @@ public sealed record WatchdogFeed
         if (promise is null && arming is null)
         {
             if (config is null) return NoneConfigured;
+            // A timer that runs is somebody else's.
+            if (s.Observation is { WasProtected: false }) return new(WatchdogMode.Leave, config, config.Timeout, default, "observe mode");
             // A promise of the agent before us may still be on its way to the journal, and would bind; behind our own entry it is void.
             if (s.Agents.GetValueOrDefault(v.Self) != v.Run) return new(WatchdogMode.Leave, config, config.Timeout, default, "the start of this agent is not recorded yet");
             return WatchdogRules.Needed(s, v)

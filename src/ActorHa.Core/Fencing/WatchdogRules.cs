@@ -69,7 +69,7 @@ internal static class WatchdogRules
     /// <summary>Whether the timer must run: a VM is or may be here, would come here now, or another host is about to lose its VMs.</summary>
     public static bool Needed(ClusterState s, View v)
     {
-        if (!v.IsHost) return false;
+        if (!v.IsHost || s.IsObserving) return false;
         if (Occupied(s, v)) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
         // A hook asks again and again while it waits for this.

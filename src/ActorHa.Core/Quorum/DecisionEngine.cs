@@ -106,7 +106,7 @@ public sealed partial class DecisionEngine
     {
         get
         {
-            foreach (var (_, host) in _state.EachHost())
+            foreach (var (_, host) in Trial.Of(_state).EachHost())
                 if (host is { IsClosed: true, IsLiving: true }) return true;
             return false;
         }
@@ -151,6 +151,8 @@ public sealed partial class DecisionEngine
             // A watcher that has not learned of the newest join yet speaks of the life before (found by the simulation).
             case PeerSaid { View.Life: { } life } old when life != BootKeys.Of(_state.Host(old.Peer).Boot): break;
             case PeerSaid p:
+                if (_state.IsObserving && _state.Config.Hosts.ContainsKey(p.Peer))
+                    _view = _view with { Silences = _view.Silences.Note(_state, _view, p.Peer, p.View) };
                 Know(_view.Peers.SetItem(p.Peer, p.View), now);
                 if (p.View.IsHeard) ToldOf(JournalHead.LineOf(p.View.JournalPosition), now);
                 break;
@@ -167,6 +169,7 @@ public sealed partial class DecisionEngine
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
             case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;
             case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
+            case GiveBackSaid g: _view = _view with { GiveBack = g }; break;
             case StopBegun: _view = _view with { Stopping = true }; break;
             case Commanded { Command: AcceptJournal } c:
                 Take(c, todo);

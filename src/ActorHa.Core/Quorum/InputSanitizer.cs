@@ -28,6 +28,7 @@ internal static class InputSanitizer
         VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
             new VmsDescribed([.. m.Vms.Select(Plain)]),
         LacksSaid m => new LacksSaid(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
+        GiveBackSaid m when IsOther(m.Waits, out var text) => m with { Waits = text },
         WellSaid m when IsOther(m.Detail, out var text) => m with { Detail = text },
         WatchdogSaid m when IsOther(m.Report.Detail, out var text) => m with { Report = m.Report with { Detail = text } },
         PulseSettled m when IsOther(m.Detail, out var text) => m with { Detail = text },

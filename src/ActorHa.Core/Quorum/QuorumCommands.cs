@@ -11,11 +11,12 @@ public sealed partial class DecisionEngine
 
     private (Decision Decision, Commanded Command)? NextCommand(List<QuorumEffect> todo)
     {
-        if (!_view.Quorate && _loaded)
+        var mayPowerOnAlone = !_view.Quorate && !_state.IsObserving;
+        if (mayPowerOnAlone && _loaded)
             foreach (var host in PowerRules.AgainWithoutQuorum(_state, _view)) OnUnrecorded(host, "policy");
         while (_commands.TryDequeue(out var c))
         {
-            if (!_view.Quorate && c.Command is PowerHost { On: true } on) { todo.Add(OnWithoutQuorum(c.Ticket, on)); continue; }
+            if (mayPowerOnAlone && c.Command is PowerHost { On: true } on) { todo.Add(OnWithoutQuorum(c.Ticket, on)); continue; }
             if (c.Command is RequestStart) _view = _view with { StartRequestedAt = _view.Now };
             var decision = CommandDecider.Decide(_state, _view, c.Command);
             if (decision.Acts) return (decision, c);

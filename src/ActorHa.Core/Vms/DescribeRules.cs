@@ -29,6 +29,9 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 
     /// <summary>Somebody else has defined it on this host, as libvirt's offline migration does.</summary>
     public bool WasDefinedHere { get; init; }
+
+    /// <summary>Whether the hypervisor's own HA manages it; null = not known, or the hypervisor has none.</summary>
+    public bool? IsUnderOtherHa { get; init; }
 }
 
 /// <summary>A VM's memory, and the host where its configuration stands, as its hypervisor says: all members plan with one number.</summary>

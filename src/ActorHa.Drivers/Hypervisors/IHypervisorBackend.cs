@@ -114,6 +114,15 @@ internal interface IHypervisorBackend : IAsyncDisposable
     /// </summary>
     Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<VmDescription>>([]);
 
+    /// <summary>See <see cref="IObservesVms.InspectAsync"/>. It must change nothing.</summary>
+    Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<VmDescription>>([]);
+
+    /// <summary>See <see cref="IObservesVms.GiveBackAsync"/>; null when all is given back.</summary>
+    Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    /// <summary>See <see cref="IObservesVms.HadAutostart"/>.</summary>
+    bool HadAutostart(VmName vm) => false;
+
     /// <summary>
     /// What a VM lacks on this host to be started, by looking alone; empty where nothing can be seen. May be stuck: nothing waits for it.
     /// </summary>

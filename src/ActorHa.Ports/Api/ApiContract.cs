@@ -77,6 +77,15 @@ public static class ApiContract
     /// </summary>
     public const string HostEvacuate = "/host/evacuate";
 
+    /// <summary>GET → <see cref="ReportDto"/>.</summary>
+    public const string Report = "/report";
+
+    /// <summary>GET → <see cref="ReadinessDto"/>. POST <see cref="ModeCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string Protect = "/protect";
+
+    /// <summary>POST <see cref="ModeCommand"/> → <see cref="CommandResult"/>; then see <see cref="StatusDto.GivingBack"/>.</summary>
+    public const string Unprotect = "/unprotect";
+
     /// <summary>How both sides write JSON.</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
 }

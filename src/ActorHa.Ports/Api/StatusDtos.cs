@@ -39,6 +39,9 @@ public sealed record StatusDto(
     /// <summary>The cluster is in observe mode: it switches, starts, stops and changes nothing.</summary>
     public bool Observing { get; init; }
 
+    /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
+    public IReadOnlyList<string>? GivingBack { get; init; }
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public StatusDto(
         string Cluster, string Member, string Role, bool Quorate, string QuorateDetail, long Lineage, long Index, long ConfigNumber,

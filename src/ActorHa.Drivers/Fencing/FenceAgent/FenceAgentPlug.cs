@@ -87,6 +87,10 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         _unit.Hint.AddTo(await _check.RunAsync(patience, cancel));
 
+    /// <summary>The same check: its actions (metadata, status, list, monitor) only read.</summary>
+    public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        CheckAsync(hostMacs, patience, cancel);
+
     /// <summary>Nothing: the unit is shared by its plugs.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

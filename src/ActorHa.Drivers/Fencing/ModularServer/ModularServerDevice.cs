@@ -78,7 +78,11 @@ public sealed class ModularServerDevice : IFenceDevice
     /// own. Whether the user may *write* cannot be known without switching; only a drill shows it.
     /// </summary>
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
-        chassis.Hint.AddTo(await check.RunAsync(hostMacs, patience, cancel));
+        chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: true, patience, cancel));
+
+    /// <inheritdoc/>
+    public async Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: false, patience, cancel));
 
     /// <summary>Nothing: the chassis is shared by its slots, and closed by whoever opened it.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

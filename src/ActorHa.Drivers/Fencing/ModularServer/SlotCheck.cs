@@ -19,7 +19,7 @@ internal sealed class SlotCheck(
     private EngineMoment? known;
     private int wentBack;
 
-    public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
+    public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, bool mayWrite, TimeSpan patience, CancellationToken cancel)
     {
         var began = chassis.Time.GetTimestamp();
         var reading = await readAsync(patience, cancel);
@@ -40,7 +40,9 @@ internal sealed class SlotCheck(
         if (Mapping(hostMacs, nics, slot) is { } mapping)
             return Not(empty is null ? mapping.Why : mapping.Wrong ? $"{empty}; {mapping.Why}" : empty) with { Wrong = mapping.Wrong };
 
-        var (may, said) = await write.RunAsync(Left(), cancel);
+        var (may, said) = mayWrite
+            ? await write.RunAsync(Left(), cancel)
+            : (MayWrite.NotKnown, "whether the user may write is not checked in observe mode");
         if (may == MayWrite.No) return Not(said);
         if (Changed() is { } changed) return Not(changed);
         string[] notes = [.. said.Length > 0 ? new[] { said } : [], .. Notes()];

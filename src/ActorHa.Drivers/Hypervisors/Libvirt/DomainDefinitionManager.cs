@@ -36,6 +36,25 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
     /// <summary>Why libvirt could not have started the VM at the last look; null where it could.</summary>
     internal string? ObstacleTo(VmName vm) => _obstacles.GetValueOrDefault(vm);
 
+    /// <summary>The VMs whose definitions libvirt has not got back.</summary>
+    internal List<VmName> Taken => _taken?.All() ?? [];
+
+    /// <summary>See <see cref="TakenDefinitions.HadAutostart"/>.</summary>
+    internal bool HadAutostart(VmName vm) => _taken?.HadAutostart(vm) == true;
+
+    /// <summary>Makes VMs that were given back start with this host again. One that libvirt has no definition of is left out.</summary>
+    internal bool RestoreAutostart(LibvirtConnection connection, IReadOnlyList<VmName> vms)
+    {
+        foreach (var vm in vms)
+        {
+            using var domain = connection.Find(vm.Value);
+            if (!IsSurelyManaged(vm, false)) return false;
+            if (domain is { IsPersistent: true, StartsWithHost: false }) domain.StartsWithHost = true;
+        }
+
+        return true;
+    }
+
     private void Note(Managed managed)
     {
         // A VM's disks may change, and the VM leave, between two looks.
@@ -115,9 +134,11 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         var taken = begun is null
             ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false)
             : Newest(vm, begun);
+        if (begun is null) _taken!.NoteAutostart(vm, had: false);
         if (domain is not null)
         {
             _taken!.Keep(vm, taken);
+            if (domain.StartsWithHost) _taken.NoteAutostart(vm, had: true);
             domain.StartsWithHost = false;
             var xml = domain.Definition();
             // Its end without a definition would take the TPM's store along: it is taken out when it does not run.

@@ -54,5 +54,17 @@ internal sealed class TakenDefinitions(string directory)
     /// <summary>libvirt has it again.</summary>
     internal void Forget(VmName vm) => File.Delete(FileOf(vm));
 
+    /// <summary>Whether it started with this host when it was last taken out. That outlasts <see cref="Forget"/>.</summary>
+    internal bool HadAutostart(VmName vm) => File.Exists(AutostartOf(vm));
+
+    /// <summary>Notes that before the autostart is turned off, and after <see cref="Keep"/>, which makes the folder.</summary>
+    internal void NoteAutostart(VmName vm, bool had)
+    {
+        if (had) AtomicFile.Write(AutostartOf(vm), "", durable: true, AtomicFile.Private);
+        else if (HadAutostart(vm)) File.Delete(AutostartOf(vm));
+    }
+
+    private string AutostartOf(VmName vm) => Path.Combine(directory, $"{vm}.autostart");
+
     private string FileOf(VmName vm) => Path.Combine(directory, vm.Value + Extension);
 }

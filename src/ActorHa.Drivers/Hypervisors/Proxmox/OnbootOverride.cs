@@ -25,6 +25,10 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         return null;
     }
 
+    /// <summary>The VMs whose onboot is still overridden.</summary>
+    internal IEnumerable<string> Taken =>
+        Directory.Exists(files.Notes) ? Directory.GetFiles(files.Notes).Select(f => Path.GetFileName(f)) : [];
+
     /// <summary>To VMs that have left the cluster, by the host where their configuration stands.</summary>
     internal void GiveBack(Func<string, bool> standsHere)
     {

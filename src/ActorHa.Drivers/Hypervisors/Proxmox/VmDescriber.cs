@@ -24,6 +24,8 @@ internal sealed class VmDescriber
     /// <summary>VMs whose configuration was seen on another node, and that have not run here since.</summary>
     private readonly HashSet<string> _wereElsewhere = [];
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
+    private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _inspection;
+    private readonly SingleFlightWorker<List<string>> _taken;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -41,6 +43,8 @@ internal sealed class VmDescriber
         (_files, _numbers, _self, _starts, _relocator, _boots, _runsHere) = (files, numbers, self, starts, relocator, boots, runsHere);
         (_hosts, _quorum, _isRunning, _memory) = (hosts, quorum, isRunning, memory);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Look);
+        _inspection = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Inspect);
+        _taken = new SingleFlightWorker<List<string>>(() => [.. _boots.Taken.Where(id => _files.Find(id)?.Node == _self)]);
     }
 
     /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
@@ -48,6 +52,34 @@ internal sealed class VmDescriber
     /// <exception cref="IOException">Nothing can be read.</exception>
     internal Task<IReadOnlyList<VmDescription>> AskAsync(TimeSpan patience, CancellationToken cancel) =>
         _look.Ask().WaitAsync(patience, cancel);
+
+    /// <summary>The same, but it sets nothing right.</summary>
+    internal Task<IReadOnlyList<VmDescription>> InspectAsync(TimeSpan patience, CancellationToken cancel) =>
+        _inspection.Ask().WaitAsync(patience, cancel);
+
+    /// <summary>Looks, and returns the VMs of this node whose onboot is still overridden.</summary>
+    internal async Task<List<string>> GiveBackAsync(TimeSpan patience, CancellationToken cancel)
+    {
+        await AskAsync(patience, cancel);
+        return await _taken.Ask().WaitAsync(patience, cancel);
+    }
+
+    private List<VmDescription> Inspect() => [.. _numbers.Managed.Select(vm => Inspect(vm.Key, vm.Value))];
+
+    private VmDescription Inspect(string id, VmName vm)
+    {
+        var isUnderHa = _files.IsUnderOwnHa(id);
+        if (_files.Find(id) is not { } file)
+            return new VmDescription(vm, 0, null, $"Proxmox has no configuration of VM {id}") { IsUnderOtherHa = isUnderHa };
+        // While the cluster observes, Proxmox's HA is expected.
+        var trouble = isUnderHa ? null : _starts.WhyNever(id, file);
+        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
+        {
+            IsUnderOtherHa = isUnderHa,
+            Disks = ProxmoxDisks.Exclusive(file),
+            LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
+        };
+    }
 
     private List<VmDescription> Look()
     {

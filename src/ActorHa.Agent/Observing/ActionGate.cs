@@ -1,0 +1,68 @@
+using ActorHa.Agent.Composition;
+using ActorHa.Core;
+
+namespace ActorHa.Agent.Observing;
+
+/// <summary>What this member may do to fence devices, hypervisors and its watchdog.</summary>
+public enum GateState
+{
+    /// <summary>Only read: the cluster is in observe mode, or the journal has not said yet that it is protected.</summary>
+    Closed,
+
+    /// <summary>Read, and undo what it changed while the cluster was protected.</summary>
+    GivingBack,
+
+    /// <summary>Everything that the journal permits.</summary>
+    Open,
+}
+
+/// <summary>
+/// Stands between the agent and its drivers: modules get the drivers only through <see cref="Guard"/>. The rules order nothing in observe
+/// mode; the gate also stops what the agent does without an order, and what a faulty rule would order.
+/// </summary>
+public sealed class ActionGate
+{
+    /// <summary>The answer to whatever the gate stops.</summary>
+    internal const string Refusal = "not done: the cluster is in observe mode, or the journal has not been read yet";
+
+    private volatile GateState _state;
+    private volatile bool _wasProtected;
+
+    /// <summary>Raised by the decision loop when <see cref="State"/> has changed. A handler must not block.</summary>
+    public event Action? Changed;
+
+    /// <summary>What may be done now.</summary>
+    public GateState State => _state;
+
+    /// <summary>Whether the cluster is protected.</summary>
+    public bool IsOpen => _state == GateState.Open;
+
+    /// <summary>The cluster observes after <c>actorha unprotect</c>, so a watchdog that runs may be ours.</summary>
+    public bool WasProtected => _wasProtected;
+
+    /// <summary>The same drivers behind this gate.</summary>
+    public AgentParts Guard(AgentParts parts) => parts with
+    {
+        Hypervisor = parts.Hypervisor is { } hypervisor ? new GatedHypervisor(hypervisor, this) : null,
+        MakeDevice = (name, device, plug) => new GatedDevice(parts.MakeDevice(name, device, plug), this),
+        MakeWatchdog = parts.MakeWatchdog is { } make ? config => new GatedWatchdog(make(config), this) : null,
+    };
+
+    /// <summary>Follows the journal. Called by the decision loop, before it executes its effects.</summary>
+    /// <param name="self">This member.</param>
+    /// <param name="s">The state; null until the journal was read to its end, because older entries may say "protected".</param>
+    public void Follow(MemberName self, ClusterState? s)
+    {
+        _wasProtected = s?.Observation is { WasProtected: true };
+        var next = s switch
+        {
+            null or { ConfigNumber: 0 } => GateState.Closed,
+            { Observation: null } => GateState.Open,
+            { Observation: var o } when o.IsGivingBack(self) => GateState.GivingBack,
+            _ => GateState.Closed,
+        };
+        if (next == _state) return;
+        _state = next;
+        Changed?.Invoke();
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using ActorHa.Core;
+using ActorHa.Ports;
+
+namespace ActorHa.Agent.Observing;
+
+/// <summary>
+/// A hypervisor that is only searched and read unless the gate is open. While VMs are given back, it is told that none is managed.
+/// </summary>
+internal sealed class GatedHypervisor
+    : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms
+{
+    private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
+
+    private readonly IHypervisor _inner;
+    private readonly ActionGate _gate;
+
+    // Only the decision loop touches these.
+    private IReadOnlyDictionary<VmName, VmDefinition>? _configured;
+    private bool _isCurrent;
+
+    public GatedHypervisor(IHypervisor inner, ActionGate gate)
+    {
+        (_inner, _gate) = (inner, gate);
+        gate.Changed += Tell;
+    }
+
+    public ChannelReader<VmNotice> Notices => _inner.Notices;
+
+    public IReadOnlyDictionary<VmName, int> Progress => (_inner as IMigratesVms)?.Progress ?? ImmutableDictionary<VmName, int>.Empty;
+
+    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => _gate.IsOpen
+        ? _inner.StartAsync(order, cancel)
+        : Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, ActionGate.Refusal));
+
+    public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+        _gate.IsOpen ? _inner.StopAsync(vm, grace, cancel) : Task.FromResult(new StopAnswer(vm, false, ActionGate.Refusal));
+
+    public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order) => _gate.IsOpen && _inner is IMigratesVms migrates
+        ? migrates.MigrateAsync(vm, order)
+        : Task.FromResult(new MigrationAnswer(MigrationOutcome.Failed, ActionGate.Refusal));
+
+    /// <summary>A driver corrects its hypervisor's configuration while it describes it.</summary>
+    public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) =>
+        _gate.IsOpen ? (_inner as IDescribesVms)?.DescribeAsync(cancel) ?? Nothing : InspectAsync(cancel);
+
+    public Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) =>
+        (_inner as IObservesVms)?.InspectAsync(cancel) ?? Nothing;
+
+    public async Task<IReadOnlyList<string>> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
+    {
+        if (_gate.State != GateState.GivingBack) return [ActionGate.Refusal];
+        return _inner is IObservesVms observes ? await observes.GiveBackAsync(autostart, cancel) : [];
+    }
+
+    public bool HadAutostart(VmName vm) => _inner is IObservesVms observes && observes.HadAutostart(vm);
+
+    public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
+    {
+        _configured = managed;
+        Tell();
+    }
+
+    public void Confirm(bool isCurrent)
+    {
+        _isCurrent = isCurrent;
+        Tell();
+    }
+
+    public void Know(IReadOnlyDictionary<MemberName, bool> hosts) => (_inner as IKnowsHosts)?.Know(hosts);
+
+    public void Know(IReadOnlyDictionary<VmName, VmPlace> places) => (_inner as IFollowsOperations)?.Know(places);
+
+    public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => _inner.FindAsync(cancel);
+
+    public async Task<HostSearch> SearchAsync(CancellationToken cancel) => _inner is IFollowsOperations follows
+        ? await follows.SearchAsync(cancel)
+        : new(await _inner.FindAsync(cancel), ImmutableDictionary<VmName, VmActivity>.Empty);
+
+    public RequestStart Identify(VmName vm, HookCall hook) => ((IFollowsOperations)_inner).Identify(vm, hook);
+
+    public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+        _inner.LacksAsync(vm, definition, cancel);
+
+    public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
+
+    public ValueTask DisposeAsync() => _inner.DisposeAsync();
+
+    /// <summary>A driver needs the VMs' names to find them, but takes and gives back nothing by a list that is not confirmed.</summary>
+    private void Tell()
+    {
+        if (_inner is not IKnowsVms driver) return;
+        var state = _gate.State;
+        if (state == GateState.Closed) driver.Confirm(false);
+        if (state == GateState.GivingBack) driver.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
+        else if (_configured is not null) driver.Know(_configured);
+        if (state != GateState.Closed) driver.Confirm(_isCurrent);
+    }
+}

@@ -1,0 +1,23 @@
+using ActorHa.Ports;
+
+namespace ActorHa.Agent.Observing;
+
+/// <summary>A watchdog that is not started unless the gate is open. One that runs must still be fed or disabled.</summary>
+internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IWatchdogDevice
+{
+    public WatchdogFacts Look() => inner.Look();
+
+    /// <summary>A timer that an earlier agent left running, and that cannot be disabled, would reset the host.</summary>
+    public WatchdogFacts Open() =>
+        gate.IsOpen || (gate.WasProtected && inner.Look().Running) ? inner.Open() : throw new WatchdogException(ActionGate.Refusal);
+
+    public TimeSpan ReadTimeout() => inner.ReadTimeout();
+
+    public void SetTimeout(TimeSpan timeout) => inner.SetTimeout(timeout);
+
+    public void Feed() => inner.Feed();
+
+    public bool Release() => inner.Release();
+
+    public void Dispose() => inner.Dispose();
+}

@@ -1,0 +1,44 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Observing;
+
+/// <summary>Says what <c>actorha protect</c> would find.</summary>
+public static class ReadinessMapper
+{
+    /// <param name="s">The state.</param>
+    /// <param name="v">What this member hears and sees.</param>
+    /// <param name="voters">How many voters etcd has; null = not known.</param>
+    /// <param name="site">What each member says of itself.</param>
+    public static ReadinessDto Of(ClusterState s, View v, int? voters, SiteDto site)
+    {
+        if (!s.IsObserving) return new(false, [], [], []);
+        var hosts = s.Config.Hosts.Keys;
+        var missing = hosts.Select(host => WhyUnfenced(s, v, host)).Concat(hosts.SelectMany(host => Unhooked(s, site, host)));
+        return new(true, [.. ModeCommands.Obstacles(s, v, voters)], [.. missing.OfType<string>()], [.. s.Config.Vms.Keys.Select(Change)]);
+
+        string Change(VmName vm)
+        {
+            if (Trial.HostOf(s, vm) is { } host) return $"{vm} runs on {host}, and is adopted without a restart";
+            return ModeCommands.IsToRun(s, vm) ? $"{vm} is started" : $"{vm} is not running, and stays stopped until actorha vm start {vm}";
+        }
+    }
+
+    private static string? WhyUnfenced(ClusterState s, View v, MemberName host)
+    {
+        var why = v.Protections.GetValueOrDefault(host) is { Ready: false } check ? check.Detail : Arming.WhyNot(s, host);
+        if (why.Length == 0) return null;
+        var then = s.Config.Hosts[host].Watchdog is null ? "an operator" : "its watchdog";
+        return $"{host} could not be fenced, so its VMs would wait for {then}: {why} (see actorha protection)";
+    }
+
+    private static IEnumerable<string> Unhooked(ClusterState s, SiteDto site, MemberName host)
+    {
+        var hooks = site.Members.FirstOrDefault(m => m.Name == host.Value)?.Word?.Hooks;
+        var drivers = s.Config.Vms.Values.Where(vm => vm.HasOtherStarters && vm.MayRunOn(host)).Select(vm => vm.Driver).Distinct();
+        var has = hooks is null ? "may have no" : "has no";
+        return drivers.Where(driver => hooks?.IsInstalled(driver) != true)
+            .Select(driver => $"{host} {has} {driver} hook, so a VM could be started there by hand while it runs elsewhere: "
+                + $"run actorha hook on (on {host})");
+    }
+}

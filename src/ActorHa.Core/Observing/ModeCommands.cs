@@ -1,0 +1,103 @@
+namespace ActorHa.Core;
+
+/// <summary>Ends observe mode.</summary>
+/// <param name="Voters">How many voting members etcd has; null = it did not say.</param>
+/// <param name="Operator">Who.</param>
+public sealed record Protect(int? Voters, string Operator) : Command(Operator);
+
+/// <summary>Gives all VMs back to their hypervisors, and returns to observe mode.</summary>
+public sealed record Unprotect(string Operator) : Command(Operator);
+
+/// <summary>The commands that change the mode, and what observe mode refuses.</summary>
+public static class ModeCommands
+{
+    /// <summary>With fewer, the loss of one member ends the quorum, and nothing could fail over.</summary>
+    private const int LeastVoters = 3;
+
+    /// <summary>Why a command that would act is refused.</summary>
+    public const string OnlyObserves =
+        "the cluster is in observe mode, in which it switches, starts, stops and changes nothing: run actorha protect first";
+
+    /// <summary>What keeps protection from being turned on.</summary>
+    public static IEnumerable<string> Obstacles(ClusterState s, View v, int? voters)
+    {
+        foreach (var member in s.Config.Hosts.Keys.Concat(s.Config.Witnesses))
+            if (WhyNotReady(s, v, member) is { } why) yield return why;
+        if (voters is null) yield return "etcd does not say how many voters it has: try again";
+        if (voters < LeastVoters)
+            yield return $"etcd has {voters} of the {LeastVoters} voters that a failover needs: join the other members";
+        foreach (var (vm, config) in s.Config.Vms)
+            if (WhyNotReady(s, vm, config) is { } why) yield return why;
+    }
+
+    /// <summary>
+    /// Whether a VM is to run when protection begins. One that its hypervisor has stopped stays stopped; only ActorHa starts bare QEMU.
+    /// </summary>
+    public static bool IsToRun(ClusterState s, VmName vm) =>
+        Trial.HostOf(s, vm) is not null || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
+
+    /// <summary>The answer in observe mode; null for a command that is decided as in a protected cluster.</summary>
+    internal static Decision? WhileObserving(Command command) => command switch
+    {
+        Protect or Unprotect or AnnounceStop or LeaveHost or ReleaseHost or SetStandby { On: false } => null,
+        // A hook that has not learned yet that its VM was given back.
+        RequestStart => Decision.Nothing(CommandDecider.Already, "the cluster is in observe mode: the hypervisor may start any VM"),
+        _ => No(OnlyObserves),
+    };
+
+    internal static Decision Decide(ClusterState s, View v, Protect c)
+    {
+        if (!s.IsObserving) return Decision.Nothing(CommandDecider.Already, "the cluster is protected already");
+        if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return No(string.Join("; ", obstacles));
+        return Decision.Record(
+            "protect", $"{c.Operator} turns protection on: running VMs are adopted without a restart", new ProtectionBegan(c.Operator));
+    }
+
+    internal static Decision Decide(ClusterState s, Unprotect c)
+    {
+        if (s.IsObserving) return Decision.Nothing(CommandDecider.Already, "the cluster is in observe mode already");
+        foreach (var (host, h) in s.Hosts)
+        {
+            if (h.IsClosed) return No($"{host} is being fenced: wait until that is over");
+            if (h.Drill is not null || h.PowerOn is not null) return No($"{host} is being powered on: wait until that is over");
+        }
+        foreach (var vm in s.Vms.Keys)
+            if (WhyBusy(s, vm) is { } why) return No(why);
+        return Decision.Record(
+            "unprotect", $"{c.Operator} turns protection off: all VMs go back to their hypervisors", new ProtectionEnded(c.Operator));
+    }
+
+    private static string? WhyBusy(ClusterState s, VmName vm)
+    {
+        if (s.OperationOf(vm) is { IsMigration: true } migration) return $"{vm} is in {migration}: wait until that is over";
+        if (s.HasStray(vm)) return $"a second process of {vm} is being stopped: wait until that is over";
+        if (!s.IsOwned(vm)) return null;
+        if (s.Vm(vm).MoveTo is { } target) return $"{vm} is being moved to {target}: wait until that is over";
+        if (s.Vm(vm).Stop is not null || !s.Config.Vms.ContainsKey(vm)) return $"{vm} is being stopped: wait until that is over";
+        return s.PhaseOf(vm) == VmPhase.Starting ? $"{vm} is being started: wait until it runs, or run actorha vm stop {vm}" : null;
+    }
+
+    private static string? WhyNotReady(ClusterState s, View v, MemberName member)
+    {
+        var isHost = s.Config.Hosts.ContainsKey(member);
+        if (!s.Agents.ContainsKey(member)) return $"{member} has not joined yet";
+        if (member != v.Self && !v.Peer(member).IsHeard) return $"{member} sends no heartbeats: start it, or its agent";
+        if (!isHost) return null;
+        if (!s.Host(member).IsFit) return $"{member} is not admitted yet";
+        if (s.Observation!.IsGivingBack(member)) return $"{member} has not finished giving its VMs back";
+        return ObservedHost.Of(s, member).ConfigNumber == s.ConfigNumber ? null : $"{member} has not said yet which VMs it runs";
+    }
+
+    private static string? WhyNotReady(ClusterState s, VmName vm, VmConfig config)
+    {
+        var hosts = s.Config.Hosts.Keys.ToDictionary(host => host, host => ObservedHost.Of(s, host));
+        if (hosts.Where(h => h.Value.Running.Contains(vm)).Select(h => h.Key).ToList() is { Count: > 1 } both)
+            return $"{vm} has a process on {string.Join(" and ", both)}: wait until its migration is over, or stop one";
+        if (hosts.Values.Any(h => h.UnderOtherHa.GetValueOrDefault(vm)))
+            return $"Proxmox's HA manages {vm}: run ha-manager remove vm:{config.Definition}";
+        var isUnknown = config.Driver == "proxmox" && !hosts.Values.Any(h => h.UnderOtherHa.ContainsKey(vm));
+        return isUnknown ? $"no host has read yet whether Proxmox's HA manages {vm}" : null;
+    }
+
+    private static Decision No(string because) => Decision.Nothing("refused", PlainText.Short(because, InputSanitizer.MostSentence));
+}

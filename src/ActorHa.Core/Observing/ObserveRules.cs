@@ -1,0 +1,105 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a member records in observe mode of what really happens.</summary>
+internal static class ObserveRules
+{
+    /// <summary>A host says which VMs run there, when it knows that of all.</summary>
+    public static Decision? Vms(ClusterState s, View v, Refusals no)
+    {
+        if (!IsJoinedHost(s, v) || s.Observation!.IsGivingBack(v.Self)) return null;
+        var known = ObservedHost.Of(s, v.Self);
+        var (running, underHa) = (known.Running.Clear(), known.UnderOtherHa.Clear());
+        foreach (var (vm, _) in s.Config.Vms)
+        {
+            if (v.Vms.GetValueOrDefault(vm) is not { Condition: not VmCondition.Unknown } seen) return null;
+            if (seen.LookedSince < s.Vm(vm).Added) return null;
+            if (seen.Condition == VmCondition.Running && seen.Activity.IsInert != true) running = running.Add(vm);
+            if (v.Described.GetValueOrDefault(vm)?.IsUnderOtherHa is { } isUnder) underHa = underHa.Add(vm, isUnder);
+        }
+        var isKnown = known.ConfigNumber == s.ConfigNumber && known.Running.SetEquals(running) && known.UnderOtherHa.SequenceEqual(underHa);
+        if (isKnown) return null;
+        var names = running.IsEmpty ? "none of the VMs" : string.Join(", ", running);
+        return Decision.Record("observe-vms", $"{v.Self} runs {names}", new VmsObserved(v.Self, s.ConfigNumber, running, underHa));
+    }
+
+    /// <summary>After a restore a host must report before it is admitted. It claims no VM: protection begins with a search.</summary>
+    public static Decision? Restored(ClusterState s, View v, Refusals no) => IsJoinedHost(s, v) && s.Host(v.Self).Reported < s.Restored
+        ? Decision.Record("report", $"{v.Self} owns no VM: the cluster only observes", new HostReported(v.Self, s.Host(v.Self).Joined, []))
+        : null;
+
+    /// <summary>A host that was gone has booted, or is heard again.</summary>
+    public static Decision? Back(ClusterState s, View v, Refusals no)
+    {
+        foreach (var outage in s.Observation!.Outages)
+        {
+            if (outage.End is not null || !s.Config.Hosts.ContainsKey(outage.Host)) continue;
+            var (host, peer) = (outage.Host, v.Peer(outage.Host));
+            if (s.Host(host).Joined > outage.Incarnation)
+                return Decision.Record("observe-back", $"{host} is back after a reboot", new OutageEnded(host, true, null, null));
+            var learned = v.Learned.Of(outage.Index, v.Now);
+            if (host == v.Self || !peer.IsHeard || !(peer.HeardAt > learned))
+            {
+                no.Alarm(AlarmKind.NoTolerance, host.Value, $"{host} is gone, and its VMs are not failed over: the cluster only observes");
+                continue;
+            }
+            // The entry may have arrived just after the host did.
+            var silence = v.Silences.Ended.Where(x => x.Host == host && learned - x.End < s.Config.Timers.SuspectAfter).MaxBy(x => x.Away);
+            var mistake = outage.Failover is null ? "" : ": powering it off would have been a mistake";
+            var ended = new OutageEnded(host, false, silence?.Away, silence?.Unanswered);
+            return Decision.Record("observe-back", $"{host} is back without a reboot{mistake}", ended);
+        }
+        return null;
+    }
+
+    /// <summary>A silence that is clearly longer than any before: two members measure the same one a little differently.</summary>
+    public static Decision? Silence(ClusterState s, View v, Refusals no)
+    {
+        var (o, timers) = (s.Observation!, s.Config.Timers);
+        foreach (var silence in v.Silences.Ended)
+        {
+            if (silence.IsExcused || silence.End < v.Learned.Of(o.Index, v.Now)) continue;
+            if (silence.Unanswered > o.Longest(silence.Host, onlyAgent: false) + timers.Beat)
+                return Record(silence.Host, silence.Unanswered, onlyAgent: false);
+            var hasAnswered = silence.Away - silence.Unanswered > timers.LookAfter;
+            if (hasAnswered && silence.Away > o.Longest(silence.Host, onlyAgent: true) + timers.Beat)
+                return Record(silence.Host, silence.Away, onlyAgent: true);
+        }
+        return null;
+
+        Decision Record(MemberName host, TimeSpan length, bool onlyAgent) => Decision.Record(
+            "observe-silence",
+            $"{(onlyAgent ? "the agent of " : "")}{host} was silent for {Spans.Of(length)}, longer than ever before",
+            new SilenceObserved(host, v.Self, length, onlyAgent));
+    }
+
+    /// <summary>The promise that this host made while the cluster was protected is taken back. None is made.</summary>
+    public static Decision? Disarm(ClusterState s, View v, Refusals no) =>
+        s.Host(v.Self).Watchdog is null ? null : WatchdogRules.Arm(s, v, no);
+
+    /// <summary>After <c>actorha unprotect</c>, a host says when it has finished.</summary>
+    public static Decision? GiveBack(ClusterState s, View v, Refusals no)
+    {
+        var o = s.Observation!;
+        if (!IsJoinedHost(s, v) || !o.IsGivingBack(v.Self) || s.Host(v.Self).Watchdog is not null) return null;
+        if (v.GiveBack is not { } done || done.Observation != o.Index) return null;
+        if (done.Waits.Length > 0) return no.Say(v.Self.Value, $"{v.Self} is giving its VMs back: {done.Waits}");
+        var isNews = o.GivingBack.Contains(v.Self) || done.AutostartSet.Any(vm => o.Autostart.GetValueOrDefault(vm) == v.Self);
+        if (!isNews) return null;
+        var what = o.GivingBack.Contains(v.Self)
+            ? "has given the VMs back to its hypervisor"
+            : $"has turned on the autostart of {string.Join(", ", done.AutostartSet)} again";
+        return Decision.Record("give-back", $"{v.Self} {what}", new HostGaveBack(v.Self, done.HadAutostart, done.AutostartSet));
+    }
+
+    private static bool IsJoinedHost(ClusterState s, View v) => v.IsHost && s.Host(v.Self).Boot == v.Boot;
+}
+
+/// <summary>How far this host is with giving its VMs back.</summary>
+/// <param name="Observation">The <see cref="Core.Observation.Index"/> that it is about.</param>
+/// <param name="Waits">What is not given back yet, and why; empty when all is.</param>
+/// <param name="HadAutostart">See <see cref="HostGaveBack"/>.</param>
+/// <param name="AutostartSet">See <see cref="HostGaveBack"/>.</param>
+public sealed record GiveBackSaid(long Observation, string Waits, ImmutableArray<VmName> HadAutostart, ImmutableArray<VmName> AutostartSet)
+    : QuorumMessage;

@@ -1,0 +1,25 @@
+namespace ActorHa.Core;
+
+/// <summary>The shortest timers with which no host would have been powered off that came back without a reboot.</summary>
+/// <param name="SuspectAfter">Never less than <c>look-after</c> and <c>challenge</c> allow.</param>
+/// <param name="AgentGrace">Null unless <c>fence-when-agent-lost</c> is on: otherwise it powers nothing off.</param>
+public sealed record TimerAdvice(TimeSpan SuspectAfter, TimeSpan? AgentGrace)
+{
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Works them out from what was observed.</summary>
+    public static TimerAdvice Of(Observation o, ClusterConfig config)
+    {
+        var timers = config.Timers;
+        var mistakes = o.Outages.Where(outage => outage.IsMistake).ToList();
+        var silent = o.Silences.Where(s => !s.OnlyAgent).Select(s => s.Length)
+            .Concat(mistakes.Select(m => m.End!.Unanswered ?? m.Failover!.PowerOffAfter));
+        var away = o.Silences.Select(s => s.Length).Concat(mistakes.Select(m => m.End!.Away ?? m.Failover!.PowerOffAfter));
+        // A silence is recorded only if it is longer than the longest by more than one heartbeat.
+        var suspect = Above(silent.Select(length => length + timers.Beat).Append(timers.LookAfter + timers.Challenge).Max());
+        if (!config.Policies.FenceWhenAgentLost) return new(suspect, null);
+        return new(suspect, away.Select(length => Above(length + timers.Beat)).Append(suspect).Max());
+    }
+
+    private static TimeSpan Above(TimeSpan time) => TimeSpan.FromTicks(((time.Ticks / Step.Ticks) + 1) * Step.Ticks);
+}

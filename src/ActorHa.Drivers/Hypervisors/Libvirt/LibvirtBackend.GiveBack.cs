@@ -1,0 +1,26 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+// Giving all domains back to libvirt.
+internal sealed partial class LibvirtBackend
+{
+    private SingleFlightWorker<bool>? _autostarter;
+    private volatile IReadOnlyList<VmName> _autostart = [];
+
+    /// <inheritdoc/>
+    public async Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
+    {
+        if (!_keeper.IsIdle) await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
+        if (_keeper.Taken is { Count: > 0 } left) return $"libvirt has not taken back the definition of {string.Join(", ", left)} yet";
+        if (autostart.Count == 0) return null;
+        _autostart = autostart;
+        _autostarter ??= new(() => _line.Ask(connection => _keeper.RestoreAutostart(connection, _autostart)));
+        var isDone = await _autostarter.Ask().WaitAsync(_options.Patience * 4, cancel);
+        return isDone ? null : "autostart is not turned on without quorum";
+    }
+
+    /// <inheritdoc/>
+    public bool HadAutostart(VmName vm) => _keeper.HadAutostart(vm);
+}

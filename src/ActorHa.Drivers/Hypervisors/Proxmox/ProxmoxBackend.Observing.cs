@@ -1,0 +1,17 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+// Observe mode, and giving all VMs back to Proxmox VE.
+internal sealed partial class ProxmoxBackend
+{
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) =>
+        _descriptions.InspectAsync(_options.Patience, cancel);
+
+    /// <summary>Which VMs had onboot is noted in the cluster's file system, where each node finds it.</summary>
+    public async Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel) =>
+        await _descriptions.GiveBackAsync(_options.Patience, cancel) is { Count: > 0 } left
+            ? $"the onboot of VM {string.Join(", ", left)} is not restored yet; the agent's log says why"
+            : null;
+}
