@@ -15,7 +15,7 @@ public static class ExitCodes
     /// <summary>The agent does not answer. A command may or may not have been taken.</summary>
     public const int NoAnswer = 3;
 
-    /// <summary>status, protection and hook status: something needs attention; <see cref="Help"/> lists the causes.</summary>
+    /// <summary>status, protection, hook status and doctor: something needs attention; <see cref="Help"/> lists the causes.</summary>
     public const int NotWell = 4;
 
     /// <summary>For --help. A test keeps the causes of code 4 equal to those in docs/operate.md.</summary>
@@ -35,6 +35,7 @@ public static class ExitCodes
                large-packets, local-disk, no-host-left, no-tolerance, read-only, vm-disks, vm-search
              protection: a host is not protected
              hook status: a hypervisor's hook is not active
+             doctor: there is a finding
              unprotect: a host has not finished giving its VMs back
         """;
 }

@@ -47,8 +47,8 @@ public sealed class JoinTests : IDisposable
     public async Task Of_machines_that_use_one_token_at_once_exactly_one_gets_the_secrets()
     {
         var claims = Enumerable.Range(1, 6).Select(n => Client(_token).ClaimAsync([(byte)n], None)).ToList();
-        await Task.WhenAll(claims.Select(claim => Task.WhenAny(claim)));
-        Assert.Single(claims, claim => claim.IsCompletedSuccessfully);
+        await ((Task)Task.WhenAll(claims)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.Equal(1, claims.Count(claim => claim.IsCompletedSuccessfully));
     }
 
     [Fact]
