@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>
-/// Members installed as docs/install.md says: systemd with the project's units, its example files, its certificates. What is
+/// Members installed as docs/install-by-hand.md says: systemd with the project's units, its example files, its certificates. What is
 /// claimed of the units is tried on them.
 /// </summary>
 [Trait("Length", "Long")]

@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Setup;
 /// <summary>Checks this machine for <c>actorha doctor</c>. The findings go out with this member's status report.</summary>
 public static class DoctorModule
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10), UntilFirst = TimeSpan.FromSeconds(1);
 
     /// <summary>Registers its job. The checks run in the background because a cluster's file system may hang.</summary>
     public static void Register(AgentContext agent, ClusterModule cluster)
@@ -22,7 +22,16 @@ public static class DoctorModule
         cluster.LocalStatus.Findings = () => findings;
         var card = new Lazy<string?>(() => NetworkInterface.GetAllNetworkInterfaces()
             .FirstOrDefault(n => n.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(agent.Settings.Heartbeat.Listen.Address)))?.Name);
-        agent.Jobs.Add("machine checks", stop => PeriodicLoop.RunAsync(Interval, TimeProvider.System, Check, stop, atOnce: false));
+        agent.Jobs.Add("machine checks", async stop =>
+        {
+            while (findings is null)
+            {
+                await Task.Delay(UntilFirst, stop);
+                Check();
+            }
+
+            await PeriodicLoop.RunAsync(Interval, TimeProvider.System, Check, stop, atOnce: false);
+        });
 
         void Check()
         {

@@ -123,7 +123,7 @@ internal sealed class DraftPrinter(string source)
         ];
         if (draft.Hosts.Count <= 2) members.Add(new(draft.WitnessName, null, IsWitness: true));
         text.Append('\n');
-        Note("Settings of each member: addresses, certificates and passwords (docs/install.md).");
+        Note("Settings of each member: addresses, certificates and passwords (docs/install-by-hand.md).");
         if (members.Find(m => m.Address is null) is { } unknown)
             Note($"Each address has one placeholder: sed -i s/{unknown.AddressToFillIn}/192.0.2.1/g FILE fills it in.");
         Open("members");

@@ -15,6 +15,8 @@ internal sealed class JoinCommand(Call call, Machine machine)
     /// <summary>etcd takes one learner at a time. One that does not start within this time was left by an interrupted join.</summary>
     private static readonly TimeSpan LearnerStartsWithin = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan ReportsWithin = TimeSpan.FromSeconds(20);
+
     private readonly SetupFiles _files = machine.Files;
     private (string Id, long Since) _otherLearner = ("", 0);
 
@@ -40,6 +42,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
         machine.Say("Starting the agent.");
         await machine.StartAgentAsync();
         var status = await machine.RetryAsync("the cluster has no configuration: finish actorha init", ConfiguredStatusAsync);
+        await WaitForReportsAsync(voters);
         File.Delete(_files.Joining);
         machine.Say($"{settings.Name} has joined {settings.Cluster}.");
         var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
@@ -47,6 +50,16 @@ internal sealed class JoinCommand(Call call, Machine machine)
         else if (status.Observing)
             machine.Say("All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
         return ExitCodes.Ok;
+    }
+
+    /// <summary>The agents connect within seconds. Until then <c>actorha doctor</c>, the next command, would say that they have not.</summary>
+    private async Task WaitForReportsAsync(IReadOnlyList<EtcdMember> voters)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < ReportsWithin; await Task.Delay(500, call.Cancel))
+        {
+            var reports = (await Words.WithStatusAsync(call)).Site?.Members ?? [];
+            if (voters.All(voter => reports.Any(member => member.Name == voter.Name && member.Word?.Findings is not null))) return;
+        }
     }
 
     private async Task<StatusDto> ConfiguredStatusAsync() =>

@@ -70,7 +70,7 @@ public sealed class ClusterConfTests : IDisposable
               }
             }
 
-            # Settings of each member: addresses, certificates and passwords (docs/install.md).
+            # Settings of each member: addresses, certificates and passwords (docs/install-by-hand.md).
             # Each address has one placeholder: sed -i s/FILL_IN_CELESTIA_ADDRESS/192.0.2.1/g FILE fills it in.
             members {
               celestia {

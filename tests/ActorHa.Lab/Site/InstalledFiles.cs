@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorHa.Lab;
 
 /// <summary>
-/// The files of members that are installed as docs/install.md says (steps 2 to 6): the very units and examples of
+/// The files of members that are installed as docs/install-by-hand.md says (steps 2 to 6): the very units and examples of
 /// the project, under systemd. What differs from a real site stands in drop-ins: where a log goes, and which process is
 /// the service's first.
 /// </summary>

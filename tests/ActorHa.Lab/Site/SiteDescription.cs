@@ -47,7 +47,7 @@ public sealed record SiteDescription
     public static readonly IReadOnlyList<string> Drivers = ["qemu", "libvirt"];
 
     /// <summary>
-    /// Members installed as docs/install.md says: systemd with the project's units, the example files.
+    /// Members installed as docs/install-by-hand.md says: systemd with the project's units, the example files.
     /// False: a small init of the lab's own.
     /// </summary>
     public bool Systemd { get; init; }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Becomes process 1 of a lab host that is installed as docs/install.md says: systemd, the project's own units, its
+# Becomes process 1 of a lab host that is installed as docs/install-by-hand.md says: systemd, the project's own units, its
 # files below /etc/actorha. What the machine itself would start at a boot is left out; nothing of the machine is changed:
 # all that a host writes outside its disk is a copy of its own.
 # Given by the lab in the environment: LAB_HOST, LAB_HOME (hosts/<name>), LAB_ADDRESS (a.b.c.d/len), LAB_BOOT_ID,
