@@ -114,6 +114,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             }
         }
         if (s.ConfigNumber == 0) { _witness.Command(new ApplyConfig("text", "sha", plan.Variant.Config(), 0, Caretaker)); return; }
+        if (s.IsObserving) { ObserveFaults.Protect(world, _witness, Caretaker); return; }
         if (s.Maintenance is not null) { _witness.Command(new SetMaintenance(false, null, Caretaker)); return; }
         foreach (var (host, h) in s.Hosts)
         {
@@ -174,6 +175,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (mind.ReadOnly is { } why) return $"{m.Name} is read-only: {why}";
         }
         if (s.Maintenance is not null) return "maintenance";
+        if (s.IsObserving) return $"observe mode: {string.Join("; ", ModeCommands.Obstacles(s, _witness.Mind!.View, world.Size))}";
         foreach (var m in hosts)
         {
             var h = s.Host(m.Name);

@@ -53,6 +53,9 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
             variant = OperationFaults.Vary(variant, tasks);
             faults.AddRange(OperationFaults.Draw(tasks, within, [.. faults]));
         }
+        // Protection is turned on only with all members there.
+        if (new Random(seed ^ 0x0b5e7) is var observe && observe.Next(2) == 0 && fate == Fate.Healed)
+            faults.Add(ObserveFaults.Draw(observe, within));
         return new Plan(seed, variant, safety, core, fate, [.. faults.OrderBy(f => f.At)]);
     }
 

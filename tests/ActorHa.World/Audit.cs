@@ -103,6 +103,7 @@ public sealed partial class Audit(WorldModel world)
     internal void StartOrdered(SimMember by, VmName vm, Epoch epoch, long order)
     {
         Checks++;
+        Acts(by, $"starts {vm}");
         if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I2", $"{by.Name} starts {vm} by entry {order}, which it had only read");
         if (_used.GetValueOrDefault((by.Number, by.Life, vm)) >= order) Breach("I2", $"{by.Name} starts {vm} a second time by entry {order}");
         _used[(by.Number, by.Life, vm)] = order;
@@ -117,6 +118,7 @@ public sealed partial class Audit(WorldModel world)
     internal void SetSent(SimMember by, MemberName host, long order)
     {
         Checks++;
+        Acts(by, $"powers {host} off");
         if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I3", $"{by.Name} sends a SET against {host} by entry {order}, which it had only read");
         if (!IsPermitted(by, (order, host.Value))) Breach("I3", $"{by.Name} sends a SET against {host}, which entry {order} does not permit");
         // Judged when it is sent: one that was on its way for long may strike a host that has woken and is closed for this very reason.
@@ -197,7 +199,8 @@ public sealed partial class Audit(WorldModel world)
     }
 
     private static bool IsOrder(Event e) => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied
-        or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null };
+        or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null }
+        or ProtectionBegan or ProtectionEnded;
 
     private void Look(ClusterState s, SimMember sender, JournalEntry entry, Event e)
     {

@@ -103,6 +103,7 @@ public sealed partial class Audit
     public void OnSent(SimMember by, MemberName host, FenceOrder? order)
     {
         Checks++;
+        Acts(by, $"powers {host} on");
         if (world.Chassis.IsAboutToStrike(world.Member(host).Machine))
             Breach("I3", $"{by.Name} switches {host} on, and an order to switch it off is still to strike");
         if (order is { Switch: > 0 and var index } && _acknowledged.Contains((by.Number, by.Life, index)) && IsPermitted(by, (index, host.Value))) return;

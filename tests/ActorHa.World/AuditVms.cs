@@ -36,6 +36,7 @@ public sealed partial class Audit
     internal void Stopped(SimMachine machine, VmName vm)
     {
         Checks++;
+        Acts(world.Member(machine.Name), $"stops {vm}");
         var s = world.Journal.State;
         if (s.Vm(vm) is not { Wanted: true, MoveTo: null } v || !s.Owns(machine.Name, vm) || _failed.ContainsKey(vm)) return;
         if (s.Config.Vms.GetValueOrDefault(vm) is { } config && v.Failures > config.MaxRestarts && machine.Processes.Exists(p => p.Vm == vm && p.Epoch == v.Epoch))

@@ -132,6 +132,8 @@ public sealed class Player
             case "can-kill": w.Member.Machine.Unkillable.Remove(new VmName(w[2])); break;
             case "vm": Vm(w); break;
             case "maintenance": _world["witness"].Command(new SetMaintenance(w.Is(1, "on", "off"), w.Count > 2 ? w.Seconds(2) : null, "operator")); break;
+            case "protect": _world["witness"].Command(new Protect(_world.Size, "operator")); break;
+            case "unprotect": _world["witness"].Command(new Unprotect("operator")); break;
             case "standby": _world["witness"].Command(new SetStandby(new(w[1]), w.Is(2, "on", "off"), "operator")); break;
             case "confirm": _world["rainbowdash"].Command(new ConfirmFence(new(w[1]), w[2], "operator")); break;
             case "release": _world["witness"].Command(new ReleaseHost(new(w[1]), "operator")); break;
@@ -239,6 +241,7 @@ public sealed class Player
                 case "fencing" when value == "none": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Fencing = [] }; break;
                 case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = value == "on" ? PowerOnPolicy.On : PowerOnPolicy.StayOff }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
+                case "observe-first": b.ObserveFirst = value == "yes"; break;
                 case "two-proofs": b.Policies = b.Policies with { RequireTwoProofs = value == "yes" }; break;
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;

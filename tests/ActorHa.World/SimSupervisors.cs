@@ -47,6 +47,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void KillAll()
     {
         if (!_killAll) world.Say(member.Name.Value, "its life was declared over: all its VMs are killed");
+        if (!_killAll) world.Audit.Acts(member, "kills all its VMs");
         _killAll = true;
         foreach (var box in _boxes.Values) box.Void();
         member.Machine.EndAll();
@@ -88,13 +89,15 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     private void Describe()
     {
         var defined = member.Hypervisor.Defined;
-        if (!world.TwoVotes && world.Storage.Local.Count == 0 && defined.Count == 0) return;
+        var isAsked = member.Mind?.State is { IsObserving: true } s && s.Config.Vms.Values.Any(vm => vm.Driver == "proxmox");
+        if (!world.TwoVotes && world.Storage.Local.Count == 0 && defined.Count == 0 && !isAsked) return;
         defined.RemoveWhere(vm => member.Mind?.State.Vm(vm) is { } state && (state.Owner is not null || state.LastHost == member.Name));
         member.Tell(new VmsDescribed([.. _boxes.Keys.Select(vm => world.Storage.Local.TryGetValue(vm, out var home)
-            ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared" }
+            ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared", IsUnderOtherHa = false }
             : new VmDescription(vm, 0, null, "")
             {
                 LocalDisk = "",
+                IsUnderOtherHa = false,
                 NeedsOthersOff = LacksVotes(),
                 WasDefinedHere = defined.Contains(vm),
             })]));
@@ -127,6 +130,8 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (member.Mind is { View.Well: false }) member.Tell(new WellSaid(true, ""));
         LookForWhatWasMissing();
         Describe();
+        // These hypervisors keep nothing that would have to be given back.
+        if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name)) member.Tell(new GiveBackSaid(o.Index, "", [], []));
         if (_killAll) member.Machine.EndAll();
         foreach (var (vm, box) in _boxes.ToArray())
         {

@@ -13,7 +13,10 @@ public static class Site
         change?.Invoke(b);
         return new ClusterConfig("ppnrw", b.Hosts.ToImmutableSortedDictionary(), [new MemberName("witness")], b.Vms.ToImmutableSortedDictionary(),
             ImmutableSortedDictionary<string, DeviceConfig>.Empty.Add("ims", new("modular-server", ImmutableSortedDictionary<string, string>.Empty.Add("address", "192.168.41.2"))),
-            b.Timers, b.Policies);
+            b.Timers, b.Policies)
+        {
+            ObserveFirst = b.ObserveFirst,
+        };
     }
 
     /// <summary>What a test may change.</summary>
@@ -36,6 +39,9 @@ public static class Site
             [new("tickets")] = Vm(60, 128, AppleFirst),
             [new("monitor")] = Vm(10, 64, [new("applejack")]) with { Failover = false },
         };
+
+        /// <summary>Whether it begins in observe mode.</summary>
+        public bool ObserveFirst { get; set; }
 
         /// <summary>Timers.</summary>
         public Timers Timers { get; set; } = new();

@@ -5,6 +5,13 @@ namespace ActorHa.Lab.Chassis;
 /// <summary>How the chassis misbehaves. Set at run time, from any thread; the next datagram meets it.</summary>
 public sealed class ChassisFaults
 {
+    private int _sets;
+
+    /// <summary>How many values were written to the chassis, also those that switch nothing.</summary>
+    public int Sets => Volatile.Read(ref _sets);
+
+    internal void CountSet() => Interlocked.Increment(ref _sets);
+
     /// <summary>One flicker in this time: rarely enough that two readings of one proof never meet two of them.</summary>
     private static readonly TimeSpan FlickerEvery = TimeSpan.FromSeconds(5);
 

@@ -53,6 +53,7 @@ internal sealed class ChassisMib(string serial, IReadOnlyList<IBlade> blades, Ch
     /// <inheritdoc/>
     public SnmpError Set(Oid name, SnmpValue value)
     {
+        faults.CountSet();
         if (Slot(name, Lamp) is { } shown)
         {
             lamps[shown] = ((Integer)value).Number;

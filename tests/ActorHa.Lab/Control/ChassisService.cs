@@ -41,6 +41,9 @@ public sealed class ChassisService : IAsyncDisposable
         (_agent, _running) = Start();
     }
 
+    /// <summary>See <see cref="ChassisFaults.Sets"/>.</summary>
+    public int Sets => _faults.Sets;
+
     /// <summary>The newest datagrams that came to it.</summary>
     public IReadOnlyList<ChassisQuestion> Asked
     {

@@ -185,7 +185,10 @@ public sealed class LabDaemon : IDisposable
         [.. _network.Cuts.Select(c => new CutStatus(c.From, c.To))],
         _chassis.Faults,
         [.. _services.Select(s => s.Name)],
-        _simulator?.Asked ?? []);
+        _simulator?.Asked ?? [])
+    {
+        ChassisSets = _simulator?.Sets ?? 0,
+    };
 
     private static void Say(string text) =>
         Console.Error.WriteLine($"{DateTime.UtcNow.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", CultureInfo.InvariantCulture)} {text}");

@@ -50,6 +50,9 @@ public sealed record LabStatus(
     IReadOnlyList<string> Services,
     IReadOnlyList<ChassisQuestion> ChassisAsked)
 {
+    /// <summary>How many values were written to the chassis.</summary>
+    public int ChassisSets { get; init; }
+
     /// <summary>One host.</summary>
     public HostStatus this[string host] => Hosts.Single(h => h.Name == host);
 }

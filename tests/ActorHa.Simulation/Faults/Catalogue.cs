@@ -19,10 +19,11 @@ public static class Catalogue
         .. PeopleFaults.All,
         .. DiskFaults.All,
         .. OperationFaults.All,
+        .. ObserveFaults.All,
     ];
 
-    /// <summary>Those that the enumeration lets begin at steps: its sites have no watchdogs.</summary>
-    public static readonly ImmutableArray<FaultKind> OfSteps = [.. All.Where(k => k.Class != "watchdog")];
+    /// <summary>Those that the enumeration lets begin at steps: its sites have no watchdogs, and may lose a host for good.</summary>
+    public static readonly ImmutableArray<FaultKind> OfSteps = [.. All.Where(k => k.Class != "watchdog").Except(ObserveFaults.All)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);
 

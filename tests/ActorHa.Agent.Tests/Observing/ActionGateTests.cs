@@ -1,0 +1,160 @@
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Observing;
+using ActorHa.Core;
+using ActorHa.Ports;
+
+namespace ActorHa.Agent.Tests.Observing;
+
+/// <summary>Whatever a module asks of its drivers, only readings reach them until the journal says that the cluster is protected.</summary>
+public sealed class ActionGateTests
+{
+    private static readonly MemberName Self = new("applejack");
+    private static readonly VmName Mail = new("mail");
+    private static readonly ClusterState Protected = ClusterState.Empty with { ConfigNumber = 1 };
+    private static readonly ClusterState Observing = Protected with { Observation = new(1) };
+    private static readonly ClusterState GivingBack = Protected with { Observation = new(2) { WasProtected = true, GivingBack = [Self] } };
+
+    private readonly ActionGate _gate = new();
+    private readonly Drivers _drivers = new();
+    private readonly AgentParts _parts;
+
+    public ActionGateTests() =>
+        _parts = _gate.Guard(new AgentParts(null!, null!, null!, null!, _drivers, (_, _, _) => _drivers, [], () => default, _ => _drivers));
+
+    [Fact]
+    public async Task Nothing_acts_before_the_journal_is_read_or_in_observe_mode()
+    {
+        Assert.Equal(["inspect"], await TryEverythingAsync());
+        foreach (var state in new[] { null, ClusterState.Empty, Observing, GivingBack })
+        {
+            _gate.Follow(Self, state);
+            Assert.Equal(["inspect"], await TryEverythingAsync());
+        }
+        _gate.Follow(Self, Protected);
+        Assert.Equal(["off", "on", "check", "start", "stop", "describe", "open"], await TryEverythingAsync());
+    }
+
+    [Fact]
+    public void A_driver_may_take_vms_only_when_protected_and_is_told_that_it_has_none_while_it_gives_them_back()
+    {
+        var hypervisor = (IKnowsVms)_parts.Hypervisor!;
+        _gate.Follow(Self, Observing);
+        hypervisor.Know(new Dictionary<VmName, VmDefinition> { [Mail] = new("libvirt", "") });
+        hypervisor.Confirm(true);
+        Assert.Empty(_drivers.Confirmed);
+        _gate.Follow(Self, Protected);
+        Assert.Equal([1], _drivers.Confirmed.Distinct());
+        _drivers.Confirmed.Clear();
+        _gate.Follow(Self, GivingBack);
+        _gate.Follow(Self, Observing);
+        Assert.Equal([0], _drivers.Confirmed.Distinct());
+        Assert.Equal(1, _drivers.Known);
+    }
+
+    [Fact]
+    public void A_running_watchdog_is_taken_up_only_if_it_may_be_ours()
+    {
+        _drivers.IsRunning = true;
+        _gate.Follow(Self, Observing);
+        Assert.Throws<WatchdogException>(Watchdog.Open);
+        _gate.Follow(Self, GivingBack);
+        Assert.True(Watchdog.Open().Running);
+    }
+
+    private IWatchdogDevice Watchdog => _parts.MakeWatchdog!(new("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true));
+
+    private async Task<List<string>> TryEverythingAsync()
+    {
+        _drivers.Calls.Clear();
+        var device = _parts.MakeDevice("ims", new("modular-server", ImmutableSortedDictionary<string, string>.Empty), "1");
+        await device.ForceOffAsync(null, default, default);
+        await device.PowerOnAsync(default, default);
+        await device.CheckAsync([], default, default);
+        await _parts.Hypervisor!.StartAsync(new(Mail, Epoch.None, ""), default);
+        await _parts.Hypervisor.StopAsync(Mail, default, default);
+        await ((IDescribesVms)_parts.Hypervisor).DescribeAsync(default);
+        Record.Exception(Watchdog.Open);
+        return _drivers.Calls;
+    }
+
+    private sealed class Drivers : IHypervisor, IKnowsVms, IDescribesVms, IFenceDevice, IWatchdogDevice
+    {
+        private bool _isCurrent;
+
+        public List<string> Calls { get; } = [];
+
+        /// <summary>The lengths of the lists that it has had while it was allowed to act on them.</summary>
+        public List<int> Confirmed { get; } = [];
+
+        public int Known { get; private set; }
+
+        public bool IsRunning { get; set; }
+
+        public string Name => "all drivers";
+
+        public ChannelReader<VmNotice> Notices => throw new NotSupportedException();
+
+        public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
+        {
+            Known = managed.Count;
+            Confirm(_isCurrent);
+        }
+
+        public void Confirm(bool isCurrent)
+        {
+            if (_isCurrent = isCurrent) Confirmed.Add(Known);
+        }
+
+        public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => Note<StartAnswer>("start");
+
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Note<StopAnswer>("stop");
+
+        public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => Note<IReadOnlyList<VmDescription>>("describe");
+
+        public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan time, CancellationToken cancel) => Note<SwitchAnswer>("off");
+
+        public Task<SwitchAnswer> PowerOnAsync(TimeSpan time, CancellationToken cancel) => Note<SwitchAnswer>("on");
+
+        public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> macs, TimeSpan time, CancellationToken cancel) =>
+            Note<ProtectionCheck>("check");
+
+        public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> macs, TimeSpan time, CancellationToken cancel) =>
+            Note<ProtectionCheck>("inspect");
+
+        public WatchdogFacts Open()
+        {
+            Calls.Add("open");
+            return Look();
+        }
+
+        public WatchdogFacts Look() => new("test", true, true, IsRunning);
+
+        public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<PowerReading> ReadAsync(TimeSpan time, CancellationToken cancel) => throw new NotSupportedException();
+
+        public SwitchStamp? Stamp() => null;
+
+        public TimeSpan ReadTimeout() => throw new NotSupportedException();
+
+        public void SetTimeout(TimeSpan timeout) => throw new NotSupportedException();
+
+        public void Feed() => throw new NotSupportedException();
+
+        public bool Release() => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
+
+        public ValueTask DisposeAsync() => default;
+
+        private Task<T> Note<T>(string call)
+        {
+            Calls.Add(call);
+            return Task.FromResult<T>(default!);
+        }
+    }
+}
