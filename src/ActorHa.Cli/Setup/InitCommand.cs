@@ -4,7 +4,6 @@ using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
-using ActorHa.Setup.Joining;
 
 namespace ActorHa.Cli.Setup;
 
@@ -34,20 +33,11 @@ internal sealed class InitCommand(Call call, Machine machine)
         }
 
         machine.Say($"{settings.Cluster} is set up in observe mode, which changes nothing. Its configuration is {_files.Cluster}.");
-        foreach (var member in missing) PrintToken(machine, call, settings, member, config.Witnesses.Contains(new(member.Name)));
+        foreach (var member in missing) await machine.PrintTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name)));
         call.Terminal.Out.WriteLine();
         machine.Say("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
         return ExitCodes.Ok;
-    }
-
-    /// <summary>Issues a token, and prints the command that uses it.</summary>
-    public static void PrintToken(Machine machine, Call call, MemberSettings settings, MemberAddress member, bool isWitness)
-    {
-        var token = new TokenStore(machine.Files, call.Terminal.Clock).Issue(settings.Heartbeat.Listen.Address, member, isWitness);
-        call.Terminal.Out.WriteLine();
-        machine.Say($"On {member.Name} ({member.Address}), run within {TokenStore.Lifetime.TotalMinutes:0} minutes:");
-        machine.Say($"  actorha join {token.ToText()}");
     }
 
     private void Continue()

@@ -6,6 +6,7 @@ using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Joining;
 
 namespace ActorHa.Cli.Setup;
 
@@ -126,6 +127,17 @@ internal sealed class Machine(Call call)
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
             return status.Quorate ? status : throw new SetupException(status.QuorateDetail);
         });
+    }
+
+    /// <summary>Issues a token, waits until the agent accepts it, and prints the command that uses it.</summary>
+    /// <exception cref="SetupException">The agent does not accept it.</exception>
+    public async Task PrintTokenAsync(MemberSettings settings, MemberAddress member, bool isWitness)
+    {
+        var token = new TokenStore(Files, call.Terminal.Clock).Issue(settings.Heartbeat.Listen.Address, member, isWitness);
+        await RetryAsync($"the agent accepts no joins (journalctl -u {Agent})", () => new JoinClient(token).AskAsync(call.Cancel));
+        Say("");
+        Say($"On {member.Name} ({member.Address}), run within {TokenStore.Lifetime.TotalMinutes:0} minutes:");
+        Say($"  actorha join {token.ToText()}");
     }
 
     /// <summary>Repeats a step until it succeeds.</summary>

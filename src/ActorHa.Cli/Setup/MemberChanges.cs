@@ -43,7 +43,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
             await ApplyAsync(current, isWitness ? ConfigEdits.AddWitness(current.Text, name) : WithHost(current, config, name, wanted));
         }
 
-        InitCommand.PrintToken(machine, call, settings, member, isWitness);
+        await machine.PrintTokenAsync(settings, member, isWitness);
         return ExitCodes.Ok;
     }
 
@@ -61,7 +61,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         await CheckAsync(name, etcd, members);
         if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?")) return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);
-        InitCommand.PrintToken(machine, call, settings, member, isWitness);
+        await machine.PrintTokenAsync(settings, member, isWitness);
         return ExitCodes.Ok;
     }
 
