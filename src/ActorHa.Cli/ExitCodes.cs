@@ -35,7 +35,7 @@ public static class ExitCodes
                large-packets, local-disk, no-host-left, no-tolerance, read-only, vm-disks, vm-search
              protection: a host is not protected
              hook status: a hypervisor's hook is not active
-             doctor: there is a finding
              unprotect: a host has not finished giving its VMs back
+             doctor: there is a finding
         """;
 }

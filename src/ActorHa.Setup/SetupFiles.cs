@@ -102,7 +102,8 @@ public sealed class SetupFiles(Host host)
             : throw new SetupException($"{name} is not the name of a password");
 
     /// <summary>Replaces the list of the other members.</summary>
-    public void WritePeers(IEnumerable<MemberAddress> peers)
+    /// <returns>Whether the file has changed.</returns>
+    public bool WritePeers(IEnumerable<MemberAddress> peers)
     {
         var text = new StringBuilder("# The other members. The agent rewrites this file when a member is added, replaced or removed.\n");
         foreach (var peer in peers.OrderBy(p => p.Name, StringComparer.Ordinal))
@@ -111,7 +112,9 @@ public sealed class SetupFiles(Host host)
             text.Append($"member.peers.{peer.Name} {{ heartbeat = {HoconPrinter.Quoted(peer.Heartbeat)}, etcd = {etcd} }}\n".AsSpan());
         }
 
+        if (File.Exists(Peers) && File.ReadAllText(Peers) == text.ToString()) return false;
         WritePublic(Peers, text.ToString());
+        return true;
     }
 
     /// <summary>Writes etcd's settings.</summary>
@@ -173,7 +176,7 @@ public sealed class SetupFiles(Host host)
         var copy = setup.IsWitness ? "\n  # A host answers actorha history.\n  copy.enabled = no" : "";
         return $$"""
             # This member's own settings. reference.conf in /usr/share/doc/actorha explains every key.
-            # After a change: actorha config check {{Folder}}/actorha.conf, then systemctl restart actorha-agent.
+            # After a change, run systemctl restart actorha-agent.
             include "peers.conf"
 
             member {

@@ -40,7 +40,8 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say)
     }
 
     /// <summary>Runs a short script.</summary>
-    public async Task<string> ShellAsync(string member, string script) => (await lab.AskAsync("inside", member, "sh", "-ec", script)).Text.Trim();
+    public async Task<string> ShellAsync(string member, string script) =>
+        (await lab.AskAsync("inside", member, "sh", "-ec", script)).Text.Trim();
 
     /// <summary>Waits until a member's systemd takes commands.</summary>
     public Task BootedAsync(string member) => RunningSite.AwaitConditionAsync($"{member} to boot", async () =>

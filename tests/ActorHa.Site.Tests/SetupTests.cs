@@ -44,7 +44,8 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
         await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
 
         await ApplyLabVmsAsync();
-        Assert.DoesNotContain((await _lab.StatusAsync()).Hosts.SelectMany(h => h.Processes), p => p.Role.StartsWith("vm:", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            (await _lab.StatusAsync()).Hosts.SelectMany(h => h.Processes), p => p.Role.StartsWith("vm:", StringComparison.Ordinal));
         await _console.RunAsync("witness", "protect --yes");
         await _site.AwaitReadyAsync(Say, Generous);
         Assert.Contains("still owns", await _console.RefusedAsync("applejack", "member remove applejack --yes"));
@@ -138,7 +139,7 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
     private Task<string> ApplyLabVmsAsync() => _console.RunAsync("applejack", $"config apply --yes {_paths.ClusterConf}");
 
     private async Task<bool> RunsOnAsync(string host) =>
-        (await _site.StatusAsync("rainbowdash"))?.Vms.Single(vm => vm.Name == "mail") is { State: VmState.Active } mail && mail.Host == host;
+        (await _site.StatusAsync("rainbowdash"))?.Vms.Any(vm => vm is { Name: "mail", State: VmState.Active } && vm.Host == host) == true;
 
     private Task SeesAsync(string member, string other, string verdict) => _site.AwaitAsync(
         $"{member} to see {other} {verdict}",
@@ -146,5 +147,8 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
         Generous);
 
     private async Task<int[]> VmProcessesAsync() =>
-        [.. (await _lab.StatusAsync())["applejack"].Processes.Where(p => p.Role.StartsWith("vm:", StringComparison.Ordinal)).Select(p => p.Pid).Order()];
+    [
+        .. (await _lab.StatusAsync())["applejack"].Processes
+            .Where(p => p.Role.StartsWith("vm:", StringComparison.Ordinal)).Select(p => p.Pid).Order(),
+    ];
 }

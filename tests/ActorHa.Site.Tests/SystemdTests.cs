@@ -73,7 +73,8 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
             echo old >/usr/local/bin/actorha
             """);
         var console = new MemberConsole(Lab, Say);
-        Assert.Contains("is not the key", await console.RefusedAsync("applejack", "init --adopt --yes --ca-key /etc/actorha/tls/member.key"));
+        Assert.Contains(
+            "is not the key", await console.RefusedAsync("applejack", "init --adopt --yes --ca-key /etc/actorha/tls/member.key"));
         await console.RunAsync("applejack", "init --adopt --yes");
         Assert.NotEqual(agent, await AgentAsync("applejack"));
         Assert.Contains("lib/systemd/system/", await ShellAsync("systemctl show --property=FragmentPath --value actorha-agent"));

@@ -21,7 +21,8 @@ public static class DoctorModule
         IReadOnlyList<FindingDto>? findings = null;
         cluster.LocalStatus.Findings = () => findings;
         var card = new Lazy<string?>(() => NetworkInterface.GetAllNetworkInterfaces()
-            .FirstOrDefault(n => n.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(agent.Settings.Heartbeat.Listen.Address)))?.Name);
+            .FirstOrDefault(
+                n => n.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(agent.Settings.Heartbeat.Listen.Address)))?.Name);
         agent.Jobs.Add("machine checks", async stop =>
         {
             while (findings is null)

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Setup;
 
-/// <summary>On a member that <c>init</c> or <c>join</c> has set up: lets others join, follows the members, and renews its certificate.</summary>
+/// <summary>
+/// On a member that <c>init</c> or <c>join</c> has set up: lets others join, follows the members, and renews its certificate.
+/// </summary>
 public sealed class SetupModule
 {
     private static readonly TimeSpan LookForTokens = TimeSpan.FromSeconds(1);
@@ -72,9 +74,9 @@ public sealed class SetupModule
         if (await ListEtcdAsync(stop) is not { } etcd) return;
         List<MemberAddress> known = [.. MemberAddress.AllOf(_agent.Settings).Skip(1)];
         var peers = PeerList.Of(known, others.Select(member => member.Value), etcd);
-        if (!peers.ToHashSet().SetEquals(known))
+        // A peer that somebody has added to another file differs after every restart.
+        if (!peers.ToHashSet().SetEquals(known) && _files.WritePeers(peers))
         {
-            _files.WritePeers(peers);
             SetupLog.Done(_log, $"the other members are now {string.Join(", ", peers.Select(p => p.Name))}: the agent restarts");
             if (Host.This.Run("systemctl", ["restart", "--no-block", "actorha-agent"]) is { } why) throw new IOException(why);
         }

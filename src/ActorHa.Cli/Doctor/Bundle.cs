@@ -47,7 +47,8 @@ internal static partial class Bundle
         {
             var masked = secrets.Aggregate(NamedSecret().Replace(text, $"${{name}}{Mask}"), (t, secret) => t.Replace(secret, Mask));
             using var content = new MemoryStream(Encoding.UTF8.GetBytes(masked));
-            await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, $"actorha/{name}") { DataStream = content }, call.Cancel);
+            await archive.WriteEntryAsync(
+                new PaxTarEntry(TarEntryType.RegularFile, $"actorha/{name}") { DataStream = content }, call.Cancel);
         }
     }
 

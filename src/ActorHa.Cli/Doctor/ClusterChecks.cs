@@ -11,7 +11,8 @@ namespace ActorHa.Cli.Doctor;
 internal sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfig Config, DateTimeOffset Now)
 {
     /// <summary>The members that have answered.</summary>
-    public IEnumerable<(string Name, OwnWordDto Report)> Reports => Site.Members.Where(m => m.Word is not null).Select(m => (m.Name, m.Word!));
+    public IEnumerable<(string Name, OwnWordDto Report)> Reports =>
+        Site.Members.Where(m => m.Word is not null).Select(m => (m.Name, m.Word!));
 
     public IEnumerable<MemberDto> Hosts => Status.Members.Where(m => m.Role == "host");
 }
@@ -36,7 +37,9 @@ internal static class ClusterChecks
     public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>
         [.. All.SelectMany(check => check(cluster)).Distinct().OrderByDescending(finding => finding.IsSerious)];
 
-    /// <summary>They cover disks, etcd, expiring certificates, and what a VM lacks on another host. Fencing has a check of its own.</summary>
+    /// <summary>
+    /// They cover disks, etcd, expiring certificates, and what a VM lacks on another host. Fencing has a check of its own.
+    /// </summary>
     private static IEnumerable<FindingDto> Alarms(CheckedCluster c) => c.Status.Alarms.Concat(c.Site.Alarms)
         .Where(alarm => alarm.Name != "not-protected")
         .Select(alarm => new FindingDto(alarm.Name, c.Status.Cluster, IsSerious(alarm), alarm.Because, $"actorha alarm {alarm.Name}"));
@@ -51,7 +54,8 @@ internal static class ClusterChecks
             if (member.Version.Length == 0 && member.Word is null)
                 yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
             else if (member.Word is null)
-                yield return new("member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
+                yield return new(
+                    "member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
             else if (member.Word.Findings is null)
                 yield return new("member", member.Name, false, "its agent has not checked its machine", "wait 10 s, or upgrade it");
             foreach (var finding in member.Word?.Findings ?? []) yield return finding;
@@ -67,8 +71,10 @@ internal static class ClusterChecks
             var checks = c.Reports.SelectMany(member => member.Report.Checks).Where(check => check.Host == host.Name);
             var trouble = c.Status.Observing ? checks.FirstOrDefault(check => !check.Ready)?.Detail : WhyUnprotected(host);
             if (config.Fencing.IsEmpty)
-                yield return new("fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");
-            else if (trouble is not null) yield return new("fencing", host.Name, true, $"it cannot be fenced: {trouble}", "actorha protection");
+                yield return new(
+                    "fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");
+            else if (trouble is not null) yield return new(
+                "fencing", host.Name, true, $"it cannot be fenced: {trouble}", "actorha protection");
             else if (!c.Status.Observing && host.Protection is { Drill: null })
                 yield return new(
                     "drill",
@@ -76,7 +82,8 @@ internal static class ClusterChecks
                     IsSerious: false,
                     "its fencing has never been drilled",
                     $"on another member: actorha standby on {host.Name}; actorha fence drill {host.Name}; actorha standby off {host.Name}");
-            if (config is { Fencing.IsEmpty: false, Watchdog: null } && config.Fencing.All(level => level.Plugs.Any(p => IsBmc(c.Config, p))))
+            if (config is { Fencing.IsEmpty: false, Watchdog: null }
+                && config.Fencing.All(level => level.Plugs.Any(p => IsBmc(c.Config, p))))
                 yield return new(
                     "bmc",
                     host.Name,
@@ -96,14 +103,14 @@ internal static class ClusterChecks
     private static IEnumerable<FindingDto> Capacity(CheckedCluster c) => c.Config.Vms
         .Where(vm => vm.Value is { Failover: true, Hosts.Length: 1 })
         .Select(vm => new FindingDto(
-            "failover", vm.Key.Value, true, $"it may only run on {vm.Value.Hosts[0]}", "add another host to its hosts, or set failover = no"));
+            "failover", vm.Key.Value, true, $"it may only run on {vm.Value.Hosts[0]}", "add a host to its list, or set failover = no"));
 
     private static IEnumerable<FindingDto> Hooks(CheckedCluster c) =>
         from member in c.Reports
         from hook in member.Report.Hooks?.Hypervisors ?? []
         where !c.Status.Observing && hook is { On: false, Vms: > 0 }
         select new FindingDto(
-            "hook", member.Name, true, $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}", $"actorha hook on, on {member.Name}");
+            "hook", member.Name, true, $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}", "actorha hook on, there");
 
     private static IEnumerable<FindingDto> Clocks(CheckedCluster c) =>
         from member in c.Reports

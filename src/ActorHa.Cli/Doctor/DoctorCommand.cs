@@ -51,12 +51,13 @@ internal static class DoctorCommand
             var cluster = new CheckedCluster(status, site, read.Config ?? ClusterConfig.None, now);
             if (current.Number == 0 || read.Config is not null) return (cluster, ClusterChecks.Run(cluster));
             FindingDto unread = new(
-                "configuration", status.Cluster, true, $"this version refuses it: {read.Errors[0]}", "actorha config show, and correct that");
+                "configuration", status.Cluster, true, $"this version refuses it: {read.Errors[0]}", "correct actorha config show");
             return (cluster, [unread, .. ClusterChecks.Run(cluster with { Config = ClusterConfig.None with { Name = status.Cluster } })]);
         }
         catch (NoAnswerException e)
         {
-            return (null, [new("agent", "this machine", true, e.Message, "systemctl status actorha-agent; on a new machine, actorha init")]);
+            const string fix = "systemctl status actorha-agent; on a new machine, actorha init";
+            return (null, [new("agent", "this machine", true, e.Message, fix)]);
         }
     }
 

@@ -55,7 +55,8 @@ internal sealed class AdoptCommand(Call call, Machine machine)
     private IEnumerable<string> Obstacles(MemberSettings settings, string? authorityKey)
     {
         if (!File.Exists(_host.At(Program))) yield return "the actorha package is not installed: install it first";
-        var dropIns = Units.Select(unit => _host.At($"/etc/systemd/system/{unit}.d")).Where(Directory.Exists).SelectMany(Directory.GetFiles);
+        var dropIns =
+            Units.Select(unit => _host.At($"/etc/systemd/system/{unit}.d")).Where(Directory.Exists).SelectMany(Directory.GetFiles);
         foreach (var file in dropIns.Where(file => File.ReadAllText(file).Contains("/opt/actorha", StringComparison.Ordinal)))
             yield return $"{file} names /opt/actorha: remove that line";
         if (authorityKey is null) yield break;
@@ -64,7 +65,8 @@ internal sealed class AdoptCommand(Call call, Machine machine)
             yield return "with --ca-key, member.etcd.endpoint and member.heartbeat.listen must have addresses that the others can reach";
         if (settings.Etcd.Tls?.CaFile != _files.AuthorityCertificate)
             yield return $"with --ca-key, the member's certificates must be in {_files.At("tls")}, as the manual has them";
-        else if (!IsKeyOfAuthority(authorityKey)) yield return $"{authorityKey} is not the key of the CA that signed this member's certificate";
+        else if (!IsKeyOfAuthority(authorityKey))
+            yield return $"{authorityKey} is not the key of the CA that signed this member's certificate";
     }
 
     private bool IsKeyOfAuthority(string file)

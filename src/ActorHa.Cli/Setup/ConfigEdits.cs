@@ -24,7 +24,8 @@ internal static class ConfigEdits
     public static string Remove(string text, string name) => Edit(text, cluster =>
     {
         Child(cluster, "hosts")?.Fields.Remove(name);
-        if (cluster.Fields.GetValueOrDefault("witnesses")?.Value is HoconList witnesses) Set(cluster, "witnesses", Without(witnesses, name));
+        if (cluster.Fields.GetValueOrDefault("witnesses")?.Value is HoconList witnesses)
+            Set(cluster, "witnesses", Without(witnesses, name));
         foreach (var vm in (Child(cluster, "vms")?.Fields.Values.Select(field => field.Value) ?? []).OfType<HoconObject>())
             if (vm.Fields.GetValueOrDefault("hosts")?.Value is HoconList hosts && Without(hosts, name) is { Items.Length: > 0 } left)
                 Set(vm, "hosts", left);

@@ -46,7 +46,8 @@ internal static class FenceChoices
     private static DeviceDraft Chassis(InitOptions options, InitAnswers answers)
     {
         var address = answers.Get(options.FenceAddress, "--fence-address", "IP address of the chassis", null, InitAnswers.WhyNoAddress);
-        var user = answers.Get(options.FenceUser, "--fence-user", "SNMPv3 user that may switch the power", "snmpv3user", InitAnswers.WhyEmpty);
+        var user =
+            answers.Get(options.FenceUser, "--fence-user", "SNMPv3 user that may switch the power", "snmpv3user", InitAnswers.WhyEmpty);
         return new DeviceDraft("ims")
         {
             Notes = { "The chassis' management module; a host's plug is its slot. The password is in ims.password on each member." },

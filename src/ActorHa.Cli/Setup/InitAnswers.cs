@@ -52,7 +52,9 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
         if (given is not null || !asks)
         {
             var value = given ?? usual ?? throw new BadRequestException($"{option} is missing ({question}): give it, or use a terminal");
-            return whyNot(value) is { } why ? throw new BadRequestException(Terminal.Plain($"{option}: found {value}, expected {why}")) : value;
+            return whyNot(value) is { } why
+                ? throw new BadRequestException(Terminal.Plain($"{option}: found {value}, expected {why}"))
+                : value;
         }
 
         while (true)
@@ -89,7 +91,8 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
     {
         var parts = given?.Split('=', 2);
         name = Get(parts?[0], option, $"Name of {role}", name, WhyNoName);
-        var text = Get(parts?.ElementAtOrDefault(1), $"{option} {name}=ADDRESS", $"IP address of {name}", address?.ToString(), WhyNoAddress);
+        var text =
+            Get(parts?.ElementAtOrDefault(1), $"{option} {name}=ADDRESS", $"IP address of {name}", address?.ToString(), WhyNoAddress);
         return MemberAddress.At(name, IPAddress.Parse(text));
     }
 

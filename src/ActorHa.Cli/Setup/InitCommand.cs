@@ -72,7 +72,7 @@ internal sealed class InitCommand(Call call, Machine machine)
             Certificates.NewAuthority(plan.Config.Name, now),
             RandomNumberGenerator.GetHexString(64, lowercase: true),
             passwords);
-        SetupFiles.WritePublic(_files.Cluster, plan.Text);
+        SetupFiles.WritePrivate(_files.Cluster, plan.Text);
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
         return true;
@@ -88,7 +88,9 @@ internal sealed class InitCommand(Call call, Machine machine)
                 var kept = _files.PasswordFile(name);
                 var file = passwords.Count == 0 && options.PasswordFile is { } given ? given : kept;
                 if (file != kept && !File.Exists(file)) throw new BadRequestException($"--fence-password-file: there is no file {file}");
-                var password = File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : answers.Password($"Password ({name})", kept);
+                var password = File.Exists(file)
+                    ? File.ReadAllText(file).TrimEnd('\r', '\n')
+                    : answers.Password($"Password ({name})", kept);
                 var least = config.Driver == "modular-server" ? LeastSnmpPassword : 1;
                 if (password.Length < least || password.Any(char.IsControl))
                     throw new BadRequestException($"the password {name} must be one line of at least {least} characters");

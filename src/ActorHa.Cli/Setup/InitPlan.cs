@@ -56,7 +56,9 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         }
 
         if (given.Count > 0) throw new BadRequestException(Terminal.Plain($"{given[0]} is not a member in {file}"));
-        var text = config.ObserveFirst ? read.Text : $"{read.Text}\n# Nothing is changed before actorha protect.\ncluster.observe-first = yes\n";
+        var text = config.ObserveFirst
+            ? read.Text
+            : $"{read.Text}\n# Nothing is changed before actorha protect.\ncluster.observe-first = yes\n";
         return new(text, ClusterConfigReader.Parse(text, file).Whole(), Distinct(members), []);
     }
 
@@ -100,8 +102,11 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
 
     private static List<MemberAddress> Distinct(List<MemberAddress> members)
     {
-        var twice = members.SelectMany(m => new[] { m.Name, $"{m.Address}" }).GroupBy(word => word).FirstOrDefault(same => same.Count() > 1);
-        return twice is null ? members : throw new BadRequestException($"two members have {twice.Key}: each needs its own name and address");
+        var twice =
+            members.SelectMany(m => new[] { m.Name, $"{m.Address}" }).GroupBy(word => word).FirstOrDefault(same => same.Count() > 1);
+        return twice is null
+            ? members
+            : throw new BadRequestException($"two members have {twice.Key}: each needs its own name and address");
     }
 
     /// <summary>This machine's memory in whole GiB, less what the host itself needs.</summary>

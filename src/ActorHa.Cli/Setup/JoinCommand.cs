@@ -52,7 +52,9 @@ internal sealed class JoinCommand(Call call, Machine machine)
         return ExitCodes.Ok;
     }
 
-    /// <summary>The agents connect within seconds. Until then <c>actorha doctor</c>, the next command, would say that they have not.</summary>
+    /// <summary>
+    /// The agents connect within seconds. Until then <c>actorha doctor</c>, the next command, would say that they have not.
+    /// </summary>
     private async Task WaitForReportsAsync(IReadOnlyList<EtcdMember> voters)
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < ReportsWithin; await Task.Delay(500, call.Cancel))
@@ -87,8 +89,8 @@ internal sealed class JoinCommand(Call call, Machine machine)
     internal static IEnumerable<string> ClockObstacle(DateTimeOffset own, DateTimeOffset cluster)
     {
         if ((own - cluster).Duration() <= MostClockDifference) yield break;
-        yield return $"this machine's clock says {own.UtcDateTime:yyyy-MM-dd HH:mm}Z, the cluster's {cluster.UtcDateTime:yyyy-MM-dd HH:mm}Z: "
-            + "correct the wrong one (timedatectl set-ntp true)";
+        yield return $"this machine's clock says {own.UtcDateTime:yyyy-MM-dd HH:mm}Z, "
+            + $"the cluster's {cluster.UtcDateTime:yyyy-MM-dd HH:mm}Z: correct the wrong one (timedatectl set-ntp true)";
     }
 
     /// <summary>Joins as a learner, which cannot cost the others their majority, and takes a vote when it has caught up.</summary>

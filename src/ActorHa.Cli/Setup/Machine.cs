@@ -61,7 +61,8 @@ internal sealed class Machine(Call call)
         RequireRoot();
         try
         {
-            return new FileStream(call.Terminal.Host.At("/run/actorha-setup.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            return new FileStream(
+                call.Terminal.Host.At("/run/actorha-setup.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         }
         catch (IOException e)
         {
@@ -87,7 +88,8 @@ internal sealed class Machine(Call call)
             yield break;
         }
 
-        foreach (var port in new[] { MemberAddress.EtcdPort, MemberAddress.EtcdPeerPort, MemberAddress.HeartbeatPort, MemberAddress.JoinPort })
+        int[] ports = [MemberAddress.EtcdPort, MemberAddress.EtcdPeerPort, MemberAddress.HeartbeatPort, MemberAddress.JoinPort];
+        foreach (var port in ports)
             if (!IsFree(new(self.Address, port), SocketType.Stream))
                 yield return $"TCP port {port} is in use: ss -tlnp sport = {port} names the program";
         if (!IsFree(new(self.Address, MemberAddress.HeartbeatPort), SocketType.Dgram))

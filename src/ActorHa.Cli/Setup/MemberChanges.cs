@@ -59,7 +59,8 @@ internal sealed class MemberChanges(Call call, Machine machine)
         using var etcd = EtcdAdmin.Of(settings);
         var members = await etcd.ListAsync(call.Cancel);
         await CheckAsync(name, etcd, members);
-        if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?")) return ExitCodes.Bad;
+        if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?"))
+            return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);
         await machine.PrintTokenAsync(settings, member, isWitness);
         return ExitCodes.Ok;
@@ -172,13 +173,15 @@ internal sealed class MemberChanges(Call call, Machine machine)
         var device = (await ConfigAsync()).Config.Hosts.GetValueOrDefault(new(status.Member))?.Watchdog?.Device;
         var state = call.Terminal.Host.At($"/sys/class/watchdog/{Path.GetFileName(device)}/state");
         if (device is not null && File.Exists(state) && File.ReadAllText(state).Trim() == "active")
-            throw new SetupException($"the watchdog {device} is still armed: with nowayout, reboot this host while it has no VMs to protect");
+            throw new SetupException(
+                $"the watchdog {device} is still armed: with nowayout, reboot this host while it has no VMs to protect");
     }
 
     /// <summary>etcd refuses for a few seconds after another change, and a member that removes itself may not get to answer.</summary>
     private Task<bool> RemoveVoteAsync(EtcdAdmin etcd, string name) => machine.RetryAsync($"etcd does not remove {name}", async () =>
     {
-        if ((await etcd.ListAsync(call.Cancel)).FirstOrDefault(m => m.Name == name) is { } member) await etcd.RemoveAsync(member, call.Cancel);
+        if ((await etcd.ListAsync(call.Cancel)).FirstOrDefault(m => m.Name == name) is { } member)
+            await etcd.RemoveAsync(member, call.Cancel);
         return true;
     });
 
@@ -186,6 +189,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
+        // After a boot, libvirt's hook would wait for an agent that no longer starts.
         foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.Driver == "libvirt" && hook.IsHere)) hook.Off();
         machine.Systemctl("disable", "--now", Machine.Agent);
         machine.Systemctl("disable", "--now", Machine.Etcd);

@@ -34,7 +34,8 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
             bool Has(Option option) => result.GetResult(option) is { Implicit: false };
             if (Has(key) && !Has(adopt)) result.AddError("--ca-key needs --adopt");
             Option[] generated = [name, memory, fence, address, user, plugs, noVms];
-            if (Has(config) && generated.FirstOrDefault(Has) is { } ignored) result.AddError($"{ignored.Name} cannot be used with --config");
+            if (Has(config) && generated.FirstOrDefault(Has) is { } ignored)
+                result.AddError($"{ignored.Name} cannot be used with --config");
         });
         Act(command, (call, machine, parsed) => parsed.GetValue(adopt)
             ? new AdoptCommand(call, machine).RunAsync(parsed.GetValue(key), parsed.GetValue(yes))
@@ -74,7 +75,8 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var plug = Text("--plug", "PLUG", "A new host's plug of the cluster's fence device");
         var yes = Yes();
         var list = new Command("list", "Show the members, their votes and their versions") { json };
-        var add = new Command("add", "Add a member, or issue a new token for one that has not joined") { name, address, witness, memory, plug };
+        var add =
+            new Command("add", "Add a member, or issue a new token for one that has not joined") { name, address, witness, memory, plug };
         var replace = new Command("replace", "Let a new machine join in place of one that is gone") { name, address, yes };
         var remove = new Command("remove", "Take a member out of the cluster; run it on that member if it is running") { name, yes };
         var uninstall = new Command("can-uninstall", "Run by the package before it is removed") { Hidden = true };

@@ -25,7 +25,8 @@ internal static class HypervisorChecks
         var managed = machine.Rows("/etc/pve/ha/resources.cfg").Select(words => string.Concat(words)).ToHashSet();
         foreach (var (vm, config) in machine.Config.Vms.Where(vm => vm.Value.Driver == "proxmox"))
             if (managed.Contains($"vm:{config.Definition}"))
-                yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove vm:{config.Definition}");
+                yield return new(
+                    "proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove vm:{config.Definition}");
     }
 
     /// <summary>The agent turns it off by itself, so this finds what it could not change.</summary>

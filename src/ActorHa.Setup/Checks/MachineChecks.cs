@@ -59,7 +59,8 @@ public static class MachineChecks
     ];
 
     /// <summary>Runs them all.</summary>
-    public static IReadOnlyList<FindingDto> Run(CheckedMachine machine) => machine.IsHost ? [.. All.SelectMany(check => check(machine))] : [];
+    public static IReadOnlyList<FindingDto> Run(CheckedMachine machine) =>
+        machine.IsHost ? [.. All.SelectMany(check => check(machine))] : [];
 
     private static IEnumerable<FindingDto> NfsMounts(CheckedMachine machine)
     {

@@ -25,7 +25,8 @@ internal static class NetworkChecks
             var rate = isFast ? "" : $"set bond-lacp-rate 1 for {bond} in /etc/network/interfaces and the same on the switch; ";
             yield return machine.Serious(
                 "bond",
-                $"the LACP bond {bond} needs up to {drop.TotalSeconds:0} s to drop a failed link, and a host is fenced after {Units.Print(limit)}",
+                $"the LACP bond {bond} needs up to {drop.TotalSeconds:0} s to drop a failed link, "
+                + $"and a host is fenced after {Units.Print(limit)}",
                 $"{rate}set cluster.timers.suspect-after to 5s or more");
         }
     }
@@ -35,14 +36,16 @@ internal static class NetworkChecks
     {
         foreach (var witness in machine.Peers.Where(peer => machine.Config.Witnesses.Contains(new(peer.Name))))
         {
-            var row = machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{witness.Address}");
+            var row =
+                machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{witness.Address}");
             if (row is null) continue;
             string[] folders = ["/etc/pve/local/qemu-server", "/etc/pve/local/lxc", "/etc/libvirt/qemu"];
             var files = folders.SelectMany(folder => machine.List(folder, "*"));
             if (files.FirstOrDefault(file => machine.Read(file).Contains(row[3], StringComparison.OrdinalIgnoreCase)) is { } guest)
                 yield return machine.Serious(
                     "witness-on-host",
-                    $"{witness.Name} is a guest of this host ({guest}): losing {machine.Name} would lose two votes, and nothing would fail over",
+                    $"{witness.Name} is a guest of this host ({guest}): "
+                    + $"losing {machine.Name} would lose two votes, and nothing would fail over",
                     $"move it to another machine: actorha member replace {witness.Name} ADDRESS");
         }
     }

@@ -26,7 +26,8 @@ public sealed record JoinToken(IPAddress Server, byte[] Fingerprint, byte[] Secr
         var bytes = isWellFormed ? Base64Url.DecodeFromChars(text.AsSpan(Prefix.Length)) : [];
         if (bytes.Length - FixedBytes - ChecksumBytes is not (4 or 16) || !bytes.AsSpan().EndsWith(Checksum(bytes[..^ChecksumBytes])))
             throw new SetupException($"this is not a whole token: copy it again, from {Prefix} to the end of its line");
-        return new(new IPAddress(bytes[FixedBytes..^ChecksumBytes]), bytes[..SHA256.HashSizeInBytes], bytes[SHA256.HashSizeInBytes..FixedBytes]);
+        return new(
+            new IPAddress(bytes[FixedBytes..^ChecksumBytes]), bytes[..SHA256.HashSizeInBytes], bytes[SHA256.HashSizeInBytes..FixedBytes]);
     }
 
     /// <summary>The text that <see cref="Parse"/> reads.</summary>

@@ -82,7 +82,8 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal("", Find(Drilled, Healthy));
         Assert.Equal("drill drill", Find(Samples.Well, Healthy));
         Assert.Equal("", Find(Samples.Well with { Observing = true }, Healthy));
-        Assert.Equal("fencing", Find(Samples.Well with { Observing = true }, Healthy with { Checks = [new("applejack", false, "", 1, 1)] }));
+        Assert.Equal(
+            "fencing", Find(Samples.Well with { Observing = true }, Healthy with { Checks = [new("applejack", false, "", 1, 1)] }));
         Assert.Equal("member", Find(Drilled, null));
         Assert.Equal("clock", Find(Drilled, Healthy with { Clock = Noon.AddMinutes(-1) }));
         Assert.Equal("certificate", Find(Drilled, Healthy with { CertificateEnds = Noon.AddDays(60) }));

@@ -65,7 +65,8 @@ public sealed class InitPlanTests : IDisposable
     public void A_configuration_of_ones_own_begins_in_observe_mode_too()
     {
         var file = Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf");
-        var plan = Make(new InitOptions { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"], Witness = Chassis.Witness });
+        var plan =
+            Make(new InitOptions { Config = file, Hosts = ["applejack=192.0.2.11", "rainbowdash=192.0.2.12"], Witness = Chassis.Witness });
         Assert.True(plan.Config.ObserveFirst);
         Assert.Equal(6, plan.Config.Vms.Count);
     }

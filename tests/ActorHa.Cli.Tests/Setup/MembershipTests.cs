@@ -76,7 +76,10 @@ public sealed class MembershipTests
         var byHand = new MemberAddress("hand", "198.51.100.1:9000", "https://hand.example.org:2379");
         MemberAddress[] known = [Member("gone", 1), byHand, Member("moved", 2), Member("planned", 3)];
         EtcdMember[] etcd =
-            [Voter(Member("hand", 7)), Voter(Member("moved", 4)), Voter(Member("new", 5)), Voter(Member("soon", 6)) with { IsLearner = true }];
+        [
+            Voter(Member("hand", 7)), Voter(Member("moved", 4)), Voter(Member("new", 5)),
+            Voter(Member("soon", 6)) with { IsLearner = true },
+        ];
         Assert.Equal(
             [byHand, Member("moved", 4), Member("new", 5), Member("planned", 3)],
             PeerList.Of(known, ["hand", "moved", "new", "planned", "soon"], etcd));
