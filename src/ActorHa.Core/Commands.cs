@@ -92,7 +92,7 @@ public static class CommandDecider
         _ when MemberRules.OtherMachine(s, v) is { } other => No(other),
         ApplyConfig c => Apply(s, v, c),
         _ when s.ConfigNumber == 0 => No("no configuration has been applied yet: run actorha config apply FILE"),
-        _ when s.IsObserving && ModeCommands.WhileObserving(command) is { } answer => answer,
+        _ when s.IsObserving && ModeCommands.WhileObserving(v, command) is { } answer => answer,
         _ when !v.Quorate => NotHere("not quorate: nothing can be recorded"),
         Protect c => ModeCommands.Decide(s, v, c),
         Unprotect c => ModeCommands.Decide(s, c),

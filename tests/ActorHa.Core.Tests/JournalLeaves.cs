@@ -23,6 +23,10 @@ public sealed class JournalLeaves
         new VmMoveOrdered(Mail, B, "operator"), new VmMoveDropped(Mail, "closed"),
         new VmStrayFound(Mail, B, I(1), RunOf(B), 7), new VmStrayStopped(Mail, B),
         new VmSearchBegan(Mail, true), new VmSearched(Mail, B, I(1), 7), new VmSearchEnded(Mail), new VmAdopted(Mail, B, I(1), E(9), 7),
+        new ObservationBegan("operator"), new ProtectionBegan("operator"), new ProtectionEnded("operator"), new HostGaveBack(A, [Mail], []),
+        Observed.Runs(A, Mail), new WouldRequestFence(A, I(1), B), new WouldWithdrawFence(E(1), A, A, false),
+        new OutageBegan(A, Sec(2), ""), new OutageEnded(A, false, Sec(3), Sec(3)), new SilenceObserved(A, B, Sec(3), false),
+        new WouldPowerOff(A, new(Sec(2), Sec(0.3), false, new[] { Mail }.ToImmutableSortedDictionary(vm => vm, _ => B))),
         new VmDisksKept(Mail, new(["a", "b"])), new VmDisksConfigured(Mail, new(["a"])), new VmDisksUnsettled(Mail, "a block copy is running"),
         new VmDisksChanged(Mail, E(1), "@b", new(["b"]), new("digest", new(["a"])), [new("a", Mail, true)]),
         new VmSnapshotsRecorded(Mail, "records"), new VmPinned(Mail, new(A, "scsi0 is on local-zfs")),
@@ -47,7 +51,7 @@ public sealed class JournalLeaves
     {
         Assert.True(Samples.TryGetValue(name, out var sample), $"{name} has no sample: add one to {nameof(JournalLeaves)}");
         var open = Case.TheSite().And(Asks(A, B), Switches(A, B)).State;
-        foreach (var state in new[] { ClusterState.Empty, Case.TheSite().State, open })
+        foreach (var state in new[] { ClusterState.Empty, Case.TheSite().State, open, Observed.Site().State })
         {
             var after = state.Evolve([sample], state.Index + 1);
             Assert.Equal(state.Index + 1, after.Index);

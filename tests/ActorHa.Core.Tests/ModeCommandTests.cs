@@ -75,6 +75,28 @@ public sealed class ModeCommandTests
     }
 
     [Fact]
+    public void A_disk_that_changes_hands_in_observe_mode_is_not_written_by_two_vms_afterwards()
+    {
+        var c = SiteOf("qemu", (Mail, "@one"), (Lists, "@two")).After(Unprotect);
+        c.And(new HostGaveBack(A, [], []), new HostGaveBack(B, [], []), Observed.Runs(A, Mail), Observed.Runs(B));
+        c.Commands(FileWith(c, b => b.Vms.Remove(Mail))).ThenNothing("the file removes mail, which runs on applejack");
+        c.After(FileWith(c, Defined("qemu", (Mail, "@three"), (Lists, "@one"))));
+        c.And(Observed.Runs(A, Mail) with { ConfigNumber = 2 }, Observed.Runs(B) with { ConfigNumber = 2 }).After(Protect);
+        c.As(B).Settle();
+        var events = c.As(A).Sees(Mail, VmCondition.Running, epoch: 1).Settle();
+        Assert.True(c.State.Owns(A, Mail));
+        Assert.DoesNotContain(events, e => e is VmAssigned assigned && assigned.Vm == Lists);
+    }
+
+    [Fact]
+    public void A_running_domain_may_leave_the_file_in_observe_mode_unless_another_vm_gets_its_disk()
+    {
+        var c = SiteOf("libvirt", (Mail, "@one")).After(Unprotect);
+        c.Commands(FileWith(c, Defined("libvirt") + (b => b.Vms.Remove(Mail)))).ThenRecords<ConfigurationApplied>();
+        c.Commands(FileWith(c, Defined("libvirt", (Lists, "@one")) + (b => b.Vms.Remove(Mail)))).ThenNothing("gives lists a disk of mail");
+    }
+
+    [Fact]
     public void The_vms_are_not_given_back_during_a_fence_a_move_or_beside_an_older_member()
     {
         TheSite().And(Asks(A, B)).Commands(Unprotect).ThenNothing("applejack is being fenced");

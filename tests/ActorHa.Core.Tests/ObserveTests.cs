@@ -57,7 +57,7 @@ public sealed class ObserveTests
         Assert.Equal(0, OutageOf(c).VmsBack);
         c.And(Joins(A, 2), Observed.Runs(A, Lists));
         Assert.Equal(c.Index, OutageOf(c).VmsBack);
-        c.Settle();
+        c.Sees(A, Verdict.Alive).Settle();
         Assert.Equal((true, false), (OutageOf(c).End!.Rebooted, OutageOf(c).IsMistake));
         Assert.Equal(Sec(0.8), TimerAdvice.Of(c.State.Observation!, c.State.Config).SuspectAfter);
     }
@@ -103,6 +103,14 @@ public sealed class ObserveTests
             new PowerHost(A, true, false, "ann"), new SetStandby(A, true, "ann"), new ConfirmFence(A, "applejack", "ann"),
         ];
         foreach (var command in commands) Observed.Site().Commands(command).ThenNothing("actorha protect");
+    }
+
+    [Fact]
+    public void A_hook_that_still_asks_is_let_pass_only_by_a_quorate_member()
+    {
+        var (c, request) = (Observed.Site(), new RequestStart(Tickets, Backup));
+        Assert.Equal(CommandDecider.Already, CommandDecider.Decide(c.State, c.View, request).Rule);
+        Assert.Equal(CommandDecider.Elsewhere, CommandDecider.Decide(c.State, c.View with { Quorate = false }, request).Rule);
     }
 
     [Theory]

@@ -57,7 +57,7 @@ public sealed partial class Audit
         _toFind.RemoveAll(copy => !copy.Matters(s));
         switch (e)
         {
-            case MaintenanceEnded when CanSearch(s):
+            case MaintenanceEnded or ProtectionBegan when CanSearch(s):
                 foreach (var m in world.Members)
                     _toFind.AddRange(m.Machine.Processes.Where(p => p.ByHand && !IsTheOwners(s, m.Name, p)).Select(p => new Copy(p.Vm, m, p.Pid, null)));
                 break;

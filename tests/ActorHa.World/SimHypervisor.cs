@@ -109,7 +109,8 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             Done(ProcessOf(vm) is null && !Machine.Lacks(vm) && !Machine.StorageStalls ? create(isGranted) : null));
 
         var known = host.Mind?.State;
-        if (known is not null && (known.Maintenance is not null || !known.Config.Vms.ContainsKey(vm))) Create(isGranted: false);
+        var isUnguarded = known is not null && (known.Maintenance is not null || known.IsObserving || !known.Config.Vms.ContainsKey(vm));
+        if (isUnguarded) Create(isGranted: false);
         else Ask(request, world.Time.Now, isGranted =>
         {
             if (isGranted) Create(isGranted: true);

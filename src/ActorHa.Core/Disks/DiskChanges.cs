@@ -17,6 +17,7 @@ internal sealed class DiskChanges
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
         foreach (var vm in s.Derived.Operated.Where(vm => !c.Config.Vms.ContainsKey(vm) && s.OperationOf(vm)!.IsMigration))
             Refusal ??= $"{vm} is being migrated, and the file removes it: try again when that has ended";
+        if (s.IsObserving) Refusal ??= s.Config.Vms.Keys.Select(WhyStillRuns).FirstOrDefault(why => why is not null);
         var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
         var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
         if (isRecorded) _events.AddRange(kept);
@@ -62,6 +63,17 @@ internal sealed class DiskChanges
             return $"{vm} now writes to {missing}, which the file does not name: {wayOut}";
         if (_s.Vm(vm).File is not null || (isAllowed && old.Count > 0)) _events.Add(new VmDisksConfigured(vm, named));
         return null;
+    }
+
+    /// <summary>In observe mode nobody stops a VM that the file removes, and the journal would forget its disks.</summary>
+    private string? WhyStillRuns(VmName vm)
+    {
+        if (Config.Vms.ContainsKey(vm) || Trial.HostOf(_s, vm) is not { } host) return null;
+        if (!_s.Config.Vms[vm].HasOtherStarters) return $"the file removes {vm}, which runs on {host}: shut its guest down first";
+        var writes = Before(vm).Union(_s.Vm(vm).Writes);
+        return Config.Vms.Keys.Where(other => After(other).Names.Any(writes.Has))
+            .Select(other => $"the file gives {other} a disk of {vm}, which runs on {host}: stop {vm} first")
+            .FirstOrDefault();
     }
 
     /// <summary>The disks that the VM's process goes on writing to; null where the new configuration names the same.</summary>

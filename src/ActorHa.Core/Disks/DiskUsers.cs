@@ -48,7 +48,7 @@ internal sealed class DiskUsers
 
     /// <summary>Whether a process of the VM may live, or may have left unwritten data in a host's page cache.</summary>
     public static bool MayWrite(ClusterState s, VmName vm) =>
-        s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null || s.OperationOf(vm) is not null;
+        s.IsObserving || s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null || s.OperationOf(vm) is not null;
 
     /// <summary>The disks that the VM's next start would write to.</summary>
     public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;

@@ -37,9 +37,11 @@ public static class ModeCommands
         Trial.HostOf(s, vm) is not null || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
 
     /// <summary>The answer in observe mode; null for a command that is decided as in a protected cluster.</summary>
-    internal static Decision? WhileObserving(Command command) => command switch
+    internal static Decision? WhileObserving(View v, Command command) => command switch
     {
         Protect or Unprotect or AnnounceStop or LeaveHost or ReleaseHost or SetStandby { On: false } => null,
+        // Without quorum, this member may not know that protection has been turned on.
+        RequestStart when !v.Quorate => null,
         // A hook that has not learned yet that its VM was given back.
         RequestStart => Decision.Nothing(CommandDecider.Already, "the cluster is in observe mode: the hypervisor may start any VM"),
         _ => No(OnlyObserves),

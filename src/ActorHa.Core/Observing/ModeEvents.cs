@@ -65,6 +65,8 @@ public sealed record ProtectionEnded(string Operator) : Event
         Added = vm.Added,
         MemoryMb = vm.MemoryMb,
         Home = vm.Home,
+        // Its process goes on with the disks that it has.
+        Writes = vm.Writes,
         File = vm.File,
         Unsettled = vm.Unsettled,
         Records = vm.Records,

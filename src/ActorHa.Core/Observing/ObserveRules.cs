@@ -39,11 +39,10 @@ internal static class ObserveRules
             if (s.Host(host).Joined > outage.Incarnation)
                 return Decision.Record("observe-back", $"{host} is back after a reboot", new OutageEnded(host, true, null, null));
             var learned = v.Learned.Of(outage.Index, v.Now);
-            if (host == v.Self || !peer.IsHeard || !(peer.HeardAt > learned))
-            {
+            if (host == v.Self) continue;
+            if (!peer.IsHeard)
                 no.Alarm(AlarmKind.NoTolerance, host.Value, $"{host} is gone, and its VMs are not failed over: the cluster only observes");
-                continue;
-            }
+            if (!peer.IsHeard || !(peer.HeardAt > learned)) continue;
             // The entry may have arrived just after the host did.
             var silence = v.Silences.Ended.Where(x => x.Host == host && learned - x.End < s.Config.Timers.SuspectAfter).MaxBy(x => x.Away);
             var mistake = outage.Failover is null ? "" : ": powering it off would have been a mistake";
@@ -60,6 +59,7 @@ internal static class ObserveRules
         foreach (var silence in v.Silences.Ended)
         {
             if (silence.IsExcused || silence.End < v.Learned.Of(o.Index, v.Now)) continue;
+            if (silence.Away < timers.LookAfter) continue;
             if (silence.Unanswered > o.Longest(silence.Host, onlyAgent: false) + timers.Beat)
                 return Record(silence.Host, silence.Unanswered, onlyAgent: false);
             var hasAnswered = silence.Away - silence.Unanswered > timers.LookAfter;
