@@ -1,11 +1,12 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using ActorHa.Lab;
 using ActorHa.Lab.Demo;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>Runs <c>actorha</c> as root on a member under systemd, for as long as it takes.</summary>
-internal sealed class MemberConsole(LabClient lab, Action<string> say)
+internal sealed class MemberConsole(LabClient lab, Action<string> say, string program = "dotnet /opt/actorha/actorha.dll")
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -16,17 +17,21 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say)
     public Task<string> RefusedAsync(string member, string command) => ExpectAsync(1, member, command);
 
     /// <summary>Runs a command, and presses Ctrl-C when it prints a line that contains <paramref name="interruptAt"/>.</summary>
-    public async Task<(int Code, string Text)> TryAsync(string member, string command, string? interruptAt = null)
+    public Task<(int Code, string Text)> TryAsync(string member, string command, string? interruptAt = null) =>
+        ExecuteAsync(member, $"{program} {command}", interruptAt);
+
+    /// <summary>Runs another program, and presses Ctrl-C when it prints a line that contains <paramref name="interruptAt"/>.</summary>
+    public async Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? interruptAt = null)
     {
         var init = (await lab.StatusAsync())[member].Process("init")!.Pid;
-        var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT dotnet /opt/actorha/actorha.dll {command} </dev/null 2>&1";
+        var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT {command} </dev/null 2>&1";
         using var process = Process.Start(new ProcessStartInfo("nsenter", [$"--target={init}", "--all", "sh", "-c", script])
         {
             RedirectStandardOutput = true,
         })!;
         using var limit = new CancellationTokenSource(Timeout);
         List<string> lines = [];
-        say($"{member}# actorha {command}");
+        say($"{member}# {command}");
         while (await process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
         {
             lines.Add(line);
@@ -38,6 +43,9 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say)
         await process.WaitForExitAsync(limit.Token);
         return (process.ExitCode, string.Join('\n', lines));
     }
+
+    /// <summary>The tokens that a command has printed.</summary>
+    public static string[] Tokens(string printed) => [.. Regex.Matches(printed, @"actorha join (\S+)").Select(m => m.Groups[1].Value)];
 
     /// <summary>Runs a short script.</summary>
     public async Task<string> ShellAsync(string member, string script) =>

@@ -4,13 +4,14 @@ using ActorHa.Lab;
 using ActorHa.Lab.Demo;
 using ActorHa.Ports.Api;
 using Xunit.Abstractions;
+using static ActorHa.Site.Tests.MemberConsole;
 
 namespace ActorHa.Site.Tests;
 
 /// <summary>Machines under systemd that have only the programs and units become a cluster by the commands of docs/install.md.</summary>
 public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private const string Init = "init --yes --name ppnrw --host applejack=192.168.41.11 --host rainbowdash=192.168.41.12 "
+    internal const string Init = "init --yes --name ppnrw --host applejack=192.168.41.11 --host rainbowdash=192.168.41.12 "
         + "--witness witness=192.168.41.13 --memory 512M --fence modular-server --fence-address 192.168.41.2 "
         + "--plug applejack=1 --plug rainbowdash=2 --fence-password-file /run/password";
 
@@ -124,8 +125,6 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
 
         Assert.Equal(before, await VmProcessesAsync());
     }
-
-    private static string[] Tokens(string printed) => [.. Regex.Matches(printed, @"actorha join (\S+)").Select(m => m.Groups[1].Value)];
 
     private void Say(string text) => output.WriteLine($"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}");
 

@@ -18,10 +18,11 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         var own = Path.Combine(etc, "actorha");
         var units = Path.Combine(etc, "systemd", "system");
         Directory.CreateDirectory(own);
-        if (!site.Unconfigured) Configure(member, own);
-        var packaged = Path.Combine(paths.Etc(member.Name), "packaged");
-        if (site.Unconfigured) Directory.CreateDirectory(packaged);
-        var unitFolder = site.Unconfigured ? packaged : units;
+        // A member with a Debian of its own gets only the drop-ins; a test may install the rest.
+        if (site.Root is { } root) File.WriteAllText(Path.Combine(paths.Etc(member.Name), "root"), root);
+        var isPackaged = site is { Unconfigured: true, Root: null };
+        if (!isPackaged) Configure(member, own);
+        var unitFolder = Directory.CreateDirectory(isPackaged ? Path.Combine(paths.Etc(member.Name), "packaged") : units).FullName;
         foreach (var service in new[] { "actorha-etcd", "actorha-agent" })
         {
             Directory.CreateDirectory(Path.Combine(units, $"{service}.service.d"));

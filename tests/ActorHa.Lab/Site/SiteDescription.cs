@@ -55,6 +55,9 @@ public sealed record SiteDescription
     /// <summary>With <see cref="Systemd"/>: programs and units lie where the package puts them, and nothing is set up or started.</summary>
     public bool Unconfigured { get; init; }
 
+    /// <summary>With <see cref="Unconfigured"/>: the folder of a Debian that each member boots, without anything of ActorHa.</summary>
+    public string? Root { get; init; }
+
     /// <summary>Parses <c>site.json</c>, or a description that a person wrote.</summary>
     /// <exception cref="LabException">The text is no site, or one that cannot be built.</exception>
     public static SiteDescription Parse(string json, string source)

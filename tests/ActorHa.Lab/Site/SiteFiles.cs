@@ -30,7 +30,8 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
     {
         foreach (var dir in new[] { paths.Shared, paths.Serial }) Directory.CreateDirectory(dir);
         File.WriteAllText(paths.Site, site.ToJson());
-        File.WriteAllText(paths.Init, Resource(site.Systemd ? "init-systemd.sh" : "init.sh"));
+        var init = site.Systemd ? "init-systemd.sh" : "init.sh";
+        File.WriteAllText(paths.Init, Resource(site.Root is null ? init : "init-root.sh"));
         File.WriteAllText(paths.ClusterConf, ClusterConf());
         Guests();
         if (!File.Exists(paths.HeartbeatKey)) WriteSecret(paths.HeartbeatKey, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)) + "\n");

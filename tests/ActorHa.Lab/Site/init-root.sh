@@ -1,0 +1,40 @@
+#!/bin/bash
+# Becomes process 1 of a lab host that boots a Debian of its own under systemd. It shares only the lab's directory with the machine.
+# Given by the lab in the environment: LAB_HOST, LAB_HOME (hosts/<name>), LAB_ADDRESS (a.b.c.d/len), LAB_BOOT_ID. The file etc/root names
+# the Debian, which is not changed: what the host writes goes to its disk.
+set -eu
+trap 'echo "init: line $LINENO failed"' ERR
+
+lab=$(dirname "$(dirname "$LAB_HOME")")
+ip link set lo up
+ip addr add "$LAB_ADDRESS" dev eth0
+ip link set eth0 up
+hostname "$LAB_HOST"
+
+mkdir -p "$LAB_HOME"/disk/{upper,work,root}
+mount -t overlay -o "lowerdir=$(cat "$LAB_HOME/etc/root"),upperdir=$LAB_HOME/disk/upper,workdir=$LAB_HOME/disk/work" \
+  overlay "$LAB_HOME/disk/root"
+cd "$LAB_HOME/disk/root"
+echo "$LAB_HOST" >etc/hostname
+cp "$LAB_HOME/etc/hosts" etc/hosts
+mkdir -p ".$lab" old
+mount --bind "$lab" ".$lab"
+
+mount -t tmpfs -o mode=755 run run
+mkdir -p run/lab run/systemd/system
+cp -r "$LAB_HOME"/etc/installed/systemd/system/*.service.d run/systemd/system/
+echo "$LAB_BOOT_ID" >run/boot_id
+
+# With /sys and /proc/sys read-only, systemd leaves the machine's own settings alone.
+mount -t proc proc proc
+mount --bind -o ro proc/sys proc/sys
+mount --bind run/boot_id proc/sys/kernel/random/boot_id
+mount -t sysfs -o ro sysfs sys
+mount -t cgroup2 cgroup2 sys/fs/cgroup
+mount -t tmpfs -o mode=755 dev dev
+for device in null zero full random urandom tty; do cp -a /dev/$device dev; done
+
+pivot_root . old
+hash -r
+umount -l /old
+exec env -i container=lab /lib/systemd/systemd --unit=multi-user.target

@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using ActorHa.Lab;
+using ActorHa.Lab.Demo;
+using ActorHa.Ports.Api;
+using Xunit.Abstractions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>Three clean Debian systems under systemd, with only QEMU added, and the real package. <c>ops/test-package</c> runs these.</summary>
+[Trait("Length", "Long")]
+public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    private static readonly TimeSpan Generous = TimeSpan.FromMinutes(3);
+    private static readonly string[] Members = ["applejack", "rainbowdash", "witness"];
+
+    private readonly LabPaths _paths = new ShippedSite().Paths;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private LabClient _lab = null!;
+    private RunningSite _site = null!;
+    private MemberConsole _console = null!;
+
+    internal static string? Package => Environment.GetEnvironmentVariable("ACTORHA_PACKAGE");
+
+    internal static string? Root => Environment.GetEnvironmentVariable("ACTORHA_ROOT");
+
+    private string Deb => Path.Combine(_paths.Shared, "actorha.deb");
+
+    public async Task InitializeAsync()
+    {
+        var site = new SiteDescription { Name = _paths.DerivedName(), Systemd = true, Unconfigured = true, Root = Root };
+        await LabBuilder.DownAsync(site.Name, Say);
+        _lab = await LabBuilder.UpAsync(site, _paths, fresh: true, Say);
+        (_site, _console) = (new RunningSite(_lab, _paths), new MemberConsole(_lab, Say, "actorha"));
+        File.Copy(Package!, Deb, overwrite: true);
+        foreach (var member in Members) await _console.BootedAsync(member);
+        await _console.ShellAsync("applejack", $"echo {site.Chassis.Password} >/run/password");
+    }
+
+    public Task DisposeAsync() => LabBuilder.DownAsync(_paths.DerivedName(), Say);
+
+    [PackageFact]
+    public async Task By_the_manual_a_cluster_is_installed_recovers_from_a_power_pull_and_is_purged_under_running_VMs()
+    {
+        await Task.WhenAll(Members.Select(member => AptAsync(member, $"install {Deb}")));
+        var tokens = MemberConsole.Tokens(await _console.RunAsync("applejack", SetupTests.Init));
+        await _console.RunAsync("rainbowdash", $"join {tokens[0]}");
+        await _console.RunAsync("witness", $"join {tokens[1]}");
+        await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
+        await _console.RunAsync("applejack", $"config apply --yes {_paths.ClusterConf}");
+        await _site.AwaitAsync("protection", async () => (await _console.TryAsync("witness", "protect --yes")).Code == 0, Generous);
+        await _site.AwaitReadyAsync(Say, Generous);
+        await _console.RunAsync("witness", "status");
+        await FailOverAsync();
+
+        await _lab.PowerOnAsync("applejack");
+        await _site.AwaitReadyAsync(Say, Generous);
+        var before = await VmProcessesAsync();
+        Assert.Contains("actorha member remove witness", (await _console.ExecuteAsync("witness", "apt-get -y purge actorha")).Text);
+        await _console.RunAsync("witness", "unprotect --yes");
+        foreach (var member in Members)
+        {
+            await _site.AwaitAsync("quorum", async () => await _site.StatusAsync(member) is { Quorate: true }, Generous);
+            await _console.RunAsync(member, $"member remove {member} --yes");
+            await AptAsync(member, "purge actorha");
+            Assert.Equal("", await _console.ShellAsync(member, "find /etc /usr /var/lib -name '*actorha*'"));
+        }
+
+        Assert.Equal(before, await VmProcessesAsync());
+    }
+
+    /// <summary>The programs are those of commit 6682365; the units and files are today's for an installation by hand.</summary>
+    [PackageFact]
+    public async Task Members_of_0_2_0_move_to_the_package_one_by_one_under_running_VMs_and_still_fail_over()
+    {
+        var (dotnet, old) = (Path.Combine(_paths.Shared, "dotnet"), Path.Combine(_paths.Shared, "0.2.0"));
+        var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
+        const string copy = """rm -rf "$1" "$2"; mkdir "$1"; cp -a "$3/dotnet" "$3/host" "$3/shared" "$1"; cp -a "$4" "$2" """;
+        using (var copying = Process.Start("sh", ["-ec", copy, "copy", dotnet, old, runtime, ReleasedVersion.Programs("0.2.0")]))
+            await copying.WaitForExitAsync();
+        await Task.WhenAll(Members.Select(async member =>
+        {
+            await _console.ShellAsync(member, "systemctl mask etcd.service");
+            await AptAsync(member, "install etcd-server");
+            await _console.ShellAsync(member, $"""
+                ln -s {dotnet}/dotnet /usr/bin/dotnet
+                cp -r {old} /opt/actorha
+                cp -a {_paths.Etc(member)}/installed/. /etc/
+                chown -R etcd /etc/actorha/etcd
+                systemctl daemon-reload
+                systemctl enable --now --no-block actorha-etcd actorha-agent
+                """);
+        }));
+        await _site.AwaitAsync("quorum", async () => await _site.StatusAsync("witness") is { Quorate: true }, Generous);
+        var configuration = new ApplyConfigCommand(await File.ReadAllTextAsync(_paths.ClusterConf), 0, "test");
+        Assert.True((await _site.PostAsync("witness", ApiContract.ConfigApply, configuration)).Accepted);
+        await _site.AwaitReadyAsync(Say, Generous);
+        Assert.Equal("0.2.0", (await _site.SiteAsync("witness"))!.Members[0].Version);
+        var before = await VmProcessesAsync();
+
+        foreach (var member in Members)
+        {
+            await AptAsync(member, $"install {Deb}");
+            await _console.RunAsync(member, "init --adopt --yes");
+            await _console.ShellAsync(member, "rm -r /opt/actorha /usr/bin/dotnet");
+            await _site.AwaitReadyAsync(Say, Generous);
+        }
+
+        Assert.Equal(before, await VmProcessesAsync());
+        Assert.All((await _site.SiteAsync("witness"))!.Members, member => Assert.NotEqual("0.2.0", member.Version));
+        await FailOverAsync();
+    }
+
+    private void Say(string text) => output.WriteLine($"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}");
+
+    private async Task AptAsync(string member, string words)
+    {
+        var (code, text) = await _console.ExecuteAsync(
+            member, $"DEBIAN_FRONTEND=noninteractive apt-get -y -qq -o Dpkg::Use-Pty=0 --no-install-recommends {words}");
+        Assert.True(code == 0, text);
+    }
+
+    private async Task FailOverAsync()
+    {
+        await _lab.PowerOffAsync("applejack");
+        await _site.AwaitAsync("mail to run on rainbowdash", async () => (await _site.StatusAsync("rainbowdash"))?.Vms
+            .Any(vm => vm is { Name: "mail", State: VmState.Active, Host: "rainbowdash" }) == true, Generous);
+        var report = await _lab.RefereeAsync();
+        Assert.True(report.Clean, report.ToText());
+    }
+
+    private async Task<int[]> VmProcessesAsync()
+    {
+        var all = (await _lab.StatusAsync()).Hosts.SelectMany(host => host.Processes);
+        int[] pids = [.. all.Where(p => p.Role.StartsWith("vm:", StringComparison.Ordinal)).Select(p => p.Pid).Order()];
+        Assert.Equal(SiteFiles.Vms.Count, pids.Length);
+        return pids;
+    }
+}
+
+/// <summary>A site test that also needs the package and a Debian to boot.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class PackageFactAttribute : FactAttribute
+{
+    /// <summary>Skips it where those are missing.</summary>
+    public PackageFactAttribute() => Skip = ReleasedVersion.Missing
+        ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package and a Debian root: run ops/test-package" : null);
+}
