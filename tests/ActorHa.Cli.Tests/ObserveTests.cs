@@ -30,7 +30,7 @@ public sealed class ObserveTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /unprotect"] = new CommandResult(true, "given back", 10);
-        var off = new MemberDto("rainbowdash", "host", "powered-off", 1, false, false, false, null, 1, null, 0, 0);
+        var off = new MemberDto("rainbowdash", "host", "powered-off", 1, false, false, false, null, 1, null, 0, 0, 0);
         agent.Answers["GET /status"] = Observing with { GivingBack = ["rainbowdash"], Members = [off] };
         var (code, _, error) = await Run.Plain(agent, "unprotect", "--yes");
         Assert.Equal(ExitCodes.NotWell, code);

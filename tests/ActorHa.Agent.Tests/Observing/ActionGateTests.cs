@@ -8,7 +8,7 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Tests.Observing;
 
 /// <summary>Whatever a module asks of its drivers, only readings reach them until the journal says that the cluster is protected.</summary>
-public sealed class ActionGateTests
+public sealed class ActionGateTests : IDisposable
 {
     private static readonly MemberName Self = new("applejack");
     private static readonly VmName Mail = new("mail");
@@ -62,6 +62,8 @@ public sealed class ActionGateTests
         _gate.Follow(Self, GivingBack);
         Assert.True(Watchdog.Open().Running);
     }
+
+    public void Dispose() => _drivers.Dispose();
 
     private IWatchdogDevice Watchdog => _parts.MakeWatchdog!(new("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true));
 
