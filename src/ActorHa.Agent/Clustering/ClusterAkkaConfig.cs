@@ -20,6 +20,7 @@ internal static class ClusterAkkaConfig
     public const string NameRole = "member-";
 
     // Akka's wheel wakes a thread at each tick, also at rest: nothing here needs it more often. One thread for each way of the sockets.
+    // Gossip and Akka's own heartbeats run at half their default rate: no failover waits for them.
     // A connection on which nothing comes is given up soon: after a cut of a minute the kernel tries an old one again only a minute later.
     // Each speaks on a connection of its own. Once a peer has called, Akka never reads its own connection to that peer again: a peer that
     // went on speaking there, its call having timed out, would not be heard for as long as both live.
@@ -28,9 +29,13 @@ internal static class ClusterAkkaConfig
         akka {
           loglevel = ERROR
           log-dead-letters = off
-          scheduler.tick-duration = 100ms
+          scheduler.tick-duration = 250ms
           cluster {
-            scheduler.tick-duration = 100ms
+            scheduler.tick-duration = 250ms
+            gossip-interval = 2s
+            leader-actions-interval = 2s
+            unreachable-nodes-reaper-interval = 2s
+            failure-detector.heartbeat-interval = 2s
             log-info = off
             seed-node-timeout = 1s
             retry-unsuccessful-join-after = 2s

@@ -57,6 +57,8 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
         HookModule.Register(_agent, _cluster);
+        _agent.Jobs.Add("failover rehearsal", FailoverRehearsal.RunAsync);
+        _agent.Jobs.Add("memory trim", MemoryTrimmer.RunAsync);
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications);
     }

@@ -12,9 +12,13 @@ public static class Bench
         usage: bench failover [--runs N] [--fault {string.Join('|', FailoverBench.Faults)}] [--json]
                               [--driver {string.Join('|', SiteDescription.Drivers)}]
                bench move [--runs N] [--driver {string.Join('|', SiteDescription.Drivers)}] [--json]
-               bench rest [--for 60s] [--json]
+               bench first-failover [--settle 30s] [--json]
+               bench rest [--for 60s] [--settle 3m] [--json]
                bench busy [--for 10m] [--json]
+               each also takes [--agent FILE] [--light-witness]
         """;
+
+    private const string Config = "--config {etc}/actorha.conf";
 
     private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web)
     {
@@ -27,7 +31,10 @@ public static class Bench
     public static async Task<int> RunAsync(LabPaths paths, IReadOnlyList<string> words, TextWriter output)
     {
         var options = BenchOptions.Parse(words);
-        var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver };
+        var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver, LightWitness = options.LightWitness };
+        if (options.Agent is { } agent)
+            site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };
+        if (options.What == "first-failover") site = site with { AgentCommand = FirstFailoverBench.Recording(site.AgentCommand) };
         try
         {
             var running = await RunningSite.UpAsync(site, paths, Progress);
@@ -50,7 +57,8 @@ public static class Bench
     {
         "move" => await MoveBench.RunAsync(site, paths, options),
         "failover" => await FailoverBench.RunAsync(site, options),
-        "rest" => await RestBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(1)),
+        "first-failover" => await FirstFailoverBench.RunAsync(site, paths, options.Settle ?? TimeSpan.FromSeconds(30)),
+        "rest" => await RestBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(1), options.Settle),
         _ => await BusyBench.RunAsync(site, options.For ?? TimeSpan.FromMinutes(10)),
     };
 }
@@ -66,7 +74,7 @@ public abstract record BenchResult
 }
 
 /// <summary>The words of a bench.</summary>
-/// <param name="What"><c>failover</c>, <c>move</c>, <c>rest</c> or <c>busy</c>.</param>
+/// <param name="What"><c>failover</c>, <c>first-failover</c>, <c>move</c>, <c>rest</c> or <c>busy</c>.</param>
 /// <param name="Runs">How often.</param>
 /// <param name="Fault">Which fault.</param>
 /// <param name="For">How long; null = its own default.</param>
@@ -76,17 +84,29 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>What the site's VMs run with.</summary>
     public string Driver { get; init; } = SiteDescription.Drivers[0];
 
+    /// <summary>The agent's program; null = the one beside the lab.</summary>
+    public string? Agent { get; init; }
+
+    /// <summary>See <see cref="SiteDescription.LightWitness"/>.</summary>
+    public bool LightWitness { get; init; }
+
+    /// <summary>How long the agents run before the measurement; null = the bench's own default.</summary>
+    public TimeSpan? Settle { get; init; }
+
     /// <summary>Reads the words behind <c>bench</c>.</summary>
     /// <exception cref="LabException">They are not understood.</exception>
     public static BenchOptions Parse(IReadOnlyList<string> words)
     {
         var options = new BenchOptions(words.Count > 0 ? words[0] : "", 20, "power", null, false);
-        if (options.What is not ("failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
+        if (options.What is not ("failover" or "first-failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
         for (var rest = words.Skip(1).ToList(); rest.Count > 0;)
         {
             (options, var taken) = (options.What, rest) switch
             {
                 (_, ["--json", ..]) => (options with { Json = true }, 1),
+                (_, ["--light-witness", ..]) => (options with { LightWitness = true }, 1),
+                (_, ["--agent", var file, ..]) when File.Exists(file) => (options with { Agent = Path.GetFullPath(file) }, 2),
+                ("rest" or "first-failover", ["--settle", var time, ..]) when Time(time) is { } t => (options with { Settle = t }, 2),
                 ("failover" or "move", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs)
                     && runs > 0 =>
                     (options with { Runs = runs }, 2),

@@ -18,10 +18,11 @@ public static class RestBench
     private const double TicksPerSecond = 100;
 
     /// <summary>Measures for a time.</summary>
-    public static async Task<RestResult> RunAsync(RunningSite site, TimeSpan time)
+    public static async Task<RestResult> RunAsync(RunningSite site, TimeSpan time, TimeSpan? settle = null)
     {
-        Bench.Progress($"at rest: {WarmUp.TotalSeconds:0} s to settle, then {time.TotalSeconds:0} s measured");
-        await Task.Delay(WarmUp);
+        var warmUp = settle ?? WarmUp;
+        Bench.Progress($"at rest: {warmUp.TotalSeconds:0} s to settle, then {time.TotalSeconds:0} s measured");
+        await Task.Delay(warmUp);
         var watched = (await site.Lab.StatusAsync()).Hosts
             .SelectMany(h => h.Processes.Where(IsOurs).Select(p => (Member: h.Name, p.Role, p.Pid))).ToList();
         var before = watched.ToDictionary(p => p.Pid, p => Ticks(p.Pid));
@@ -29,7 +30,8 @@ public static class RestBench
         await Task.Delay(time);
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var rows = watched.Select(p => new RestRow(
-            p.Member, p.Role, Memory(p.Pid, "Rss:"), Memory(p.Pid, "Pss:"), 100 * (Ticks(p.Pid) - before[p.Pid]) / TicksPerSecond / seconds)).ToList();
+            p.Member, p.Role, Memory(p.Pid, "Rss:"), Memory(p.Pid, "Pss:"), 100 * (Ticks(p.Pid) - before[p.Pid]) / TicksPerSecond / seconds,
+            Memory(p.Pid, "RssAnon:", "status") + Memory(p.Pid, "RssShmem:", "status"))).ToList();
         return new RestResult(seconds, Environment.ProcessorCount, File.ReadAllText("/proc/loadavg").Split(' ')[0], rows);
     }
 
@@ -44,8 +46,11 @@ public static class RestBench
         return long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);
     }
 
-    private static double Memory(int pid, string key) =>
-        double.Parse(Read($"/proc/{pid}/smaps_rollup").Split('\n').First(l => l.StartsWith(key, StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) / 1024;
+    private static double Memory(int pid, string key, string file = "smaps_rollup")
+    {
+        var line = Read($"/proc/{pid}/{file}").Split('\n').First(l => l.StartsWith(key, StringComparison.Ordinal));
+        return double.Parse(line[key.Length..^"kB".Length], CultureInfo.InvariantCulture) / 1024;
+    }
 
     private static string Read(string file)
     {
@@ -60,8 +65,8 @@ public static class RestBench
     }
 }
 
-/// <summary>One process at rest; memory in MiB, processor in per cent of one.</summary>
-public sealed record RestRow(string Member, string Process, double RssMb, double PssMb, double CpuPercent);
+/// <summary>One process at rest; memory in MiB, processor in per cent of one. Its own memory is RssAnon + RssShmem.</summary>
+public sealed record RestRow(string Member, string Process, double RssMb, double PssMb, double CpuPercent, double OwnMb = 0);
 
 /// <summary>Members at rest.</summary>
 /// <param name="Seconds">How long it was measured.</param>
@@ -72,16 +77,19 @@ public sealed record RestResult(double Seconds, int Processors, string Load, IRe
 {
     /// <summary>Sums per member.</summary>
     public IReadOnlyList<RestRow> Members =>
-        [.. Processes.GroupBy(p => p.Member).Select(g => new RestRow(g.Key, "all", g.Sum(p => p.RssMb), g.Sum(p => p.PssMb), g.Sum(p => p.CpuPercent)))];
+        [.. Processes.GroupBy(p => p.Member).Select(g =>
+            new RestRow(g.Key, "all", g.Sum(p => p.RssMb), g.Sum(p => p.PssMb), g.Sum(p => p.CpuPercent), g.Sum(p => p.OwnMb)))];
 
     /// <inheritdoc/>
     public override string ToText()
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"at rest, {Seconds:0} s; {Processors} processors, load {Load}\n");
-        text.Append(CultureInfo.InvariantCulture, $"{"member",-12} {"process",-8} {"RSS MiB",8} {"PSS MiB",8} {"% of one processor",19}\n");
+        text.Append(CultureInfo.InvariantCulture,
+            $"{"member",-12} {"process",-8} {"RSS MiB",8} {"own MiB",8} {"PSS MiB",8} {"% of one processor",19}\n");
         foreach (var p in Processes.Concat(Members).OrderBy(p => p.Member, StringComparer.Ordinal))
-            text.Append(CultureInfo.InvariantCulture, $"{p.Member,-12} {p.Process,-8} {p.RssMb,8:0} {p.PssMb,8:0} {p.CpuPercent,19:0.0}\n");
+            text.Append(CultureInfo.InvariantCulture,
+                $"{p.Member,-12} {p.Process,-8} {p.RssMb,8:0} {p.OwnMb,8:0} {p.PssMb,8:0} {p.CpuPercent,19:0.0}\n");
         return text.ToString();
     }
 }

@@ -91,6 +91,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             : "";
         var folder = site.Etcd.FolderIsNamed ? $", data-dir = \"{paths.Disk(member.Name)}/etcd\"" : "";
         var traps = site.Chassis.Traps ? $"\n  traps {{ listen = \"{member.Address}:{TrapPort}\" }}" : "";
+        var copy = site.LightWitness && member.Slot is null ? "\n  copy { enabled = no }" : "";
         return $$"""
             # Written by actorha-lab up. What all members share is in the journal (actorha config apply).
             member {
@@ -106,7 +107,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             {{string.Join("\n", peers)}}
               }
               etcd { endpoint = "{{EtcdEndpoint(site, member)}}"{{folder}}{{tls}} }
-              secrets { ims-password-file = "{{etc}}/ims.password" }{{traps}}
+              secrets { ims-password-file = "{{etc}}/ims.password" }{{traps}}{{copy}}
               qemu { runtime-dir = "/run/actorha/vms" }
             }
 

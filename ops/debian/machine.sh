@@ -1,0 +1,88 @@
+# A clean Debian under systemd in namespaces, for ops/test-package. Source it after lib.sh.
+
+# debian_root SUITE: prints the folder of a minimal Debian. etcd-server is downloaded into it, not installed.
+debian_root() {
+  local root=$repository/artifacts/debian-$1
+  if [ ! -e "$root/.complete" ]; then
+    printf 'downloading Debian %s\n' "$1" >&2
+    rm -rf --one-file-system "$root"
+    mkdir -p "$root"
+    { unshare --mount debootstrap --variant=minbase --include=systemd,dbus,ca-certificates,iproute2 "$1" "$root" &&
+      chroot "$root" sh -c 'apt-get update && apt-get install -y --download-only --no-install-recommends etcd-server'
+    } >"$root.log" 2>&1 || fail "Debian $1 could not be installed: see $root.log"
+    touch "$root/.complete"
+  fi
+  printf '%s\n' "$root"
+}
+
+# arm64_libraries SUITE: prints a folder with Debian's essential packages for arm64, unpacked.
+arm64_libraries() {
+  local root=$repository/artifacts/debian-$1-arm64
+  if [ ! -e "$root/.complete" ]; then
+    rm -rf --one-file-system "$root"
+    mkdir -p "$root"
+    debootstrap --foreign --arch=arm64 --variant=minbase "$1" "$root" >"$root.log" 2>&1 || fail "no arm64 libraries: see $root.log"
+    touch "$root/.complete"
+  fi
+  printf '%s\n' "$root"
+}
+
+# boot_machine ROOT FOLDER: boots a copy of the root, made in the folder. It has its own devices, processes, control groups and loopback.
+boot_machine() {
+  local _ hierarchy
+  cp -a "$1" "$2/machine"
+  printf '127.0.0.1 localhost\n' >"$2/machine/etc/hosts"
+  hierarchy=$(findmnt -n -t cgroup2 -o TARGET | head -n 1)
+  [ -n "$hierarchy" ] || fail "needs control groups, version 2"
+  machine_group=$hierarchy/actorha-package-$$
+  mkdir "$machine_group"
+  (
+    echo $BASHPID >"$machine_group/cgroup.procs"
+    exec unshare --mount --pid --net --uts --ipc --cgroup --fork --kill-child bash -ec "$(declare -f machine_init); machine_init \"\$0\"" \
+      "$2/machine"
+  ) >"$2/boot.log" 2>&1 </dev/null &
+  machine_parent=$!
+  for _ in {1..600}; do
+    machine_pid=$(tr -d ' ' <"/proc/$machine_parent/task/$machine_parent/children") || break
+    if [ -n "$machine_pid" ] && [ "$(cat "/proc/$machine_pid/comm")" = systemd ]; then
+      case $(inside systemctl is-system-running 2>/dev/null) in running | degraded) return ;; esac
+    fi
+    sleep 0.2
+  done
+  cat "$2/boot.log" >&2
+  fail "Debian did not boot"
+}
+
+# Process 1 of the machine. With /sys and /proc/sys read-only, systemd leaves the real machine's settings alone.
+machine_init() {
+  local device
+  mount --bind "$1" "$1"
+  cd "$1" || exit
+  mount -t proc proc proc
+  mount --bind -o ro proc/sys proc/sys
+  mount -t sysfs -o ro sysfs sys
+  mount -t cgroup2 cgroup2 sys/fs/cgroup
+  mount -t tmpfs -o mode=755 dev dev
+  for device in null zero full random urandom tty; do cp -a /dev/$device dev; done
+  mkdir dev/pts old
+  mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
+  ln -s pts/ptmx dev/ptmx
+  pivot_root . old
+  hash -r
+  umount -l /old
+  exec env -i container=actorha-test /lib/systemd/systemd --unit=multi-user.target
+}
+
+# inside COMMAND…
+inside() {
+  nsenter --target "$machine_pid" --all --root --wd env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C.UTF-8 \
+    DEBIAN_FRONTEND=noninteractive "$@"
+}
+
+halt_machine() {
+  [ -n "${machine_parent-}" ] || return 0
+  # The end of process 1 ends all others, and its parent waits for that.
+  kill -KILL "${machine_pid:-$machine_parent}" 2>/dev/null || true
+  wait "$machine_parent" 2>/dev/null || true
+  find "$machine_group" -depth -type d -delete
+}
