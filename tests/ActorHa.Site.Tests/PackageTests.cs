@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>Three clean Debian systems under systemd, with only QEMU added, and the real package. <c>ops/test-package</c> runs these.</summary>
+/// <summary>Three clean Debian systems under systemd, with only QEMU added, and the real package.</summary>
 [Trait("Length", "Long")]
 public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
 {
@@ -144,5 +144,5 @@ public sealed class PackageFactAttribute : FactAttribute
 {
     /// <summary>Skips it where those are missing.</summary>
     public PackageFactAttribute() => Skip = ReleasedVersion.Missing
-        ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package and a Debian root: run ops/test-package" : null);
+        ?? (PackageTests.Package is null || PackageTests.Root is null ? "needs a package: run ops/test --long package-12" : null);
 }
