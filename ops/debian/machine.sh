@@ -44,8 +44,8 @@ boot_machine() {
   machine_parent=$!
   for _ in {1..600}; do
     machine_pid=$(tr -d ' ' <"/proc/$machine_parent/task/$machine_parent/children") || break
-    if [ -n "$machine_pid" ] && [ "$(cat "/proc/$machine_pid/comm")" = systemd ]; then
-      case $(inside systemctl is-system-running 2>/dev/null) in running | degraded) return ;; esac
+    if [ -n "$machine_pid" ] && [ "$(cat "/proc/$machine_pid/comm" 2>/dev/null)" = systemd ]; then
+      case $(inside systemctl is-system-running 2>/dev/null) in running | degraded) return 0 ;; esac
     fi
     sleep 0.2
   done

@@ -15,7 +15,8 @@ internal static class HistoryRoute
 
     /// <summary>Adds it.</summary>
     public static void Map(WebApplication app, Func<HistoryQuery, Task<HistoryDto>> answer) => app.MapGet(ApiContract.History,
-        async (long? after, long? behind, int? limit, string? vm, string? host, string? kind, DateTimeOffset? since, DateTimeOffset? until) =>
+        async (long? after, long? behind, int? limit, string? vm, string? host, string? kind,
+            DateTimeOffset? since, DateTimeOffset? until) =>
         {
             if (limit is < 1 or > Most) return ApiServer.Problem(StatusCodes.Status400BadRequest, $"limit: 1 to {Most}");
             var kinds = kind is null ? [] : KindsOf(kind);

@@ -17,7 +17,7 @@ public sealed class HistoryModule : IDisposable
         Status = new HistoryStatusMapper(agent.Settings.Name, () => _archiver?.Standing ?? new ArchiveStatus(0, null));
         var (model, hasDatabase) = (agent.ReadModel, agent.Settings.Copy.Enabled);
         Queries = new HistoryQueryService(model, hasDatabase ? Archive(agent) : null);
-        Forwarder = new HistoryForwarder(query => HistoryRoute.Answer(query, Queries, model), () => model.Now) { HasDatabase = hasDatabase };
+        Forwarder = new HistoryForwarder(q => HistoryRoute.Answer(q, Queries, model), () => model.Now) { HasDatabase = hasDatabase };
         agent.ClusterServices.Add(Forwarder);
     }
 

@@ -52,5 +52,6 @@ public sealed class HistoryForwarderTests(ITestOutputHelper output)
     private static HistoryDto Archive(MemberName host, HistoryQuery query) =>
         new([.. Enumerable.Range(1, query.Most).Select(i => Entry(i, $"{new string('x', 300)} {host} {query.Vm}"))], 2000);
 
-    private static HistoryEntryDto Entry(long index, string because) => new(index, DateTimeOffset.UnixEpoch, "witness", "", because, [], []);
+    private static HistoryEntryDto Entry(long index, string because) =>
+        new(index, DateTimeOffset.UnixEpoch, "witness", "", because, [], []);
 }

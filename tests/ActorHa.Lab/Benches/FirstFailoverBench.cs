@@ -23,7 +23,8 @@ public static class FirstFailoverBench
         var before = Methods(map).Count;
         await site.Lab.PowerOffAsync("applejack");
         // Only the witness is asked: answering would make the survivor compile more.
-        await site.AwaitAsync($"the VMs to run on {Survivor}", async () => IsOver(await site.StatusAsync("witness")), TimeSpan.FromMinutes(1));
+        await site.AwaitAsync(
+            $"the VMs to run on {Survivor}", async () => IsOver(await site.StatusAsync("witness")), TimeSpan.FromMinutes(1));
         return new FirstFailoverResult(before, [.. Methods(map).Skip(before)]);
     }
 
