@@ -1,8 +1,11 @@
 # A clean Debian under systemd in namespaces, for ops/test-package. Source it after lib.sh.
 
+# Not in the repository: dotnet format would follow their links to /proc and /run.
+roots=/var/cache/actorha-test
+
 # debian_root SUITE: prints the folder of a minimal Debian. etcd-server is downloaded into it, not installed.
 debian_root() {
-  local root=$repository/artifacts/debian-$1
+  local root=$roots/debian-$1
   if [ ! -e "$root/.complete" ]; then
     printf 'downloading Debian %s\n' "$1" >&2
     rm -rf --one-file-system "$root"
@@ -17,7 +20,7 @@ debian_root() {
 
 # debian_root_with_qemu SUITE: the same with QEMU installed, for the lab's hosts.
 debian_root_with_qemu() {
-  local root=$repository/artifacts/debian-$1-qemu
+  local root=$roots/debian-$1-qemu
   if [ ! -e "$root/.complete" ]; then
     rm -rf --one-file-system "$root"
     cp -a "$(debian_root "$1")" "$root"
@@ -31,7 +34,7 @@ debian_root_with_qemu() {
 
 # arm64_libraries SUITE: prints a folder with Debian's essential packages for arm64, unpacked.
 arm64_libraries() {
-  local root=$repository/artifacts/debian-$1-arm64
+  local root=$roots/debian-$1-arm64
   if [ ! -e "$root/.complete" ]; then
     rm -rf --one-file-system "$root"
     mkdir -p "$root"
