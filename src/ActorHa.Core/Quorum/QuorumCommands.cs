@@ -11,12 +11,11 @@ public sealed partial class DecisionEngine
 
     private (Decision Decision, Commanded Command)? NextCommand(List<QuorumEffect> todo)
     {
-        var mayPowerOnAlone = !_view.Quorate && !_state.IsObserving;
-        if (mayPowerOnAlone && _loaded)
+        if (!_view.Quorate && _loaded && !_state.IsObserving)
             foreach (var host in PowerRules.AgainWithoutQuorum(_state, _view)) OnUnrecorded(host, "policy");
         while (_commands.TryDequeue(out var c))
         {
-            if (mayPowerOnAlone && c.Command is PowerHost { On: true } on) { todo.Add(OnWithoutQuorum(c.Ticket, on)); continue; }
+            if (!_view.Quorate && c.Command is PowerHost { On: true } on) { todo.Add(OnWithoutQuorum(c.Ticket, on)); continue; }
             if (c.Command is RequestStart) _view = _view with { StartRequestedAt = _view.Now };
             var decision = CommandDecider.Decide(_state, _view, c.Command);
             if (decision.Acts) return (decision, c);
@@ -33,6 +32,7 @@ public sealed partial class DecisionEngine
     /// <summary>The one order that needs no majority: a host that we switched off may be what is missing for one.</summary>
     private AnswerCommand OnWithoutQuorum(long ticket, PowerHost on)
     {
+        if (_state.IsObserving) return new(ticket, false, ModeCommands.OnlyObserves, 0);
         if (PowerRules.WhyNotWithoutQuorum(_state, _view, on.Host) is { } why) return new(ticket, false, why, 0) { Elsewhere = true };
         OnUnrecorded(on.Host, on.Operator);
         return new(ticket, true, $"{on.Host} is powered on without quorum; this is recorded when quorum returns", 0);
