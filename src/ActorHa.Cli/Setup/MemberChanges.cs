@@ -14,6 +14,8 @@ internal sealed record NewMember(bool IsWitness, string? Memory, string? Plug);
 /// <summary><c>actorha member add</c>, <c>replace</c> and <c>remove</c>. Each can be repeated after an interruption.</summary>
 internal sealed class MemberChanges(Call call, Machine machine)
 {
+    private const string PackagedAgent = "ExecStart=/usr/lib/actorha/";
+
     private readonly SetupFiles _files = machine.Files;
 
     /// <summary>Whether the package may be removed. A member's file is put aside when it has left.</summary>
@@ -21,7 +23,9 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         if (!File.Exists(_files.Member)) return ExitCodes.Ok;
         // A member that was installed by hand, and never adopted, does not use the package.
-        if (File.Exists(call.Terminal.Host.At($"/etc/systemd/system/{Machine.Agent}.service"))) return ExitCodes.Ok;
+        var unit = call.Terminal.Host.At($"/etc/systemd/system/{Machine.Agent}.service");
+        if (File.Exists(unit) && !File.ReadLines(unit).Any(line => line.StartsWith(PackagedAgent, StringComparison.Ordinal)))
+            return ExitCodes.Ok;
         var name = MemberSettingsReader.Load(_files.Member).Settings?.Name.Value ?? "NAME";
         throw new SetupException(
             $"this machine is still a member: run actorha member remove {name} here. To uninstall everywhere, first run actorha unprotect");

@@ -36,6 +36,8 @@ internal static class Membership
         if (member.Closed) yield return $"{name} is being fenced: wait until that is over";
         if (name != status.Member && member.Verdict is "alive" or "degraded" or "agent-silent" or "contradiction")
             yield return $"{name} is still running: run actorha member remove {name} there, or switch it off";
+        if (name == status.Member && status.GivingBack?.Contains(name) == true)
+            yield return $"{name} has not finished giving its VMs back: actorha unprotect waits for that";
         var owned = status.Vms.Where(vm => vm.Host == name).Select(vm => vm.Name).ToList();
         if (status.Observing || member.Off || owned.Count == 0) yield break;
         yield return $"{name} still owns {string.Join(", ", owned)}: run actorha standby on {name}, or have it proven off";

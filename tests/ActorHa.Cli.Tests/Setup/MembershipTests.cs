@@ -59,6 +59,27 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    public void A_host_does_not_leave_before_it_has_given_its_VMs_back()
+    {
+        var observing = Samples.Well with { Observing = true };
+        Assert.Empty(Membership.WhyStillNeeded("applejack", observing));
+        Assert.NotEmpty(Membership.WhyStillNeeded("applejack", observing with { GivingBack = ["applejack"] }));
+    }
+
+    [Theory]
+    [InlineData(null, ExitCodes.Refused)]
+    [InlineData("ExecStart=/usr/lib/actorha/actorha-agent", ExitCodes.Refused)]
+    [InlineData("ExecStart=/usr/bin/dotnet /opt/actorha/actorha-agent.dll", ExitCodes.Ok)]
+    public async Task The_package_cannot_be_removed_from_a_member_that_runs_its_agent(string? ownUnit, int code)
+    {
+        using var machine = new TestMachine();
+        Assert.Equal(ExitCodes.Ok, (await new Run { Host = machine.Host }.Of(["member", "can-uninstall"])).Code);
+        machine.Found();
+        if (ownUnit is not null) machine.With("/etc/systemd/system/actorha-agent.service", $"[Service]\n{ownUnit}\n");
+        Assert.Equal(code, (await new Run { Host = machine.Host }.Of(["member", "can-uninstall"])).Code);
+    }
+
+    [Fact]
     public void A_host_is_added_and_removed_with_its_place_in_the_lists_of_VMs()
     {
         var three = ConfigEdits.AddHost(Config, "c", "4G", null, null);
