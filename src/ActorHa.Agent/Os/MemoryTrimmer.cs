@@ -14,8 +14,10 @@ internal static partial class MemoryTrimmer
     public static async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval);
-        while (await timer.WaitForNextTickAsync(stop))
+        for (var isFirst = true; await timer.WaitForNextTickAsync(stop); isFirst = false)
         {
+            // Once, for what the start has left. It pauses the agent as long as any full collection.
+            if (isFirst) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             try
             {
                 _ = Trim(0);
