@@ -14,10 +14,8 @@ internal static partial class MemoryTrimmer
     public static async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval);
-        for (var isFirst = true; await timer.WaitForNextTickAsync(stop); isFirst = false)
+        while (await timer.WaitForNextTickAsync(stop))
         {
-            // Once, for what the start has left. It pauses the agent as long as any full collection.
-            if (isFirst) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             try
             {
                 _ = Trim(0);
