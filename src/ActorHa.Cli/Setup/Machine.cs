@@ -18,6 +18,7 @@ internal sealed class Machine(Call call)
     /// <summary>A Raspberry Pi with a slow card needs a part of this.</summary>
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
 
+    private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
     private static readonly Version OldestEtcd = new(3, 4);
 
@@ -129,6 +130,24 @@ internal sealed class Machine(Call call)
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
             return status.Quorate ? status : throw new SetupException(status.QuorateDetail);
         });
+    }
+
+    /// <summary>The agents restart after a change of the members. If this one stays away, the next step says so.</summary>
+    public async Task WaitForAgentAsync()
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < RestartsWithin; await Task.Delay(Poll, call.Cancel))
+        {
+            // An agent still answers for some seconds while it stops.
+            if (Run("systemctl", "is-active", "--quiet", Agent) is not null) continue;
+            try
+            {
+                if (await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel) is { Quorate: true, ConfigNumber: > 0 }) return;
+            }
+            catch (NoAnswerException)
+            {
+                // It is not back yet.
+            }
+        }
     }
 
     /// <summary>Issues a token, waits until the agent accepts it, and prints the command that uses it.</summary>

@@ -35,6 +35,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         using var held = machine.Lock();
         var settings = Issuer();
+        await machine.WaitForAgentAsync();
         var member = AddressOf(settings, name, address);
         using var etcd = EtcdAdmin.Of(settings);
         if ((await etcd.ListAsync(call.Cancel)).Any(m => !m.IsLearner && m.Name == name))
@@ -55,6 +56,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         using var held = machine.Lock();
         var settings = Issuer();
+        await machine.WaitForAgentAsync();
         if (name == settings.Name.Value) throw new SetupException($"{name} is this machine: run the command on another member");
         var (_, config) = await ConfigAsync();
         var isWitness = config.Witnesses.Contains(new(name));
@@ -86,6 +88,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
             return Leave(settings);
         }
 
+        await machine.WaitForAgentAsync();
         var (current, config) = await ConfigAsync();
         var isConfigured = config.Witnesses.Contains(new(name)) || config.Hosts.ContainsKey(new(name));
         if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
