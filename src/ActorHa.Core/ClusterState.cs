@@ -251,6 +251,10 @@ public sealed record HostState
     [Since("0.3.0")]
     public WatchdogDrillResult? WatchdogDrilled { get; init; }
 
+    /// <summary>What it has besides the VMs that it owns; null = nothing.</summary>
+    [Since("0.4.0")]
+    public HostInventory? Inventory { get; init; }
+
     /// <summary>Closed: has an open fence request.</summary>
     [JsonIgnore]
     public bool IsClosed => Request is not null;

@@ -29,7 +29,11 @@ public sealed record SetMaintenance(bool On, TimeSpan? For, string Operator) : C
 public sealed record PowerHost(MemberName Host, bool On, bool Force, string Operator) : Command(Operator);
 
 /// <summary>Switches a host without VMs off and on again, through the proof, and measures it.</summary>
-public sealed record DrillHost(MemberName Host, string Operator) : Command(Operator);
+public sealed record DrillHost(MemberName Host, string Operator) : Command(Operator)
+{
+    /// <summary>Unmanaged guests that run on the host lose their power with it.</summary>
+    public bool Force { get; init; }
+}
 
 /// <summary>A person states that the host's power is physically removed.</summary>
 public sealed record ConfirmFence(MemberName Host, string TypedName, string Operator) : Command(Operator);

@@ -66,6 +66,9 @@ public sealed record View
     /// <summary>Reads the disks out of a VM's definition.</summary>
     public DiskReader DisksOf { get; init; } = static (_, _) => DiskSet.Empty;
 
+    /// <summary>This host's guests at the newest scan; null = none was made yet.</summary>
+    public GuestsListed? Listed { get; init; }
+
     /// <summary>Hosts that are known not to run a VM, by the entries that this process has read.</summary>
     public ClearHosts ClearHosts { get; init; } = ClearHosts.None;
 

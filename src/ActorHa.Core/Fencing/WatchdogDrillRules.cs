@@ -1,7 +1,11 @@
 namespace ActorHa.Core;
 
 /// <summary>Lets a host without VMs be reset by its own watchdog, and measures how long that takes.</summary>
-public sealed record DrillWatchdog(MemberName Host, string Operator) : Command(Operator);
+public sealed record DrillWatchdog(MemberName Host, string Operator) : Command(Operator)
+{
+    /// <summary>Unmanaged guests that run on the host lose their power with it.</summary>
+    public bool Force { get; init; }
+}
 
 /// <summary>
 /// The watchdog drill: the host stops feeding its timer, another member measures when it falls silent, and its next boot shows that it was

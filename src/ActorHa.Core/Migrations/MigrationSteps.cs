@@ -28,6 +28,11 @@ public enum MigrationStep
 
     /// <summary>Both: close connections, which aborts a copy that is not being finished. Never resumes a guest that was sent.</summary>
     Close,
+
+    /// <summary>
+    /// Target, instead of a migration: find out whether the VM could be booted here. Touches nothing; it fails with what is missing.
+    /// </summary>
+    CheckStart,
 }
 
 /// <summary>What became of a step.</summary>
@@ -39,7 +44,10 @@ public enum MigrationOutcome
     /// <summary>It failed; another try might succeed.</summary>
     Failed,
 
-    /// <summary>The VM cannot be migrated live to this target.</summary>
+    /// <summary>
+    /// The VM cannot be migrated live to this target, for a reason that lasts and that a reboot would avoid. A daemon that does not answer,
+    /// a task that is running, and a target that cannot start the VM at all are <see cref="Failed"/>.
+    /// </summary>
     Impossible,
 
     /// <summary>

@@ -107,4 +107,7 @@ public sealed record VmActivity
 
     /// <summary>It has no process, and this task is known to have ended the last one, perhaps while no agent was running.</summary>
     public HypervisorTask? EndedBy { get; init; }
+
+    /// <summary>It has no process, and a completed migration ended the last one, perhaps while no agent was running.</summary>
+    public bool WasMigrated { get; init; }
 }

@@ -152,6 +152,7 @@ public sealed partial class DecisionEngine
                 // While a VM's driver changes both hypervisors may speak of it.
                 _view = _view with { Described = d.Vms.DistinctBy(vm => vm.Vm).ToImmutableSortedDictionary(vm => vm.Vm, vm => vm) };
                 break;
+            case GuestsListed l: _view = _view with { Listed = l }; break;
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
             case GuestsSaid g: _view = _view with { Guests = g }; break;
             case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;

@@ -32,6 +32,18 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 
     /// <summary>Whether the hypervisor's own HA manages it; null = not known, or the hypervisor has none.</summary>
     public bool? IsUnderOtherHa { get; init; }
+
+    /// <summary>
+    /// The <see cref="HostGuest.Identity"/> of the guest that has the VM's name or number now, which may be another guest than the
+    /// VM. Null = not known, or there is none.
+    /// </summary>
+    public string? Identity { get; init; }
+
+    /// <summary>The hypervisor was read, is current, and has no guest under the VM's name or number on any host.</summary>
+    public bool IsMissing { get; init; }
+
+    /// <summary>See <see cref="HostGuest.SharedDisks"/>; null = not known.</summary>
+    public DiskSet? SharedDisks { get; init; }
 }
 
 /// <summary>A VM's memory, and the host where its configuration stands, as its hypervisor says: all members plan with one number.</summary>

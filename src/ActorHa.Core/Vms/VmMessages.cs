@@ -36,6 +36,9 @@ public sealed record VmStopped(bool Drained, string Detail) : VmMessage
 {
     /// <summary>The process may have ended by a migration, and not by the stop.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>Its hypervisor says that a completed migration ended the process.</summary>
+    public bool WasMigrated { get; init; }
 }
 
 /// <summary>The process has ended.</summary>
@@ -43,6 +46,9 @@ public sealed record VmEnded(int Pid, bool ByGuest, string Detail) : VmMessage
 {
     /// <summary>It may have ended by a migration.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>Its hypervisor says that a completed migration ended the process.</summary>
+    public bool WasMigrated { get; init; }
 
     /// <summary>The task that ended it; null = none did.</summary>
     public HypervisorTask? By { get; init; }

@@ -149,6 +149,10 @@ public sealed record VmState
     [Since("0.3.0")]
     public FailbackAttempts? Failbacks { get; init; }
 
+    /// <summary>Which guest of its hypervisor it is; null = not known. Read it with <see cref="VmIdentity.Of"/>.</summary>
+    [Since("0.4.0")]
+    public VmIdentity? Identity { get; init; }
+
     /// <summary>Entry that last changed its state: "since" in the status.</summary>
     public long Since { get; init; }
 

@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a host has that ownership does not tell. A host that has recorded none has nothing else.</summary>
+/// <param name="Incarnation">The boot that it is about. Nothing of it runs once that boot is over.</param>
+public sealed record HostInventory(Incarnation Incarnation)
+{
+    /// <summary>The guests that the cluster does not manage, by <see cref="HostGuest.Key"/>.</summary>
+    public ImmutableSortedDictionary<string, HostGuest> Guests { get; init; } =
+        ImmutableSortedDictionary.Create<string, HostGuest>(StringComparer.Ordinal);
+
+    /// <summary>The unmanaged guests of a host, as it last reported them.</summary>
+    public static IEnumerable<HostGuest> Unmanaged(ClusterState s, MemberName host)
+    {
+        if (s.Host(host).Inventory is not { } inventory) return [];
+        var guests = inventory.Guests.Values;
+        return s.IsOver(host, inventory.Incarnation) ? guests.Select(guest => guest with { IsRunning = false }) : guests;
+    }
+}
+
+/// <summary>A host's inventory has changed. The first change of a boot replaces what earlier boots reported.</summary>
+/// <param name="Host">The host.</param>
+/// <param name="Incarnation">Its boot.</param>
+/// <param name="Changed">Unmanaged guests that are new or different.</param>
+/// <param name="Removed">Keys of those that are gone, or managed now.</param>
+[Since("0.4.0")]
+public sealed record InventoryChanged(
+    MemberName Host, Incarnation Incarnation, ImmutableArray<HostGuest> Changed, ImmutableArray<string> Removed) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        if (s.Host(Host).Joined != Incarnation) return s;
+        var known = s.Host(Host).Inventory is { } last && last.Incarnation == Incarnation ? last : new(Incarnation);
+        var guests = known.Guests.RemoveRange(Removed).SetItems(Changed.Select(guest => KeyValuePair.Create(guest.Key, guest)));
+        return s.With(Host, h => h with { Inventory = known with { Guests = guests } });
+    }
+}

@@ -1,0 +1,15 @@
+namespace ActorHa.Core;
+
+/// <summary>The guest that a managed VM is. Another one under the same name or number is left alone.</summary>
+/// <param name="Value">See <see cref="HostGuest.Identity"/>.</param>
+/// <param name="Definition">Digest of the definition that named it. Another definition may name another guest.</param>
+public sealed record VmIdentity(string Value, string Definition)
+{
+    /// <summary>The identity that a hypervisor's driver is told; null = any guest under the VM's name or number is the VM.</summary>
+    public static string? Of(ClusterState s, VmName vm)
+    {
+        if (s.Vm(vm).Identity is not { } identity) return null;
+        var isRedefined = s.Config.Vms.TryGetValue(vm, out var config) && OlderDefinitions.DigestOf(config) != identity.Definition;
+        return isRedefined ? null : identity.Value;
+    }
+}
