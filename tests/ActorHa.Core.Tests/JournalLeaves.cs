@@ -45,6 +45,7 @@ public sealed class JournalLeaves
         new VmMigrationFailed(Mail, "it uses a host device", true), new VmMigrationEnded(Mail),
         new VmOrderTimedOut(Mail), new VmOrderRestored(Mail), new VmGroupMoveBegan(Mail, A), new VmGroupMoveEnded(Mail),
         new VmFailbackBegan(Mail), new VmFailbackEnded(Mail), new VmKeptOnHost(Mail, B),
+        new InventoryChanged(A, I(1), [new("libvirt", "web", "web") { IsRunning = true, Disks = new(["a"]) }], ["libvirt/old"]),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

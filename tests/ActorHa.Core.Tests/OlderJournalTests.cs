@@ -5,8 +5,9 @@ namespace ActorHa.Core.Tests;
 
 /// <summary>
 /// What earlier versions have written is read as they meant it: an upgrade turns no member read-only. The journals and beats are
-/// theirs, written by the members of a played story: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae and of 0.2.0 in
-/// Journals/6682365, where any-order holds every kind of event several times, on states that rules would never reach.
+/// theirs, written by the members of a played story: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae, of 0.2.0 in
+/// Journals/6682365 and of 0.3.0 in Journals/23b8adf4. There any-order holds every kind of event several times, on states that rules would
+/// never reach.
 /// </summary>
 public sealed class OlderJournalTests
 {
@@ -34,7 +35,8 @@ public sealed class OlderJournalTests
             if (rules) Assert.Null(Invariants.Breach(state, entry, next));
             state = next;
         }
-        Assert.Equal(journal.StartsWith("6682365", StringComparison.Ordinal) ? new Version(0, 2, 0) : null, state.Needs);
+        var needs = Path.GetDirectoryName(journal) switch { "6682365" => "0.2.0", "23b8adf4" => "0.3.0", _ => null };
+        Assert.Equal(needs, state.Needs?.ToString());
     }
 
     [Fact]
