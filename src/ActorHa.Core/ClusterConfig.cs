@@ -122,7 +122,10 @@ public sealed record VmConfig(
 
     /// <summary>Others start it, too: people, and the hypervisor itself at boot. It may run before the cluster ever started it.</summary>
     [JsonIgnore]
-    public bool HasOtherStarters => Driver is not "qemu";
+    public bool HasOtherStarters => Capabilities.HasOtherStarters;
+
+    /// <summary>What its driver can do.</summary>
+    internal DriverCapabilities Capabilities => DriverCapabilities.Of(Driver);
 
     /// <summary>It may be stopped to make room for a VM of higher priority that finds none.</summary>
     public bool Preemptible { get; init; }

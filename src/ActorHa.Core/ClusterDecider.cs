@@ -9,101 +9,81 @@ namespace ActorHa.Core;
 /// </summary>
 public static class ClusterDecider
 {
-    /// <summary>A rule: adds its refusals, returns what to record or null.</summary>
-    internal delegate Decision? Rule(ClusterState s, View v, Refusals no);
-
-    // Facts about ourselves come first, then what protects a life (withdrawals), then what ends one, then the VMs.
-    private static readonly ImmutableArray<Rule> Rules =
+    // Facts about this member come first, then what stops a fence, then what fences, then the VMs. A rule that acts is asked in
+    // maintenance only if it says there what it leaves undone.
+    private static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
     [
-        MemberRules.Join,
-        HardwareRules.Report,
-        RestoreRules.Report,
-        FenceRules.WithdrawOwn,
-        FenceRules.WithdrawSeen,
-        FenceRules.End,
-        FenceRules.Prove,
-        WatchdogRules.Expired,
-        MemberRules.Admit,
-        FenceRules.Switch,
-        FenceRules.Request,
-        PowerRules.End,
-        PowerRules.Again,
-        DrillRules.Step,
-        WatchdogDrillRules.Step,
-        WatchdogDrillRules.Void,
-        FenceRules.Arm,
-        WatchdogRules.Arm,
-        OperationRules.Begin,
-        MigrationRules.Notice,
-        StrayRules.Stray,
-        DiskRules.Follow,
-        MigrationRules.Step,
-        ProcessRules.Observe,
-        OperationRules.Follow,
-        SearchRules.Search,
-        SearchRules.Adopt,
-        DiskRules.Pin,
-        GroupMoves.Follow,
-        MoveRules.Begin,
-        Evacuation.Next,
-        HealthRules.Record,
-        VmRules.Release,
-        RetryRules.TryAgain,
-        FreezeRules.Thaw,
-        DescribeRules.Describe,
-        OperationRules.Relocate,
-        VmRules.Take,
-        StartRules.Start,
-        StartOrderRules.Follow,
-        StandbyRules.Empty,
-        HealthRules.Check,
-        RecoveryRules.Restart,
-        StorageRules.Fence,
-        FailbackRules.Next,
-        PowerRules.Lapse,
-        MemberRules.EndMaintenance,
-        ClusterStopRules.End,
-        MemberRules.Forget,
-        MemberRules.Tolerance,
-        FailureWarnings.Say,
-        AffinityWarnings.Say,
-        DiskRules.Warn,
-        MemberRules.Names,
+        (MemberRules.Join, Modes.All),
+        (HardwareRules.Report, Modes.All),
+        (RestoreRules.Report, Modes.Protected),
+        (ObserveRules.Restored, Modes.Observing),
+        (ObserveRules.Back, Modes.Observing),
+        (FenceRules.WithdrawOwn, Modes.Protected),
+        (FenceRules.WithdrawSeen, Modes.Protected),
+        (FenceRules.End, Modes.Protected),
+        (FenceRules.Prove, Modes.Protected),
+        (WatchdogRules.Expired, Modes.Protected),
+        (MemberRules.Admit, Modes.All),
+        (TrialRules.Step, Modes.Observing),
+        (FenceRules.Switch, Modes.Protected),
+        (FenceRules.Request, Modes.Normal | Modes.Maintenance),
+        (PowerRules.End, Modes.Protected),
+        (PowerRules.Again, Modes.Protected),
+        (DrillRules.Step, Modes.Protected),
+        (WatchdogDrillRules.Step, Modes.Protected),
+        (WatchdogDrillRules.Void, Modes.Protected),
+        (FenceRules.Arm, Modes.All),
+        (WatchdogRules.Arm, Modes.Protected),
+        (ObserveRules.Disarm, Modes.Observing),
+        (ObserveRules.GiveBack, Modes.Observing),
+        (ObserveRules.Vms, Modes.Observing),
+        (ObserveRules.Silence, Modes.Observing),
+        (OperationRules.Begin, Modes.Normal | Modes.Stopped),
+        (MigrationRules.Notice, Modes.Normal | Modes.Stopped),
+        (StrayRules.Stray, Modes.Protected),
+        (DiskRules.Follow, Modes.Protected),
+        (MigrationRules.Step, Modes.Protected),
+        (ProcessRules.Observe, Modes.Protected),
+        (OperationRules.Follow, Modes.Protected),
+        (SearchRules.Search, Modes.Normal | Modes.Stopped),
+        (SearchRules.Adopt, Modes.Normal | Modes.Stopped),
+        (DiskRules.Pin, Modes.Protected),
+        (GroupMoves.Follow, Modes.Normal),
+        (MoveRules.Begin, Modes.Normal),
+        (Evacuation.Next, Modes.Normal),
+        (HealthRules.Record, Modes.Protected),
+        (VmRules.Release, Modes.Protected),
+        (RetryRules.TryAgain, Modes.Normal),
+        (FreezeRules.Thaw, Modes.Normal),
+        (DescribeRules.Describe, Modes.All),
+        (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
+        (VmRules.Take, Modes.Normal | Modes.Maintenance),
+        (StartRules.Start, Modes.Normal | Modes.Maintenance),
+        (StartOrderRules.Follow, Modes.Normal | Modes.Maintenance),
+        (StandbyRules.Empty, Modes.Normal),
+        (HealthRules.Check, Modes.Protected),
+        (RecoveryRules.Restart, Modes.Protected),
+        (StorageRules.Fence, Modes.Normal | Modes.Maintenance),
+        (FailbackRules.Next, Modes.Normal | Modes.Maintenance),
+        (PowerRules.Lapse, Modes.Protected),
+        (MemberRules.EndMaintenance, Modes.Maintenance | Modes.Stopped),
+        (ClusterStopRules.End, Modes.Stopped | Modes.Maintenance),
+        (MemberRules.Forget, Modes.Protected),
+        (MemberRules.Tolerance, Modes.All),
+        (FailureWarnings.Say, Modes.Protected),
+        (AffinityWarnings.Say, Modes.Protected),
+        (DiskRules.Warn, Modes.Protected),
+        (MemberRules.Names, Modes.All),
     ];
 
-    // While the cluster is stopped, no fence is requested, and no VM is placed, started or moved.
-    private static readonly ImmutableArray<Rule> Stopped = Rules.RemoveRange(
-    [
-        FenceRules.Request, StorageRules.Fence, VmRules.Take, StartRules.Start, StartOrderRules.Follow, RetryRules.TryAgain,
-        FreezeRules.Thaw, MoveRules.Begin, GroupMoves.Follow, Evacuation.Next, StandbyRules.Empty, FailbackRules.Next,
-    ]);
-
-    // In observe mode no rule is asked that could permit an action.
-    private static readonly ImmutableArray<Rule> Observing =
-    [
-        MemberRules.Join,
-        HardwareRules.Report,
-        ObserveRules.Restored,
-        ObserveRules.Back,
-        MemberRules.Admit,
-        TrialRules.Step,
-        FenceRules.Arm,
-        ObserveRules.Disarm,
-        ObserveRules.GiveBack,
-        ObserveRules.Vms,
-        ObserveRules.Silence,
-        DescribeRules.Describe,
-        MemberRules.Tolerance,
-        MemberRules.Names,
-    ];
-
-    /// <summary>The next entry of this member, if any, and every refusal that stands.</summary>
-    public static Findings Decide(ClusterState s, View v) => Decide(s, v, s switch
+    /// <summary>A stopped cluster can be in maintenance too. A rule must then name both.</summary>
+    private static Modes ModeOf(ClusterState s)
     {
-        { IsObserving: true } => Observing,
-        { IsStopped: true } => Stopped,
-        _ => Rules,
-    });
+        if (s.IsObserving) return Modes.Observing;
+        var stopped = s.IsStopped ? Modes.Stopped : Modes.None;
+        if (s.Maintenance is not null) return Modes.Maintenance | stopped;
+        return s.IsStopped ? Modes.Stopped : Modes.Normal;
+    }
 
     /// <summary>What a member without a majority needs.</summary>
     private static string WayBack(ClusterState s, View v)
@@ -115,8 +95,11 @@ public static class ClusterDecider
         return $"actorha status shows the state of each etcd member{off}";
     }
 
+    /// <summary>The next entry of this member, if any, and every refusal that stands.</summary>
+    public static Findings Decide(ClusterState s, View v) => Decide(s, v, Rules);
+
     /// <summary>The same by other rules.</summary>
-    internal static Findings Decide(ClusterState s, View v, ImmutableArray<Rule> rules)
+    internal static Findings Decide(ClusterState s, View v, ImmutableArray<(Rule Rule, Modes Modes)> rules)
     {
         var no = new Refusals();
         if (s.ConfigNumber == 0)
@@ -129,9 +112,10 @@ public static class ClusterDecider
             return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
         if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);
-        foreach (var rule in rules)
+        var mode = ModeOf(s);
+        foreach (var (rule, modes) in rules)
         {
-            if (rule(s, v, no) is not { Acts: true } decision) continue;
+            if ((modes & mode) != mode || rule(s, v, no) is not { Acts: true } decision) continue;
             // Neither keeps the later rules from their turn.
             if (Readers.WhyNot(s, decision.Events.SelectMany(SchemaAdditions.In)) is { } unread)
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
@@ -141,26 +125,5 @@ public static class ClusterDecider
             else return new(decision, no.All);
         }
         return new(null, no.All);
-    }
-}
-
-/// <summary>Collects the refusals of one round.</summary>
-internal sealed class Refusals
-{
-    private ImmutableArray<Refusal>.Builder? _all;
-
-    public ImmutableArray<Refusal> All => _all?.ToImmutable() ?? [];
-
-    /// <summary>What passes by itself, or is as it should be. Returns null so that a rule can end with it.</summary>
-    public Decision? Say(string subject, string because) => Add(new(subject, because));
-
-    /// <summary>What the operator should look at, and the page that explains it.</summary>
-    public Decision? Alarm(AlarmKind page, string subject, string because) => Add(new(subject, because, page));
-
-    /// <summary>Adds a refusal.</summary>
-    public Decision? Add(Refusal refusal)
-    {
-        (_all ??= ImmutableArray.CreateBuilder<Refusal>()).Add(refusal);
-        return null;
     }
 }

@@ -140,9 +140,11 @@ public sealed record ClusterState
     /// <summary>Whether a configured VM may leave its host: it is marked for failover, and has no disk that ties it there.</summary>
     public bool MayMove(VmName vm) => Config.Vms[vm].Failover && Vm(vm).Pin is null;
 
-    /// <summary>What the open search for a VM waits for, for people; null where none is open.</summary>
-    public string? WhySearched(VmName vm) =>
-        Vm(vm).Search is null ? null : SearchRules.WhyIncomplete(this, vm) ?? "waits for the end of the search for it on all hosts";
+    /// <summary>Whether a VM has used up its restarts on its present host.</summary>
+    internal bool HasFailedTooOften(VmName vm) => Vm(vm).Failures > (Config.Vms.GetValueOrDefault(vm)?.MaxRestarts ?? 0);
+
+    /// <summary>The VMs that this member owns in its present boot, with what it sees of them.</summary>
+    internal SeenVm[] Own(View v) => !v.IsHost || Host(v.Self).Boot != v.Boot ? [] : Derived.Own(v);
 
     /// <summary>True while a process without permission may still run in a life that is not over.</summary>
     public bool HasStray(VmName vm) => Vm(vm).Stray is { } t && !IsOver(t.Host, t.Incarnation);
@@ -263,6 +265,9 @@ public sealed record HostState
     [JsonIgnore]
     public bool IsLiving => Joined > Over;
 
+    /// <summary>Whether its present boot is in a watchdog drill.</summary>
+    internal bool IsInWatchdogDrill => WatchdogDrill?.Incarnation == Joined;
+
     /// <summary>Kernel rules 8 and 10: may own VMs, ask and execute: admitted in its newest life, living, not closed.</summary>
     [JsonIgnore]
     public bool IsFit => IsLiving && !IsClosed && Admitted == Joined && Joined > Incarnation.None;
@@ -334,4 +339,8 @@ public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long Tri
 /// <param name="Operator">Who set it.</param>
 /// <param name="For">Ends by itself after this, measured from when the entry was learned; null = until switched off.</param>
 /// <param name="Index">Entry that began it.</param>
-public sealed record Maintenance(string Operator, TimeSpan? For, long Index);
+public sealed record Maintenance(string Operator, TimeSpan? For, long Index)
+{
+    /// <summary>What a command that would act is told.</summary>
+    internal string Refusal => $"maintenance, set by {Operator}: end it first (actorha maintenance off)";
+}

@@ -9,8 +9,24 @@ namespace ActorHa.Core;
 /// <param name="Evidence">What was heard and read.</param>
 public sealed record Decision(string Rule, string Because, ImmutableArray<Event> Events, ImmutableArray<string> Evidence)
 {
-    /// <summary>Nothing to record; the sentence says why.</summary>
-    public static Decision Nothing(string rule, string because) => new(rule, because, [], []);
+    /// <summary>Of a command without events: what it asks for is so already, which is no error.</summary>
+    public bool IsAlreadySo { get; private init; }
+
+    /// <summary>Of a refused command: the reason is this member's, and another member may take it.</summary>
+    public bool IsForAnotherMember { get; private init; }
+
+    /// <summary>Of a refused command: the reason usually passes within seconds.</summary>
+    public bool IsTemporary { get; private init; }
+
+    /// <summary>A command is refused.</summary>
+    public static Decision Refused(string because, bool isTemporary = false) =>
+        new("refused", PlainText.Short(because, InputSanitizer.MostSentence), [], []) { IsTemporary = isTemporary };
+
+    /// <summary>See <see cref="IsForAnotherMember"/>.</summary>
+    public static Decision NotHere(string because) => Refused(because) with { IsForAnotherMember = true };
+
+    /// <summary>See <see cref="IsAlreadySo"/>.</summary>
+    public static Decision Already(string because) => Refused(because) with { IsAlreadySo = true };
 
     /// <summary>Something to record.</summary>
     public static Decision Record(string rule, string because, params IEnumerable<Event> events) => new(rule, because, [.. events], []);

@@ -89,7 +89,7 @@ internal sealed class Derived(ClusterState state)
 
     /// <summary>The memory that each configured host has left, MiB.</summary>
     public IReadOnlyDictionary<MemberName, long> FreeMemory =>
-        _freeMemory ??= state.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - Placer.MemoryUsed(state, h.Key));
+        _freeMemory ??= state.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - HostCapacity.MemoryUsed(state, h.Key));
 
     /// <summary>The placement and order rules.</summary>
     public VmRelations Relations => _relations ??= VmRelations.Of(state.Config.Vms);
@@ -197,6 +197,10 @@ internal readonly record struct SeenVm(VmName Vm, VmState State, VmObservation S
 {
     /// <summary>Its configuration; null where it is no longer configured.</summary>
     public required VmConfig? Config { get; init; }
+
+    /// <summary>An earlier agent was starting or stopping it, and this one finds no process: nobody saw how that ended.</summary>
+    public bool EndedUnwatched(View v) =>
+        Seen.Condition != VmCondition.Running && (State.Stop ?? State.Start) is { } last && last.Run != v.Run;
 }
 
 /// <summary>Where VMs go, and which make room.</summary>

@@ -17,7 +17,7 @@ public static class Invariants
         }
         // I4: never two open requests in opposite directions; of two hosts at most one is closed.
         var closed = after.Config.Hosts.Keys.Count(h => after.Host(h).IsClosed);
-        return closed > FenceRules.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
+        return closed > FenceBrake.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
     }
 
     private static bool Acts(Event e) =>
@@ -35,9 +35,9 @@ public static class Invariants
         // I2: a VM leaves an owner only on proof, and goes only to a host that may own it.
         VmAssigned a when s.IsOwned(a.Vm) => $"I2: {a.Vm} is assigned to {a.Host} while {s.Vm(a.Vm).Owner!.Host} owns it",
         VmAssigned a when !s.Host(a.Host).IsFit || s.Host(a.Host).Joined != a.Incarnation => $"I2: {a.Vm} is assigned to {a.Host}, which may not own VMs",
-        VmAssigned or VmStarting when RestoreRules.Awaited(s) is { } awaited =>
+        VmAssigned or VmStarting when HostReports.Awaited(s) is { } awaited =>
             $"I2: a VM is assigned, and {awaited} has not reported since the journal was restored",
-        VmAssigned a when RestoreRules.Unlooked(s, a.Vm) is { } unlooked =>
+        VmAssigned a when HostReports.Unlooked(s, a.Vm) is { } unlooked =>
             $"I2: {a.Vm} is assigned, and {unlooked} has not looked for it",
         // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
         VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is assigned while it is searched for",
@@ -47,9 +47,9 @@ public static class Invariants
         VmStarting t when s.OperationOf(t.Vm) is { } open => $"I2: {t.Vm} is started during {open}",
         VmStartGranted g when s.OperationOf(g.Vm)?.Involves(s, g.Host) != true => $"I2: {g.Host} may start {g.Vm} without an operation",
         VmHandedOver h
-            when s.OperationOf(h.Vm) is not { } open || !MigrationRules.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
+            when s.OperationOf(h.Vm) is not { } open || !MigrationEnd.MayHandOver(s, open) || open.Migration!.Target != h.Host =>
             $"I2: {h.Host} takes {h.Vm} over, though its source may still run it",
-        VmSearchEnded x when SearchRules.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
+        VmSearchEnded x when Searches.WhyIncomplete(s, x.Vm) is { } why => $"I2: the search for {x.Vm} ends, though it {why}",
         VmAdopted a when s.IsOwned(a.Vm) && !s.Owns(a.Host, a.Vm) => $"I2: {a.Host} adopts {a.Vm}, which another owns",
         HostReported r when r.Running.Any(vm => vm.Adopted && s.IsOwned(vm.Vm) && !s.Owns(r.Host, vm.Vm)) =>
             $"I2: {r.Host} takes over a VM that another owns",
@@ -68,7 +68,7 @@ public static class Invariants
         FenceSwitching w when s.Host(w.Host).Request?.Number != w.Request => $"I3: {w.Host} is powered off without an open request",
         HostFenced f when s.Host(f.Host).Request?.Number != f.Request => $"I3: {f.Host} is proven off for no open request",
         // I4: who asks must leave another host that may take over.
-        FenceRequested r when FenceRules.Brake(s, r.Host, r.LeavesHalf) is { } brake => $"I4: {brake}",
+        FenceRequested r when FenceBrake.WhyNot(s, r.Host, r.LeavesHalf) is { } brake => $"I4: {brake}",
         _ => null,
     };
 }

@@ -161,6 +161,9 @@ public sealed record View
     /// <summary>What is heard of a peer.</summary>
     public PeerView Peer(MemberName peer) => Peers.GetValueOrDefault(peer) ?? PeerView.Unheard;
 
+    /// <summary>Rule 2: whether this very agent process has committed the permission.</summary>
+    internal bool Permits(StartPermission? permission) => permission?.Run == Run && OwnEntries.Contains(permission.Index);
+
     /// <summary>
     /// When a peer's agent was last known to live: heard; where it was not, its join, or when we began to listen. Of a life that has just
     /// joined nobody may say that it has been silent for as long as we have listened.

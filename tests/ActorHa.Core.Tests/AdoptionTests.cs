@@ -81,7 +81,7 @@ public sealed class AdoptionTests
         Assert.Contains("waits for rainbowdash to look for it: it may run there already", c.State.Vm(Wiki).Waiting);
         c.And(new HostReported(B, I(1), [])).Decides().ThenRecords<VmAssigned>(a => a.Vm == Wiki);
         // What does not change asks for nothing.
-        Assert.Null(RestoreRules.Unlooked(c.And(Brings(4)).State, Wiki));
+        Assert.Null(HostReports.Unlooked(c.And(Brings(4)).State, Wiki));
     }
 
     /// <summary>People may have started it since it was seen last: a number of Proxmox VE's says nothing while no VM has it.</summary>
@@ -98,7 +98,7 @@ public sealed class AdoptionTests
     public void One_that_is_given_to_qemu_before_it_was_looked_for_is_looked_for_all_the_same()
     {
         var c = Configured().And(Brings(3, "qemu")).As(B).Sees(Wiki, VmCondition.Absent);
-        Assert.NotNull(RestoreRules.Unlooked(c.State, Wiki));
+        Assert.NotNull(HostReports.Unlooked(c.State, Wiki));
         c.Decides().ThenRecords<HostReported>();
     }
 
@@ -107,15 +107,15 @@ public sealed class AdoptionTests
     {
         var c = Given(Brings(1), Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1")).As(A).Sees(B, Verdict.Silent, ever: false);
         Assert.DoesNotContain(c.Settle(), e => e is VmAssigned a && a.Vm == Wiki);
-        Assert.Equal(B, RestoreRules.Unlooked(c.State, Wiki));
+        Assert.Equal(B, HostReports.Unlooked(c.State, Wiki));
     }
 
     [Fact]
     public void A_host_that_boots_looks_again_before_anybody_starts_it()
     {
         var c = Configured().And(new HostReported(A, I(1), []), new HostReported(B, I(1), []));
-        Assert.Null(RestoreRules.Unlooked(c.State, Wiki));
-        Assert.Equal(B, RestoreRules.Unlooked(c.And(Joins(B, 2)).State, Wiki));
+        Assert.Null(HostReports.Unlooked(c.State, Wiki));
+        Assert.Equal(B, HostReports.Unlooked(c.And(Joins(B, 2)).State, Wiki));
     }
 
     /// <summary>Its life is over, and it has power again: people may have started the VM there before the cluster got it (seed 4134).</summary>
@@ -125,7 +125,7 @@ public sealed class AdoptionTests
         var off = new HostFenced(E(50), B, I(1), new Proof(Proof.Device, []));
         var c = TheSite().And(Asks(B, A, 50), Switches(B, A, 50), off, Brings(), new HostReported(A, I(1), []))
             .As(A).Sees(Wiki, VmCondition.Absent);
-        Assert.Null(RestoreRules.Unlooked(c.State, Wiki));
+        Assert.Null(HostReports.Unlooked(c.State, Wiki));
         c.Sees(B, Verdict.Silent, power: Power.On);
         Assert.DoesNotContain(c.Settle(), e => e is VmAssigned a && a.Vm == Wiki);
         c.Decides().ThenSays("wiki waits for the agent of rainbowdash, which has power");

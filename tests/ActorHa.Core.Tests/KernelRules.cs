@@ -268,7 +268,7 @@ public sealed partial class KernelRules
         var c = TheSite(b => { foreach (var h in more) b.Hosts[h] = new HostConfig(64, []); });
         foreach (var h in more) c.And(Joins(h), Admits(h));
         c.And(Asks(B, more[0])).As(B).Sees(A, Verdict.PoweredOff).Sees(v => v with { Well = false });
-        Assert.Null(FenceRules.Brake(c.State, A));
+        Assert.Null(FenceBrake.WhyNot(c.State, A));
         c.Decides().ThenNothing("rainbowdash is not admitted, or has a fence pending, so it cannot request fencing");
     }
 
@@ -291,8 +291,8 @@ public sealed partial class KernelRules
     {
         var c = new MemberName("pinkiepie");
         var three = TheSite(b => b.Hosts[c] = new HostConfig(256, [])).And(Joins(c), Admits(c));
-        Assert.Null(FenceRules.Brake(three.State, A));
-        Assert.NotNull(FenceRules.Brake(three.And(Asks(c, B)).State, A));
+        Assert.Null(FenceBrake.WhyNot(three.State, A));
+        Assert.NotNull(FenceBrake.WhyNot(three.And(Asks(c, B)).State, A));
     }
 
     [Fact]
@@ -350,7 +350,7 @@ public sealed partial class KernelRules
         Assert.False(c.State.Host(B).IsFit);
         c.And(new VmReleased(Mail, E(1), false)).And(Asks(A, W)).Sees(A, Verdict.Silent, 60).Sees(W, Verdict.Silent);
         Assert.DoesNotContain(c.Later(60).Settle(), e => e is VmAssigned or FenceRequested or FenceSwitching or HostAdmitted);
-        Assert.NotNull(FenceRules.Brake(c.State, A));
+        Assert.NotNull(FenceBrake.WhyNot(c.State, A));
         var entry = new JournalLine().Entry(B, new VmAssigned(Mail, B, I(2), E(9)));
         Assert.StartsWith("I2", Invariants.Breach(c.State, entry, c.State.Evolve(entry)), StringComparison.Ordinal);
     }

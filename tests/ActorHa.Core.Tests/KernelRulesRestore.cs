@@ -37,9 +37,9 @@ public sealed partial class KernelRules
     public void Rule_16_nothing_starts_before_all_reported_or_proven_off_and_who_owns_nothing_is_asked_for_as_well()
     {
         var c = TheSite().And(PutBack).And(Tells(B), Admits(B)).Sees(A, Verdict.Silent);
-        Assert.Equal(A, RestoreRules.Awaited(c.State));
+        Assert.Equal(A, HostReports.Awaited(c.State));
         c.And(new VmReleased(Mail, E(1), false), new VmReleased(Lists, E(2), false)).Decides().ThenRecords<FenceRequested>(r => r.Host == A);
-        Assert.Null(RestoreRules.Awaited(c.And(Asks(A, B, request: 1_000_050), Fenced(A, request: 1_000_050)).State));
+        Assert.Null(HostReports.Awaited(c.And(Asks(A, B, request: 1_000_050), Fenced(A, request: 1_000_050)).State));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed partial class KernelRules
         Assert.Contains("rainbowdash has not looked for it", Invariants.Breach(c.State, new JournalLine().Entry(A, new VmAssigned(wiki, A, I(1), E(2_000_000))), c.State));
         // Who is proven off has nothing to look for.
         var off = TheSite().And(PutBack).And(Tells(A)).And(added).And(Asks(B, A, request: 1_000_050), Fenced(B, request: 1_000_050));
-        Assert.Null(RestoreRules.Unlooked(off.And(Tells(A)).State, wiki));
+        Assert.Null(HostReports.Unlooked(off.And(Tells(A)).State, wiki));
         c.And(Tells(B)).Decides().ThenRecords<VmAssigned>(a => a.Vm == wiki);
         // In a journal that was never put back nobody is waited for.
         Assert.Equal(0, TheSite().And(added).State.Vm(wiki).Added);
@@ -111,8 +111,8 @@ public sealed partial class KernelRules
     public void A_host_that_is_added_is_waited_for_only_while_others_are()
     {
         static Case Without() => TheSite(b => b.Hosts.Remove(B)).And(PutBack);
-        Assert.Equal(B, RestoreRules.Awaited(Without().And(Configures(number: 2)).And(Tells(A)).State));
-        Assert.Null(RestoreRules.Awaited(Without().And(Tells(A)).And(Configures(number: 2)).State));
+        Assert.Equal(B, HostReports.Awaited(Without().And(Configures(number: 2)).And(Tells(A)).State));
+        Assert.Null(HostReports.Awaited(Without().And(Tells(A)).And(Configures(number: 2)).State));
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed partial class KernelRules
         // No device may be switched whose plug was never proven to be its own.
         c.Later(30).Sees(A, Verdict.PoweredOff, ever: false).Decides().ThenSays("it never joined; its VMs wait for it, or for an operator (actorha fence confirm applejack)", alarm: true).ThenRecordsNo<FenceSwitching>();
         c.Later(60).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>(f => f.Host == A && f.Proof.Method == Proof.Person);
-        Assert.Null(RestoreRules.Awaited(c.And(new HostFenced(E(2_000_000), A, Incarnation.None, new Proof(Proof.Person, []))).State));
+        Assert.Null(HostReports.Awaited(c.And(new HostFenced(E(2_000_000), A, Incarnation.None, new Proof(Proof.Person, []))).State));
         // It comes up after all: what was asked is void.
         Assert.False(Given(Configures(), Joins(B), Admits(B)).And(PutBack).And(Tells(B), Admits(B)).And(new FenceRequested(E(2_000_000), A, Incarnation.None, B, null)).And(Joins(A)).State.Host(A).IsClosed);
         // Without a restore there is nothing to wait for.
@@ -145,10 +145,10 @@ public sealed partial class KernelRules
     public void Rule_17_a_join_is_no_report()
     {
         var c = TheSite().And(PutBack).And(Tells(A)).And(Joins(B, 2));
-        Assert.Equal(B, RestoreRules.Awaited(c.State));
+        Assert.Equal(B, HostReports.Awaited(c.State));
         Looked(c.As(B, life: 2)).And(new AgentStarted(B, RunOf(B), "1")).Decides().ThenBecause("rainbowdash reports its running VMs: nothing").ThenRecords<HostReported>(r => r.Incarnation == I(2));
         // What a life says is not said of the next one.
-        Assert.Equal(B, RestoreRules.Awaited(c.And(Tells(B)).State));
+        Assert.Equal(B, HostReports.Awaited(c.And(Tells(B)).State));
     }
 
     [Fact]

@@ -109,8 +109,8 @@ public sealed class ObserveTests
     public void A_hook_that_still_asks_is_let_pass_only_by_a_quorate_member()
     {
         var (c, request) = (Observed.Site(), new RequestStart(Tickets, Backup));
-        Assert.Equal(CommandDecider.Already, CommandDecider.Decide(c.State, c.View, request).Rule);
-        Assert.Equal(CommandDecider.Elsewhere, CommandDecider.Decide(c.State, c.View with { Quorate = false }, request).Rule);
+        Assert.True(CommandDecider.Decide(c.State, c.View, request).IsAlreadySo);
+        Assert.True(CommandDecider.Decide(c.State, c.View with { Quorate = false }, request).IsForAnotherMember);
     }
 
     [Theory]

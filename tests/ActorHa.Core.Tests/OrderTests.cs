@@ -83,9 +83,9 @@ public sealed class OrderTests
     [Fact]
     public void A_VM_that_is_about_to_be_stopped_does_not_count_as_answering()
     {
-        Assert.Null(StartOrderRules.WhyWait(Answering(Ordered()).State, Mail));
-        Assert.NotNull(StartOrderRules.WhyWait(ShuttingDown(Answering(Ordered())).State, Mail));
-        Assert.NotNull(StartOrderRules.WhyWait(Answering(Ordered()).And(Asks(A, B)).State, Mail));
+        Assert.Null(StartDependencies.WhyWait(Answering(Ordered()).State, Mail));
+        Assert.NotNull(StartDependencies.WhyWait(ShuttingDown(Answering(Ordered())).State, Mail));
+        Assert.NotNull(StartDependencies.WhyWait(Answering(Ordered()).And(Asks(A, B)).State, Mail));
     }
 
     [Fact]

@@ -143,10 +143,10 @@ public sealed class ReadersTests
         var c = With(A, Old);
         var findings = ClusterDecider.Decide(c.State, c.View,
         [
-            (_, _, _) => Decision.Record("sing", "mail sings", new VmSang(Mail)),
-            (s, _, _) => s.AllRead(new VmSpoke(Mail, Sec(1)))
+            ((_, _, _) => Decision.Record("sing", "mail sings", new VmSang(Mail)), Modes.All),
+            ((s, _, _) => s.AllRead(new VmSpoke(Mail, Sec(1)))
                 ? Decision.Record("speak", "in the new way", new VmSpoke(Mail, Sec(1)))
-                : Decision.Record("speak", "in the old way", new VmSpoke(Mail)),
+                : Decision.Record("speak", "in the old way", new VmSpoke(Mail)), Modes.All),
         ]);
         Assert.Equal("in the old way", findings.Next?.Because);
         Assert.StartsWith("rule \"sing\" waits: VmSang needs version 7.1.0 on every member, and applejack runs 0.1.0",

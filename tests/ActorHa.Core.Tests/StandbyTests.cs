@@ -95,8 +95,8 @@ public sealed class StandbyTests
     public void A_vm_that_never_ran_does_not_wait_for_a_home_in_standby()
     {
         var c = Given(Configures(), Joins(A), Admits(A), new AgentStarted(B, RunOf(B), "1"), Joins(B), Admits(B)).Sees(A, Verdict.Silent).Sees(v => v with { Started = v.Now });
-        Assert.DoesNotContain(VmRules.Takes(c.State, c.View).Events, e => e is VmAssigned);
-        Assert.Contains(VmRules.Takes(c.And(new StandbyBegan(A, Op)).State, c.View).Events, e => e is VmAssigned);
+        Assert.DoesNotContain(Takeover.Takes(c.State, c.View).Events, e => e is VmAssigned);
+        Assert.Contains(Takeover.Takes(c.And(new StandbyBegan(A, Op)).State, c.View).Events, e => e is VmAssigned);
     }
 
     [Fact]

@@ -29,10 +29,10 @@ public sealed class TakenOutTests
     [Fact]
     public void Its_memory_is_in_use_until_it_has_ended()
     {
-        var before = Placer.MemoryUsed(TheSite().State, A);
+        var before = HostCapacity.MemoryUsed(TheSite().State, A);
         var c = Applies(TheSite());
-        Assert.Equal(before, Placer.MemoryUsed(c.State, A));
-        Assert.Equal(before - 96, Placer.MemoryUsed(c.And(new VmReleased(Mail, E(1), false)).State, A));
+        Assert.Equal(before, HostCapacity.MemoryUsed(c.State, A));
+        Assert.Equal(before - 96, HostCapacity.MemoryUsed(c.And(new VmReleased(Mail, E(1), false)).State, A));
     }
 
     /// <summary>A block that got another name is two VMs for the cluster, and writes to the same disks.</summary>

@@ -32,7 +32,8 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void Evidence_that_says_nothing_is_left_out() => Assert.Equal("power off", Assert.Single(Decision.Nothing("rule", "because").On("", "power off").Evidence));
+    public void Evidence_that_says_nothing_is_left_out() =>
+        Assert.Equal("power off", Assert.Single(Decision.Refused("because").On("", "power off").Evidence));
 
     [Fact]
     public void States_are_equal_whatever_was_worked_out_about_them()

@@ -37,7 +37,7 @@ public sealed class VmTakeTests
     [InlineData(VmCondition.Stopping)]
     public void What_may_still_be_there_is_not_started_in_the_same_entry(VmCondition condition) =>
         Assert.DoesNotContain(
-            VmRules.Takes(Lost().State, Lost().Sees(Mail, condition).View).Events,
+            Takeover.Takes(Lost().State, Lost().Sees(Mail, condition).View).Events,
             e => e is VmStarting s && s.Vm == Mail);
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class VmTakeTests
     {
         static View Young(View v) => v with { Started = v.Now };
         Case Site(Action<World.Site.Builder>? change = null) => Given(Configures(change), Joins(A), Admits(A), new AgentStarted(B, RunOf(B), "1"), Joins(B), Admits(B)).Sees(A, Verdict.Silent).Sees(Young).Sees(v => v with { Well = true });
-        static bool Takes(Case c) => VmRules.Takes(c.State, c.View).Events.Any(e => e is VmAssigned a && a.Vm == Mail);
+        static bool Takes(Case c) => Takeover.Takes(c.State, c.View).Events.Any(e => e is VmAssigned a && a.Vm == Mail);
         Assert.False(Takes(Site()));
         Assert.False(Takes(Site().Later(59.9)));
         Assert.True(Takes(Site().Later(60)));

@@ -218,7 +218,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (mind.ReadOnly is { } why) return $"{m.Name} is read-only: {why}";
         }
         if (s.Maintenance is not null) return "maintenance";
-        if (s.IsStopped) return ClusterStopRules.Reason;
+        if (s.IsStopped) return ClusterStop.Reason;
         if (s.IsObserving) return $"observe mode: {string.Join("; ", ModeCommands.Obstacles(s, Admin.Mind!.View, world.Voters))}";
         foreach (var m in hosts)
         {
@@ -237,13 +237,14 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (stays && !v.Wanted) continue;
             if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
-            var allowed = Placer.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
+            var allowed = HostCapacity.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
             // A strict rule is a reason to wait, if it is recorded.
             allowed.RemoveAll(h => !RuleLiveness.Allow(s, [vm], h));
             // Where not all fit, the rest waits, by name and reason: for memory, of which there is none indeed, or for a host that comes back.
-            var room = allowed.Exists(h => s.Config.Hosts[h].MemoryMb - Placer.MemoryUsed(s, h) + Preemptible(s, h, config.Priority) >= config.MemoryMb);
+            var room = allowed.Exists(
+                h => s.Config.Hosts[h].MemoryMb - HostCapacity.MemoryUsed(s, h) + Preemptible(s, h, config.Priority) >= config.MemoryMb);
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }

@@ -13,7 +13,7 @@ internal static class RuleLiveness
         if (vms.SelectMany(rules.ApartFrom).Any(other => s.Owns(host, other))) return false;
         var group = vms.SelectMany(rules.With).Except(vms).ToList();
         if (group.Exists(s.IsOwned)) return group.Exists(other => s.Owns(host, other));
-        return group.TrueForAll(other => !s.Vm(other).Wanted || Placer.Allowed(s, s.Config.Vms[other], s.Vm(other)).Contains(host));
+        return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, s.Config.Vms[other], s.Vm(other)).Contains(host));
     }
 
     /// <summary>Whether a VM could leave its host for this one, with the VMs there that it must run with.</summary>
@@ -21,8 +21,9 @@ internal static class RuleLiveness
     {
         var from = s.Vm(vm).Owner!.Host;
         var group = VmRelations.Of(s.Config.Vms).Group(vm).Where(other => s.Owns(from, other)).ToList();
-        var free = s.Config.Hosts[host].MemoryMb - Placer.MemoryUsed(s, host);
-        return group.TrueForAll(each => s.Config.Vms[each].Failover && Placer.Allowed(s, s.Config.Vms[each], s.Vm(each)).Contains(host))
+        var free = s.Config.Hosts[host].MemoryMb - HostCapacity.MemoryUsed(s, host);
+        return group.TrueForAll(
+            each => s.Config.Vms[each].Failover && HostCapacity.Allowed(s, s.Config.Vms[each], s.Vm(each)).Contains(host))
             && group.Sum(each => s.Config.Vms[each].MemoryMb) <= free
             && Allow(s, group, host);
     }

@@ -45,7 +45,7 @@ internal sealed class MemberStatusMapper(
             Protection: isHost ? Protection(name, h) : null,
             ConfigNumber: self ? s.ConfigNumber : heardConfig,
             BeatAgeMs: self ? null : MonotonicClock.System.AgeMs(peer.HeardAt),
-            MemoryUsedMb: isHost ? Placer.MemoryUsed(Trial.Of(s), name) : 0,
+            MemoryUsedMb: isHost ? HostCapacity.MemoryUsed(Trial.Of(s), name) : 0,
             MemoryTotalMb: config?.MemoryMb ?? 0,
             Fences: h.Fences,
             Standby: h.Standby,

@@ -105,13 +105,13 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
 
     private string Reason(VmName name, VmState vm, VmStateDto state) => state switch
     {
-        VmStateDto.Waiting when s.IsStopped => ClusterStopRules.Reason,
+        VmStateDto.Waiting when s.IsStopped => ClusterStop.Reason,
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
-        VmStateDto.Waiting when s.WhySearched(name) is { } searched => searched,
+        VmStateDto.Waiting when Searches.WhyWait(s, name) is { } searched => searched,
         VmStateDto.Waiting => vm.Waiting ?? "waits for proof about its last host",
         VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
-        _ when StartOrderRules.IsWaiting(s, name) => StartOrderRules.WhyWait(s, name)!,
+        _ when StartDependencies.IsWaiting(s, name) => StartDependencies.WhyWait(s, name)!,
         _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)) : "",
     };
 
@@ -120,7 +120,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     private string WayOut(VmName name, MemberName host)
     {
         if (!s.MayMove(name)) return "it waits for that host";
-        if (s.IsStopped) return ClusterStopRules.Reason;
+        if (s.IsStopped) return ClusterStop.Reason;
         return s.Maintenance is not null ? "maintenance" : $"it fails over when {host} is proven off";
     }
 

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ActorHa.Core;
 
 /// <summary>Rules that keep the journal in step with the disks that VMs really have: a VM starts on those that it last wrote to.</summary>
@@ -11,8 +9,8 @@ internal static class DiskRules
         if (!v.IsHost || s.Host(v.Self).Boot != v.Boot) return null;
         foreach (var own in s.Derived.Own(v))
         {
-            if (LiveOf(own) is not { } live) continue;
-            var change = Change(s, v, own, live);
+            if (RunningDisks.LiveOf(own) is not { } live) continue;
+            var change = RunningDisks.Change(s, v, own, live);
             if (change is not null && !s.AllRead(change))
             {
                 no.Alarm(
@@ -28,18 +26,6 @@ internal static class DiskRules
         }
         return null;
     }
-
-    /// <summary>
-    /// Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.
-    /// </summary>
-    public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) =>
-        LiveOf(own) is { } live && Change(s, v, own, live) is not null;
-
-    /// <summary>Why a VM that does not run waits for a person; null where its disks are settled.</summary>
-    public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
-        ? $"waits for a person: it may have changed to another disk just before it ended, because {reason} "
-            + $"(check which image is the newest, then actorha vm start {vm})"
-        : null;
 
     /// <summary>A disk that only one host has ties its VM to that host.</summary>
     public static Decision? Pin(ClusterState s, View v, Refusals no)
@@ -67,48 +53,13 @@ internal static class DiskRules
                 no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
             // One that was released has its alarm from placement.
             if (state is not { Wanted: true, Owner: not null } || s.PhaseOf(vm) is not (VmPhase.Waiting or VmPhase.Assigned)) continue;
-            if ((WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
+            if ((DiskAccess.WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
                 no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
         }
         return null;
     }
 
     private static string Tied(VmName vm, VmPin pin) => $"{vm} is neither moved from {pin.Host} nor failed over: {pin.Reason}";
-
-    /// <summary>The disks of the process that runs, or ran last, under this very ownership; null where none are known.</summary>
-    private static LiveDisks? LiveOf(in SeenVm own)
-    {
-        var (_, state, seen, _) = own;
-        if (seen.Disks is not { } live || own.Config is null) return null;
-        // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
-        if (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted) return null;
-        return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
-    }
-
-    private static VmDisksChanged? Change(ClusterState s, View v, in SeenVm own, LiveDisks live)
-    {
-        var (vm, state, config) = (own.Vm, own.State, own.Config!);
-        if (state.Writes is null && live.Definition == config.Definition) return null;
-        var configured = v.DisksOf(vm, config);
-        var (before, now) = (state.Writes ?? configured, v.DisksOf(vm, config with { Definition = live.Definition }));
-        var file = state.File ?? new FileDefinition(OlderDefinitions.DigestOf(config), configured);
-        if (now.Equals(before)) return ReadOnlyChange(s, own, live, new(vm, state.Epoch, live.Definition, now, file, []));
-        // A disk that was only detached is as new as it can be, and free for others.
-        var left = now.Except(before).IsEmpty ? DiskSet.Empty : before.Except(now);
-        ImmutableArray<ReplacedDisk> replaced =
-            [.. left.Names.Select(disk => new ReplacedDisk(disk, vm, state.File?.Disks.Has(disk) != false))];
-        return new(vm, state.Epoch, live.Definition, now, file.Disks.Equals(now) ? null : file, replaced);
-    }
-
-    /// <summary>
-    /// The VM writes to the same disks, and reads others: its backing chain is shorter, or it has another read-only disk.
-    /// </summary>
-    private static VmDisksChanged? ReadOnlyChange(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged change)
-    {
-        // Otherwise the difference may come from a newer file, which the process does not know yet.
-        var runsAsDefined = own.State is { Active: true, Writes: null, StartedWith: null } && live.BasedOn == own.Config!.Definition;
-        return runsAsDefined && s.AllRead(change) ? change : null;
-    }
 
     private static Decision? Record(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged? change)
     {

@@ -78,11 +78,11 @@ internal static class DrillRules
     public static Decision Begin(ClusterState s, View v, DrillHost c)
     {
         if (s.Config.Hosts.GetValueOrDefault(c.Host) is { } config && WatchdogProtection.IsAllOf(config))
-            return Decision.Nothing("refused", $"{c.Host} has only a watchdog: run {WatchdogProtection.DrillCommand(c.Host)}");
+            return Decision.Refused($"{c.Host} has only a watchdog: run {WatchdogProtection.DrillCommand(c.Host)}");
         // That its smart plugs have not been drilled is no reason to refuse a drill.
         var asIfDrilled = s.Evolve([new SmartPlugsDrilled(c.Host, Arming.Fingerprint(s, c.Host))], s.Index);
-        if (CommandDecider.RefuseOff(asIfDrilled, v, c.Host) is { } refusal) return refusal;
-        if (WhyNotNow(s, v, c.Host) is { } notNow) return Decision.Nothing("refused", notNow);
+        if (PowerCommands.RefuseOff(asIfDrilled, v, c.Host) is { } refusal) return refusal;
+        if (WhyNotNow(s, v, c.Host) is { } notNow) return Decision.Refused(notNow);
         var request = s.LastEpoch.Next();
         Event[] skipped = HardwareRules.SmartPlugLevel(s.Config, c.Host) is > 0 and var level
             ? [new FenceLevelFailed(request, c.Host, level - 1, "skipped: the drill tests the smart plugs")]

@@ -374,7 +374,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     /// <summary>
     /// Before the first SET: another process of it answers, and its agent is not lost by policy. Who decides would not have it switched now
-    /// (FenceRules.IsGone), and what was decided may be older than a sleep (found by the simulation).
+    /// (LostHosts.IsGone), and what was decided may be older than a sleep (found by the simulation).
     /// </summary>
     private bool Spares(Instant now) => _order is { StandDown: true } && _sent == 0 && _seen.Verdict == Verdict.AgentSilent
         && !(_agentLost && now - (_seen.AgentAwaySince ?? _lifeLearned) > _timers.AgentGrace);

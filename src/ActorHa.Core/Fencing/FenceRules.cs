@@ -8,8 +8,6 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class FenceRules
 {
-    private static readonly FenceRequested LeavingHalf = new(Epoch.None, default, Incarnation.None, default, null) { LeavesHalf = true };
-
     /// <summary>A host that can append is not silent: it refutes the challenge. After switching only when no SET can take effect (kernel rule 11).</summary>
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
@@ -49,7 +47,9 @@ internal static class FenceRules
             if (peer.Verdict == Verdict.Alive && peer.HeardAt > asked)
                 return Decision.Record("withdraw-seen", $"{host} is seen alive by {v.Self}: request {r.Number} of {r.Asker} is withdrawn", new FenceWithdrawn(r.Number, host, v.Self))
                     .On(peer.Evidence);
-            if (peer.Verdict == Verdict.AgentSilent && (!IsGone(s, v, h, peer) || CannotSay(s, v, h, r)) && peer.AnsweredAt >= asked)
+            if (peer.Verdict == Verdict.AgentSilent
+                && (!LostHosts.IsGone(s, v, h, peer) || CannotSay(s, v, h, r))
+                && peer.AnsweredAt >= asked)
                 return Decision.Record(
                     "withdraw-seen",
                     $"{host} responds to {v.Self}, only its agent is down: request {r.Number} of {r.Asker} is withdrawn",
@@ -107,7 +107,7 @@ internal static class FenceRules
                 events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged"));
             events.Add(new HostFenced(r.Number, host, r.Incarnation, proof));
             var after = s.Evolve(events, s.Index + 1);
-            var takes = VmRules.Takes(after, v);
+            var takes = Takeover.Takes(after, v);
             events.AddRange(takes.Events);
             return new Decision("prove", $"{host} is proven off{takes.Behind}", events.ToImmutable(), proof.Says);
         }
@@ -136,7 +136,7 @@ internal static class FenceRules
         foreach (var (host, h) in Others(s, v))
         {
             var peer = v.Peer(host);
-            if (h.IsClosed || !(h.IsLiving || RestoreRules.IsAwaited(s, h) || RestoreRules.IsToLook(s, h))) continue;
+            if (h.IsClosed || !(h.IsLiving || HostReports.IsAwaited(s, h) || HostReports.IsToLook(s, h))) continue;
             if (peer.Verdict == Verdict.Contradiction)
             {
                 no.Alarm(
@@ -146,7 +146,7 @@ internal static class FenceRules
                 continue;
             }
             if (peer.Verdict == Verdict.AgentSilent && peer.HeardAt is { } at && v.Now - at > s.Config.Timers.AgentGrace && !s.Config.Policies.FenceWhenAgentLost)
-                no.Alarm(AlarmKind.AgentSilent, host.Value, AgentIsAway(host));
+                no.Alarm(AlarmKind.AgentSilent, host.Value, LostHosts.AgentIsAway(host));
             if (peer is { Verdict: Verdict.Alive, Direct: false })
                 no.Alarm(
                     AlarmKind.LinkBroken,
@@ -154,11 +154,11 @@ internal static class FenceRules
                     $"{host} is heard by others, but not by {v.Self}: the link between them is broken");
             if (peer.Verdict == Verdict.Degraded)
                 no.Alarm(AlarmKind.Degraded, host.Value, $"{host} reports that it is unhealthy: its hypervisor does not answer");
-            if (!IsGone(s, v, h, peer)) continue;
+            if (!LostHosts.IsGone(s, v, h, peer)) continue;
             if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is { } why) { no.Add(why); continue; }
 
             var request = s.LastEpoch.Next();
-            var asked = Requested(s, request, host, v.Self, null);
+            var asked = FenceBrake.Requested(s, request, host, v.Self, null);
             // A host that is not protected is asked for, too: it may refute, join anew, or a person may confirm. Nobody switches it.
             return peer.Verdict == Verdict.PoweredOff && v.IsHost && Arming.WhyNot(s, host).Length == 0
                 ? Decision.Record(
@@ -166,44 +166,13 @@ internal static class FenceRules
                     $"{host} is silent and reports power off: fence requested ({request}), {v.Self} powers it off",
                     asked,
                     new FenceSwitching(request, host, v.Self, v.Run)).On(peer.Evidence)
-                : Decision.Record("request", $"{host} is {Say(peer.Verdict)} and we are quorate: fence requested ({request})", asked).On(peer.Evidence);
+                : Decision.Record(
+                    "request",
+                    $"{host} is {LostHosts.Say(peer.Verdict)} and we are quorate: fence requested ({request})",
+                    asked).On(peer.Evidence);
         }
         return null;
     }
-
-    /// <summary>A witness that hears no other host has nobody to fence for, or is deaf, perhaps to the target, too (found by the simulation).</summary>
-    internal static bool NobodyToTakeOver(ClusterState s, View v, MemberName host) =>
-        !v.IsHost && !Others(s, v).Any(o => o.Host != host && o.State.IsFit && v.Peer(o.Host).Verdict == Verdict.Alive);
-
-    /// <summary>Kernel rule 8: of two hosts at most one is closed; of more, a majority stays admitted and open (the mass-fence brake).</summary>
-    /// <param name="s">Committed state.</param>
-    /// <param name="host">The host to be fenced.</param>
-    /// <param name="mayLeaveHalf">Half of the hosts are enough, see <see cref="MayLeaveHalf"/>.</param>
-    public static string? Brake(ClusterState s, MemberName host, bool mayLeaveHalf = false)
-    {
-        var hosts = s.Config.Hosts.Count;
-        var needed = hosts <= 2 ? 1 : (hosts / 2) + 1;
-        var left = s.Config.Hosts.Keys.Count(h => h != host && s.Host(h).IsFit);
-        if (mayLeaveHalf && hosts > 2) needed = (hosts + 1) / 2;
-        var closed = s.Config.Hosts.Keys.Where(h => h != host && s.Host(h).IsClosed).ToList();
-        if (mayLeaveHalf && left >= needed && closed.Count >= MostClosed(s))
-            return $"{host} may not be fenced yet: the fence of {string.Join(" or ", closed)} must end first";
-        return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) eligible to take over, {needed} needed";
-    }
-
-    /// <summary>
-    /// Whether a fence may leave only half of the hosts: two of four with a witness, or three of six, can have the quorum. Not if the
-    /// host still responds, because the quorum may depend on its etcd member.
-    /// </summary>
-    public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
-        verdict is Verdict.Silent or Verdict.PoweredOff && s.AllRead(LeavingHalf);
-
-    /// <summary>A request that <see cref="Brake"/> has allowed. Earlier versions can read it if they would have allowed it, too.</summary>
-    public static FenceRequested Requested(ClusterState s, Epoch request, MemberName host, MemberName asker, string? person) =>
-        new(request, host, s.Host(host).Joined, asker, person) { LeavesHalf = Brake(s, host) is not null };
-
-    /// <summary>How many hosts may have a fence pending at once.</summary>
-    public static int MostClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);
 
     /// <summary>The mapping host → plugs was proven, or is wrong: armed, or not.</summary>
     public static Decision? Arm(ClusterState s, View v, Refusals no)
@@ -236,33 +205,6 @@ internal static class FenceRules
         }
         return null;
     }
-
-    /// <summary>Gone, as far as we hear: the verdicts that may end in a fence.</summary>
-    internal static bool IsGone(ClusterState s, View v, HostState h, PeerView peer) => peer.Verdict switch
-    {
-        Verdict.PoweredOff or Verdict.Silent => true,
-        // An agent that crashed is back within seconds, and finds its VMs (found by the simulation: it had no grace).
-        Verdict.AgentSilent => s.Config.Policies.FenceWhenAgentLost && v.Now - SpokeAt(v, h, peer) > s.Config.Timers.AgentGrace,
-        _ => false,
-    };
-
-    /// <summary>When its agent may have lived last: heard, out of reach, or refuting a request, where we are deaf to it.</summary>
-    private static Instant SpokeAt(View v, HostState h, PeerView peer)
-    {
-        var heard = peer.AgentAwaySince ?? v.HeardOf(peer);
-        return h.Spoke > 0 && v.Learned.Of(h.Spoke, v.Now) is var spoke && spoke > heard ? spoke : heard;
-    }
-
-    internal static string AgentIsAway(MemberName host) =>
-        $"the agent of {host} is silent, but the host responds: its VMs are not monitored";
-
-    /// <summary>How a host seems that is gone.</summary>
-    internal static string Say(Verdict verdict) => verdict switch
-    {
-        Verdict.PoweredOff => "silent and reports power off",
-        Verdict.AgentSilent => "running without its agent",
-        _ => "silent",
-    };
 
     private static ConfiguredHost[] Others(ClusterState s, View v) => s.Derived.Others(v.Self);
 }

@@ -18,7 +18,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
                 AlarmKind.SetMayStrike,
                 $"{host} reports in the journal that it is alive; its fence stays pending while a power-off command may still take effect");
         if (!request.EverSwitched) return null;
-        if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, FenceRules.AgentIsAway(host));
+        if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, LostHosts.AgentIsAway(host));
         if (v.SinceLearned(request.Index) <= _timers.TakeoverAfter) return null;
         return Alarm(
             AlarmKind.NotProvenOff,
@@ -46,7 +46,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
         // A person who orders it has looked: what is heard here does not matter.
         if (request.Operator is not null) return null;
-        if (_peer.Verdict == Verdict.AgentSilent && FenceRules.NobodyToTakeOver(s, v, host))
+        if (_peer.Verdict == Verdict.AgentSilent && LostHosts.NobodyToTakeOver(s, v, host))
             return Waits(
                 $"{host} is not powered off as {request.Asker} requested: no other host is alive to take its VMs, "
                 + $"or {v.Self} receives no heartbeats");
@@ -75,13 +75,13 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     public Decision Next() => HasSpoken && _phase == FencePhase.Disputed
         ? Decision.Record(
             "challenge",
-            $"{host} reported that it is alive, but is {FenceRules.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
+            $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)} again: challenged again (request {request.Number})",
             new FenceChallenged(request.Number, host)).On(_peer.Evidence)
         : Decision.Record("switch", WhySwitched, new FenceSwitching(request.Number, host, v.Self, v.Run)).On(_peer.Evidence);
 
     private string WhySwitched => _phase switch
     {
-        FencePhase.Disputed => $"{host} reported that it is alive, but is {FenceRules.Say(_peer.Verdict)}: {v.Self} powers it off",
+        FencePhase.Disputed => $"{host} reported that it is alive, but is {LostHosts.Say(_peer.Verdict)}: {v.Self} powers it off",
         FencePhase.ChallengedAnew => $"{host} did not answer the new challenge of request {request.Number}: {v.Self} powers it off",
         _ when request.Executor == v.Self =>
             $"{host}: the last power-off entry is not from this agent: {v.Self} records a new one and powers it off",
@@ -89,7 +89,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         _ => $"{host} is still not proven off: {v.Self} takes over",
     };
 
-    private bool IsGone => FenceRules.IsGone(s, v, h, _peer);
+    private bool IsGone => LostHosts.IsGone(s, v, h, _peer);
 
     /// <summary>Another member has switched it, and made progress not long ago.</summary>
     private bool IsInOthersHands =>

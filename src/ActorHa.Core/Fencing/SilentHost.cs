@@ -8,7 +8,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 {
     private readonly Timers _timers = s.Config.Timers;
     private readonly bool _readsOff = peer.Verdict == Verdict.PoweredOff;
-    private readonly string _seems = FenceRules.Say(peer.Verdict);
+    private readonly string _seems = LostHosts.Say(peer.Verdict);
 
     /// <summary>Why no request may be made; null when it may.</summary>
     public Refusal? WhyNoRequest() => WhyLeftAlone() ?? WhyNotByUs() ?? WhyItMayLive();
@@ -20,7 +20,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it is not fenced because maintenance is on");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
-        return FenceRules.Brake(s, host, FenceRules.MayLeaveHalf(s, peer.Verdict)) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
+        return FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, peer.Verdict)) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         {
             foreach (var (vm, _) in s.Config.Vms)
             {
-                if (SearchRules.WaitsFor(s, vm, host)) return vm;
+                if (Searches.WaitsFor(s, vm, host)) return vm;
                 var waitsHere = s.Owns(v.Self, vm) && s.Vm(vm) is { Wanted: true, Active: false };
                 if (waitsHere && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true) return vm;
             }
@@ -58,7 +58,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
                 AlarmKind.Brake, $"{host} is {_seems}; {v.Self} is not admitted, or has a fence pending, so it cannot request fencing");
         if (!v.IsHost && v.Now - Lived < _timers.SuspectAfter + _timers.TakeoverAfter)
             return Waits($"{host} is {_seems}: the surviving host comes first");
-        if (FenceRules.NobodyToTakeOver(s, v, host))
+        if (LostHosts.NobodyToTakeOver(s, v, host))
             return Alarm(AlarmKind.Brake, $"{host} is {_seems}; no other host is alive to take its VMs");
         return v.IsLate(_timers)
             ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it requests fencing of {host}")
@@ -112,14 +112,14 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         get
         {
             // After a restore all wait for it to report, or to be proven off.
-            if (RestoreRules.IsAwaited(s, h)) return true;
+            if (HostReports.IsAwaited(s, h)) return true;
             foreach (var (vm, _) in s.Config.Vms)
             {
                 if (Placer.IsHeld(s, vm, host)) return true;
                 if (s.Vm(vm).Operation is { IsMigration: true } migration && migration.Involves(s, host)) return true;
                 if (Placer.IsHomeless(s, vm) && IsWrittenHere(vm)) return true;
                 // One that runs elsewhere waits for nobody to look for it.
-                if (!s.IsOwned(vm) && RestoreRules.IsToLook(s, h, vm)) return true;
+                if (!s.IsOwned(vm) && HostReports.IsToLook(s, h, vm)) return true;
             }
             return false;
         }

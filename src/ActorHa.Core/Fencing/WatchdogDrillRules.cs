@@ -24,24 +24,19 @@ internal static class WatchdogDrillRules
     /// <summary>An operator orders the drill. This member will measure it.</summary>
     public static Decision Begin(ClusterState s, View v, DrillWatchdog c)
     {
-        if (!s.Config.Hosts.TryGetValue(c.Host, out var config)) return No($"there is no host {c.Host}");
-        if (config.Watchdog is null) return No($"{c.Host} has no watchdog: set cluster.hosts.{c.Host}.watchdog first");
-        if (s.Maintenance is { } m) return No($"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
+        if (!s.Config.Hosts.TryGetValue(c.Host, out var config)) return Decision.Refused($"there is no host {c.Host}");
+        if (config.Watchdog is null) return Decision.Refused($"{c.Host} has no watchdog: set cluster.hosts.{c.Host}.watchdog first");
+        if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         if (c.Host == v.Self)
-            return Decision.Nothing(CommandDecider.Elsewhere, $"{c.Host} cannot time its own reset: run the command on another member");
-        if (DrillRules.WhyNotNow(s, v, c.Host) is { } notNow) return No(notNow);
-        if (s.Host(c.Host).Leaving) return No($"{c.Host} is being shut down");
-        if (WhyNeeded(s, v, c.Host) is { } needed) return No(needed);
+            return Decision.NotHere($"{c.Host} cannot time its own reset: run the command on another member");
+        if (DrillRules.WhyNotNow(s, v, c.Host) is { } notNow) return Decision.Refused(notNow);
+        if (s.Host(c.Host).Leaving) return Decision.Refused($"{c.Host} is being shut down");
+        if (WhyNeeded(s, v, c.Host) is { } needed) return Decision.Refused(needed);
         return Decision.Record(
             "watchdog-drill",
             $"{c.Operator} drills the watchdog of {c.Host}: it takes no VMs until that is over",
             new WatchdogDrillBegan(c.Host, s.Host(c.Host).Joined, v.Self, v.Run, s.Agents.GetValueOrDefault(c.Host), c.Operator));
-
-        static Decision No(string because) => Decision.Nothing("refused", because);
     }
-
-    /// <summary>Whether this boot of the host is in a drill.</summary>
-    public static bool IsDrilled(HostState h) => h.WatchdogDrill?.Incarnation == h.Joined;
 
     /// <summary>The next step of a drill.</summary>
     public static Decision? Step(ClusterState s, View v, Refusals no)
@@ -79,7 +74,7 @@ internal static class WatchdogDrillRules
         foreach (var member in s.Config.Hosts.Keys.Concat(s.Config.Witnesses))
             if (member != host && member != v.Self && !v.Peer(member).IsHeard)
                 return $"{member} sends no heartbeats, and the quorum could be lost while {host} reboots";
-        return FenceRules.Brake(s, host);
+        return FenceBrake.WhyNot(s, host);
     }
 
     /// <summary>What the journal shows to have interfered; null = nothing.</summary>

@@ -60,21 +60,15 @@ internal static class WatchdogRules
                 + "put watchdog.stop_on_reboot=0 on its command line");
     }
 
-    /// <summary>Why this host takes and starts no VM yet for the sake of its watchdog; null when it may.</summary>
-    public static string? WhyNotStart(ClusterState s, View v) => s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is null ? null
-        : s.Host(v.Self).Watchdog is null ? $"the watchdog of {v.Self} is not armed"
-        : v.Watchdog.Condition != WatchdogCondition.Live ? $"the watchdog of {v.Self} is not fed: {v.Watchdog.Detail}"
-        : null;
-
     /// <summary>Whether the timer must run: a VM is or may be here, would come here now, or another host is about to lose its VMs.</summary>
     public static bool Needed(ClusterState s, View v)
     {
         if (!v.IsHost || s.IsObserving) return false;
-        if (Occupied(s, v) || WatchdogDrillRules.IsDrilled(s.Host(v.Self))) return true;
+        if (Occupied(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
         // A hook asks again and again while it waits for this.
         if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
-        return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || VmRules.WouldTake(s, v);
+        return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || Takeover.WouldTake(s, v);
     }
 
     /// <summary>Proof 4: the other host's timer has reset it. Counted on a host's clock, never on a witness's, which may be a VM that was paused.</summary>
@@ -103,7 +97,7 @@ internal static class WatchdogRules
                 $"{v.Self} has known both for more than {wait.TotalSeconds:0.00} s",
             ];
             Event fenced = new HostFenced(r.Number, host, r.Incarnation, new Proof(r.Half is null ? Method : $"{r.Half.Method} and {Method}", says));
-            var takes = VmRules.Takes(s.Evolve([fenced], s.Index + 1), v);
+            var takes = Takeover.Takes(s.Evolve([fenced], s.Index + 1), v);
             return new Decision(
                 "watchdog-expired",
                 $"{host} has been reset by its watchdog{takes.Behind}",

@@ -44,7 +44,7 @@ public static class Forecast
     public static HostForecast Of(ClusterState state, View v, MemberName host, ForecastFacts facts)
     {
         var s = Trial.Of(state);
-        var usable = VmRules.Usable(s, v);
+        var usable = Eligibility.UsableHosts(s, v);
         usable.Remove(host);
         var (whyNoProof, wait) = ProofOf(s, v, host, facts, state.IsObserving);
         var noQuorum = WhyNoQuorum(v, host, facts);
@@ -84,8 +84,8 @@ public static class Forecast
         // Such a host is not fenced.
         if (!s.Config.Vms.Keys.Any(vm => Placer.IsHeld(s, vm, host))) return $"{host} has no VM that may move";
         if (usable.Count == 0) return "no other host can take VMs";
-        if (RestoreRules.Awaited(s) is { } awaited && awaited != host) return $"{awaited} has not reported since the journal was restored";
-        return s.Host(host).IsClosed ? null : FenceRules.Brake(s, host, FenceRules.MayLeaveHalf(s, Verdict.PoweredOff));
+        if (HostReports.Awaited(s) is { } awaited && awaited != host) return $"{awaited} has not reported since the journal was restored";
+        return s.Host(host).IsClosed ? null : FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, Verdict.PoweredOff));
     }
 
     private static (string? WhyNot, TimeSpan? WatchdogWait) ProofOf(

@@ -29,8 +29,8 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
 
     private VmForecast WithOrder(VmForecast outcome)
     {
-        if (outcome.Target is null || StartOrderRules.WhyWait(_s, outcome.Vm) is null) return outcome;
-        var missing = StartOrderRules.Missing(_s, outcome.Vm).ToLookup(other => _outcomes.GetValueOrDefault(other)?.Target is not null);
+        if (outcome.Target is null || StartDependencies.WhyWait(_s, outcome.Vm) is null) return outcome;
+        var missing = StartDependencies.Missing(_s, outcome.Vm).ToLookup(other => _outcomes.GetValueOrDefault(other)?.Target is not null);
         var timeout = _s.Config.Vms[outcome.Vm].AfterTimeout;
         string[] reasons =
         [
@@ -53,7 +53,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         var epoch = _s.LastEpoch;
         foreach (var (vm, target, reason) in plan.Placed)
         {
-            var inUse = VmRules.WhyNoDisks(_s, v, vm, events);
+            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events);
             if (target is not { } host || inUse is not null)
             {
                 Waits(vm, inUse ?? reason);
@@ -89,7 +89,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
     /// <summary>Strict rules keep it from every host that is left.</summary>
     private bool IsBarred(VmName vm)
     {
-        var hosts = Placer.Allowed(_s, _s.Config.Vms[vm], _s.Vm(vm)).Where(usable.Contains).ToList();
+        var hosts = HostCapacity.Allowed(_s, _s.Config.Vms[vm], _s.Vm(vm)).Where(usable.Contains).ToList();
         return hosts.Count > 0 && !hosts.Exists(host => new Affinity(_s).Allows(vm, host));
     }
 

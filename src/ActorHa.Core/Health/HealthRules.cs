@@ -30,7 +30,7 @@ internal static class HealthRules
     public static Decision? Record(ClusterState s, View v, Refusals no)
     {
         List<(string Sentence, Event Event)>? changes = null;
-        foreach (var own in VmRules.Own(s, v))
+        foreach (var own in s.Own(v))
         {
             if (own.State.Health is null && own.Config?.Health is null) continue;
             if (own.State.Active && Change(s, v, own, no) is { } change && (changes ??= []).Count < MostPerEntry) changes.Add(change);

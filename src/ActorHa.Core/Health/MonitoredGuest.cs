@@ -72,7 +72,7 @@ internal sealed class MonitoredGuest(VmName vm)
         if (isNew || isJudged != IsJudged) BeginAgain(now);
         if (isNew || isJudged != IsJudged) Disks.Forget();
         IsJudged = isJudged;
-        var needsOthers = StartOrderRules.Missing(s, vm).Any();
+        var needsOthers = StartDependencies.Missing(s, vm).Any();
         if (needsOthers != _needsOthers) BeginAgain(now);
         _needsOthers = needsOthers;
     }

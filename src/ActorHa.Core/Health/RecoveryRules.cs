@@ -45,19 +45,11 @@ internal static class RecoveryRules
         return null;
     }
 
-    /// <summary>The best other host that could take the VM now.</summary>
-    internal static MemberName? OtherHost(ClusterState s, View v, VmName vm, Func<MemberName, bool> isSuitable)
-    {
-        // The healthy VMs of its group are not moved for it.
-        if (!s.MayMove(vm) || MoveTargets.Along(s, vm).Count > 0) return null;
-        return MoveTargets.Best(s, vm, host => (host == v.Self || v.Peer(host).Verdict == Verdict.Alive) && isSuitable(host));
-    }
-
     /// <summary>This host's finding, if it owns the VM and still finds the same failure.</summary>
     private static GuestReport? CurrentReport(ClusterState s, View v, VmName vm, GuestFailure failure)
     {
         if (!s.Owns(v.Self, vm) || v.Now - v.Guests.At >= HealthRules.Stale) return null;
-        var own = Array.Find(VmRules.Own(s, v), o => o.Vm == vm);
+        var own = Array.Find(s.Own(v), o => o.Vm == vm);
         if (own.State is null || HealthRules.WhyNotJudged(s, vm, own.Seen) is not null) return null;
         return HealthRules.ReportOf(v, own) is { } report && HealthRules.CauseOf(report) == failure.Cause ? report : null;
     }
@@ -72,7 +64,7 @@ internal static class RecoveryRules
         if (config.Action == HealthAction.Notify) return Recovery.Alarm("it is not restarted, because its health action is notify");
         if (failure.Cause == FailureCause.Probe && Unconfirmed(s, v, vm, report) is { } unconfirmed) return unconfirmed;
         if (health.Restarts < config.Restarts) return Recovery.On(owner);
-        if (config.Action == HealthAction.Move && !health.WasMoved && OtherHost(s, v, vm, _ => true) is { } other)
+        if (config.Action == HealthAction.Move && !health.WasMoved && MoveTargets.ForRestart(s, v, vm, _ => true) is { } other)
             return Recovery.On(other);
         var pause = FirstPause * Math.Pow(2, Math.Clamp(health.Restarts - config.Restarts - Convert.ToInt32(health.WasMoved), 0, 10));
         if (pause > LongestPause) pause = LongestPause;

@@ -23,7 +23,7 @@ public static class StorageRules
             var canRead = v.Guests.Others.GetValueOrDefault(vm) == new CheckReport(state.Health.Failure!.Index, CheckResult.Works);
             if (!canRead || v.Now - v.Guests.At >= HealthRules.Stale) continue;
             var owner = state.Owner!.Host;
-            if (CommandDecider.RefuseOff(s, v, owner) is { } refusal)
+            if (PowerCommands.RefuseOff(s, v, owner) is { } refusal)
             {
                 no.Say(vm.Value, $"{owner} is not fenced for {vm}: {refusal.Because}");
                 continue;
@@ -32,7 +32,7 @@ public static class StorageRules
             return Decision.Record(
                 "storage-fence",
                 $"{owner} has lost its storage and cannot release {vm}: {v.Self} powers it off ({request})",
-                FenceRules.Requested(s, request, owner, v.Self, Policy),
+                FenceBrake.Requested(s, request, owner, v.Self, Policy),
                 new FenceSwitching(request, owner, v.Self, v.Run));
         }
         return null;
@@ -49,7 +49,7 @@ public static class StorageRules
         // After an outage of the storage itself, another host may have it back a moment sooner.
         bool HasRead(MemberName host) =>
             checks.GetValueOrDefault(host) is { Result: CheckResult.Works } check && v.SinceLearned(check.Index) >= limit;
-        if (v.Now - report?.UnreadableSince >= limit && RecoveryRules.OtherHost(s, v, vm, HasRead) is { } host)
+        if (v.Now - report?.UnreadableSince >= limit && MoveTargets.ForRestart(s, v, vm, HasRead) is { } host)
             return Recovery.On(host, ", which can read them");
         return Recovery.Alarm($"{Waits}, or moves if for {Spans.Of(limit)} only another host can read them");
     }

@@ -16,7 +16,7 @@ internal static class MigrationOrders
     public static MigrationOrder? For(ClusterState s, View v, VmName vm, VmState state)
     {
         if (s.OperationOf(vm) is not { } operation)
-            return s.Owns(v.Self, vm) && MoveRules.IsLive(state) && s.Maintenance is null
+            return s.Owns(v.Self, vm) && state.IsMovingLive && s.Maintenance is null
                 ? Order(s, vm, state.Move!.Index, MigrationStep.Check, state.MoveTo!.Value)
                 : null;
         if (operation is not { IsEnding: false, Migration: { } m } || s.Host(v.Self).Boot != v.Boot) return null;
@@ -55,7 +55,7 @@ internal static class MigrationOrders
     private static MigrationStep? SourceStep(View v, VmMigration m)
     {
         // Rule 22: only an entry of this very process lets the guest run here again. It excludes the hand-over.
-        if (!VmRules.Permitted(v, m.SourcePermission)) return null;
+        if (!v.Permits(m.SourcePermission)) return null;
         return m.Phase switch
         {
             MigrationPhase.Sending => MigrationStep.Send,
@@ -66,8 +66,8 @@ internal static class MigrationOrders
 
     private static MigrationStep? TargetStep(ClusterState s, View v, VmOperation operation, VmMigration m)
     {
-        if (MigrationRules.MayHandOver(s, operation)) return MigrationStep.Await;
-        if (!VmRules.Permitted(v, m.TargetPermission)) return null;
+        if (MigrationEnd.MayHandOver(s, operation)) return MigrationStep.Await;
+        if (!v.Permits(m.TargetPermission)) return null;
         return m.Phase switch
         {
             MigrationPhase.Receiving => MigrationStep.Receive,

@@ -21,7 +21,7 @@ internal static class MigrationRules
     /// <summary>Without a hook, the target learns of a migration when it finds the process that receives the guest.</summary>
     public static Decision? Notice(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || s.Maintenance is not null) return null;
+        if (!v.IsHost) return null;
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
@@ -29,22 +29,12 @@ internal static class MigrationRules
             if (found.Config is not { HasOtherStarters: true } config || s.HasStray(vm)) continue;
             // A search decides about what a migration has left. A migration that is under way ends with a search of its own.
             if (s.OperationOf(vm) is { } open ? open.Migration is not null : state.Search is not null) continue;
-            if (!OperationRules.CanRecord(s) || StartGrants.WhyNotHere(s, v, vm, config) is not null) continue;
+            if (!OperationRecords.CanRecord(s) || Eligibility.Of(Purpose.Receive, s, v, vm, v.Self) is not null) continue;
             var task = seen.Activity.Task ?? new HypervisorTask(OperationKind.Migration, config.Driver, "");
             var begun = StartGrants.Migration(s, v, new RequestStart(vm, task with { Kind = OperationKind.Migration }));
             if (begun.Acts) return begun with { Rule = "operation", Events = begun.Events.RemoveAll(e => e is VmStartGranted) };
         }
         return null;
-    }
-
-    /// <summary>Whether the source can no longer have run the guest since a complete copy on the target was made.</summary>
-    public static bool MayHandOver(ClusterState s, VmOperation operation)
-    {
-        if (operation is not { IsEnding: false, Migration: { Failure: null } m }) return false;
-        if (m.Phase == MigrationPhase.Sent) return true;
-        if (m.Phase != MigrationPhase.Sending || !s.IsOver(operation.Host, operation.Incarnation)) return false;
-        // libvirt resumes the source by itself if the target's last answer is lost: a paused copy there may be out of date.
-        return m.SourceWaits || m.IsCommittedByHypervisor;
     }
 
     /// <summary>libvirt ends the source's process while the guest is paused. An entry about that would delay the hand-over.</summary>
@@ -79,19 +69,6 @@ internal static class MigrationRules
         return seen.Condition == VmCondition.Running ? seen.Activity.IsInert is null : seen.Activity.IsBusy;
     }
 
-    /// <summary>The entry after which nobody works on the migration. It settles the move that was ordered.</summary>
-    public static Decision End(ClusterState s, VmName vm, string because)
-    {
-        var (state, migration) = (s.Vm(vm), s.Vm(vm).Operation!.Migration);
-        List<Event> events = [new VmMigrationEnded(vm), new VmSearchBegan(vm, AfterMaintenance: false)];
-        if (migration is not { IsOurs: true } || state.Move?.Index != migration.Id || state.MoveTo is null)
-            return Decision.Record("migration-end", because, events);
-        if (migration.Failure is not { } failure)
-            return Decision.Record("migration-end", because, [.. events, new VmMoveDropped(vm, "its migration is over")]);
-        var outcome = MoveRules.GiveUp(s, vm, failure, migration.IsImpossible);
-        return Decision.Record("migration-end", outcome.Because, [.. events, .. outcome.Events]);
-    }
-
     private static Decision? Next(ClusterState s, View v, in SeenVm found, VmOperation operation, Refusals no)
     {
         var (vm, m) = (found.Vm, operation.Migration);
@@ -100,13 +77,15 @@ internal static class MigrationRules
         if (operation.Host == v.Self && operation.Involves(s, v.Self) && !isHandedOver)
         {
             if (m is { IsOurs: true }) return new MigrationSource(s, v, found, operation, m).Next();
-            return OperationRules.IsIdle(found.Seen, operation)
-                ? End(s, vm, $"{vm} on {v.Self}: {operation} is over: all hosts search")
+            return OperationRecords.IsIdle(found.Seen, operation)
+                ? MigrationEnd.Record(s, vm, $"{vm} on {v.Self}: {operation} is over: all hosts search")
                 : null;
         }
         var isTargetLost = m is null || !operation.Involves(s, m.Target);
         var isSourceDone = isHandedOver || !operation.Involves(s, operation.Host);
-        return isTargetLost && isSourceDone ? End(s, vm, $"{vm}: a host was lost during {operation}: all hosts search") : null;
+        return isTargetLost && isSourceDone
+            ? MigrationEnd.Record(s, vm, $"{vm}: a host was lost during {operation}: all hosts search")
+            : null;
     }
 
     /// <summary>The owner's process has sent its guest away, and the task that would end it is gone.</summary>

@@ -11,7 +11,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
 
     private readonly VmName _vm = found.Vm;
     private readonly MigrationReport _report = found.Seen.Migration.Of(m.Id);
-    private readonly bool _isPermitted = VmRules.Permitted(v, m.SourcePermission);
+    private readonly bool _isPermitted = v.Permits(m.SourcePermission);
 
     /// <summary>What to record; null while it waits.</summary>
     public Decision? Next()
@@ -31,7 +31,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
         if (!m.IsCommittedByHypervisor) return _report.IsDone(MigrationStep.Finish) ? Sent() : null;
         // A task that an earlier agent process has begun goes on without it.
         var isOver = _isPermitted ? _report.IsDone(MigrationStep.Send) : IsIdle;
-        return isOver ? MigrationRules.End(s, _vm, $"the hypervisor has finished migrating {_vm} to {m.Target}: all hosts search") : null;
+        return isOver ? MigrationEnd.Record(s, _vm, $"the hypervisor has finished migrating {_vm} to {m.Target}: all hosts search") : null;
     }
 
     /// <summary>A hypervisor that commits by itself has resumed the target if its task succeeded.</summary>
@@ -39,11 +39,11 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
         ? m.Phase >= MigrationPhase.Sending && IsIdle && !_report.IsDone(MigrationStep.Send) && HasNoGuest
         : _report.IsDone(MigrationStep.Send);
 
-    private bool IsIdle => OperationRules.IsIdle(found.Seen, operation);
+    private bool IsIdle => OperationRecords.IsIdle(found.Seen, operation);
 
-    private bool HasNoGuest => VmRules.IsGone(found.Seen) || found.Seen.Activity.IsInert == true;
+    private bool HasNoGuest => found.Seen.IsGone || found.Seen.Activity.IsInert == true;
 
-    private bool HasProcess => !HasLeft && !VmRules.IsGone(found.Seen);
+    private bool HasProcess => !HasLeft && !found.Seen.IsGone;
 
     private Decision Sent()
     {
@@ -59,7 +59,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
             return Decision.Record("migration-cancel", $"{v.Self} aborts the migration of {_vm}", Advance(MigrationPhase.Cancelling));
         return _report[MigrationStep.Cancel] is null || _report.IsWorking || (m.IsCommittedByHypervisor && !IsIdle)
             ? null
-            : MigrationRules.End(s, _vm, $"the migration of {_vm} to {m.Target} was aborted: {m.Failure}");
+            : MigrationEnd.Record(s, _vm, $"the migration of {_vm} to {m.Target} was aborted: {m.Failure}");
     }
 
     private (string Why, bool IsImpossible)? WhyFail()

@@ -5,14 +5,14 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
 {
     private readonly VmName _vm = found.Vm;
     private readonly MigrationReport _report = found.Seen.Migration.Of(m.Id);
-    private readonly bool _isPermitted = VmRules.Permitted(v, m.TargetPermission);
+    private readonly bool _isPermitted = v.Permits(m.TargetPermission);
     private readonly bool _isSourceLost = !operation.Involves(s, operation.Host);
 
     /// <summary>What to record; null while it waits.</summary>
     public Decision? Next(Refusals no)
     {
         if (m.Phase == MigrationPhase.HandedOver) return Resume();
-        if (MigrationRules.MayHandOver(s, operation)) return HandOver();
+        if (MigrationEnd.MayHandOver(s, operation)) return HandOver();
         if (_isSourceLost) return Fail("it did not finish");
         if (!m.IsOurs || m.Failure is not null) return null;
         if (m.Phase == MigrationPhase.Preparing) return Receive(no);
@@ -27,10 +27,10 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
 
     private Decision? Receive(Refusals no)
     {
-        if (found.Config is not { } config) return null;
-        if (StartGrants.WhyNotHere(s, v, _vm, config) is { } why) return Fail(why);
+        if (found.Config is null) return null;
+        if (Eligibility.Of(Purpose.Receive, s, v, _vm, v.Self) is { } obstacle) return Fail(obstacle.Text);
         if (found.Seen.Condition == VmCondition.Running) return Fail($"{v.Self} already has a process of it");
-        if (WatchdogRules.WhyNotStart(s, v) is { } unarmed) return no.Say(_vm.Value, $"{_vm} is not migrated yet: {unarmed}");
+        if (HostEligibility.WhyUnarmed(s, v) is { } unarmed) return no.Say(_vm.Value, $"{_vm} is not migrated yet: {unarmed}");
         return Decision.Record("migration-receive", $"{v.Self} prepares to receive {_vm}", Advance(MigrationPhase.Receiving));
     }
 
@@ -41,7 +41,7 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
         if (found.Seen.Condition != VmCondition.Running || found.Seen.Pid != answer.Pid) return Fail($"its process on {v.Self} has ended");
         // Either passes within moments, or ends with this host's fence. The source does not wait for ever.
         if (!s.Host(v.Self).IsFit) return null;
-        if (WatchdogRules.WhyNotStart(s, v) is { } unarmed) return Fail(unarmed);
+        if (HostEligibility.WhyUnarmed(s, v) is { } unarmed) return Fail(unarmed);
         var epoch = s.LastEpoch.Next();
         return Decision.Record(
             "hand-over",
@@ -52,19 +52,19 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
 
     private Decision? Resume()
     {
-        if (VmRules.IsGone(found.Seen)) return MigrationRules.End(s, _vm, $"{_vm} has ended on {v.Self} right after its migration");
+        if (found.Seen.IsGone) return MigrationEnd.Record(s, _vm, $"{_vm} has ended on {v.Self} right after its migration");
         if (!_isPermitted) return Decision.Record("migration-resume", $"{v.Self} resumes {_vm}", Advance(MigrationPhase.HandedOver));
         return _report[MigrationStep.Resume] switch
         {
             null => null,
-            { HasFailed: true } answer => MigrationRules.End(s, _vm, $"{_vm} could not be resumed on {v.Self}: {answer.Text}"),
-            _ => MigrationRules.End(s, _vm, $"{_vm} was migrated live from {operation.Host} to {v.Self}"),
+            { HasFailed: true } answer => MigrationEnd.Record(s, _vm, $"{_vm} could not be resumed on {v.Self}: {answer.Text}"),
+            _ => MigrationEnd.Record(s, _vm, $"{_vm} was migrated live from {operation.Host} to {v.Self}"),
         };
     }
 
     /// <summary>A living source cancels and ends the migration.</summary>
     private Decision Fail(string why, bool isImpossible = false) => _isSourceLost
-        ? MigrationRules.End(s, _vm, $"{operation.Host} was lost during the migration of {_vm}, and {why}: all hosts search")
+        ? MigrationEnd.Record(s, _vm, $"{operation.Host} was lost during the migration of {_vm}, and {why}: all hosts search")
         : Decision.Record(
             "migration-fail", $"the live migration of {_vm} to {v.Self} is aborted: {why}", new VmMigrationFailed(_vm, why, isImpossible));
 

@@ -48,29 +48,30 @@ public static class ModeCommands
         // Without quorum, this member may not know that protection has been turned on.
         RequestStart when !v.Quorate => null,
         // A hook that has not learned yet that its VM was given back.
-        RequestStart => Decision.Nothing(CommandDecider.Already, "the cluster is in observe mode: the hypervisor may start any VM"),
-        _ => No(OnlyObserves),
+        RequestStart => Decision.Already("the cluster is in observe mode: the hypervisor may start any VM"),
+        _ => Decision.Refused(OnlyObserves),
     };
 
     internal static Decision Decide(ClusterState s, View v, Protect c)
     {
-        if (!s.IsObserving) return Decision.Nothing(CommandDecider.Already, "the cluster is protected already");
-        if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return No(string.Join("; ", obstacles));
+        if (!s.IsObserving) return Decision.Already("the cluster is protected already");
+        if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return Decision.Refused(string.Join("; ", obstacles));
         return Decision.Record(
             "protect", $"{c.Operator} turns protection on: running VMs are adopted without a restart", new ProtectionBegan(c.Operator));
     }
 
     internal static Decision Decide(ClusterState s, Unprotect c)
     {
-        if (s.IsObserving) return Decision.Nothing(CommandDecider.Already, "the cluster is in observe mode already");
+        if (s.IsObserving) return Decision.Already("the cluster is in observe mode already");
         foreach (var (host, h) in s.Hosts)
         {
-            if (h.IsClosed) return No($"{host} is being fenced: wait until that is over");
-            if (h.WatchdogDrill is not null) return No($"{host} is in a watchdog drill: wait until that is over");
-            if (h.Drill is not null || h.PowerOn is not null) return No($"{host} is being powered on: wait until that is over");
+            if (h.IsClosed) return Decision.Refused($"{host} is being fenced: wait until that is over");
+            if (h.WatchdogDrill is not null) return Decision.Refused($"{host} is in a watchdog drill: wait until that is over");
+            if (h.Drill is not null || h.PowerOn is not null)
+                return Decision.Refused($"{host} is being powered on: wait until that is over");
         }
         foreach (var vm in s.Vms.Keys)
-            if (WhyBusy(s, vm) is { } why) return No(why);
+            if (WhyBusy(s, vm) is { } why) return Decision.Refused(why);
         return Decision.Record(
             "unprotect", $"{c.Operator} turns protection off: all VMs go back to their hypervisors", new ProtectionEnded(c.Operator));
     }
@@ -103,9 +104,7 @@ public static class ModeCommands
             return $"{vm} has a process on {string.Join(" and ", both)}: wait until its migration is over, or stop one";
         if (hosts.Values.Any(h => h.UnderOtherHa.GetValueOrDefault(vm)))
             return $"Proxmox's HA manages {vm}: run ha-manager remove vm:{config.Definition}";
-        var isUnknown = config.Driver == "proxmox" && !hosts.Values.Any(h => h.UnderOtherHa.ContainsKey(vm));
+        var isUnknown = config.Capabilities.HasOwnHa && !hosts.Values.Any(h => h.UnderOtherHa.ContainsKey(vm));
         return isUnknown ? $"no host has read yet whether Proxmox's HA manages {vm}" : null;
     }
-
-    private static Decision No(string because) => Decision.Nothing("refused", PlainText.Short(because, InputSanitizer.MostSentence));
 }

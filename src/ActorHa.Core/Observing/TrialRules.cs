@@ -8,7 +8,7 @@ internal static class TrialRules
     /// <summary>The power-off command, and the two readings that prove it.</summary>
     private const int RequestsOfAProof = 3;
 
-    private static readonly ImmutableArray<ClusterDecider.Rule> Rules =
+    private static readonly ImmutableArray<Rule> Rules =
         [FenceRules.WithdrawOwn, FenceRules.WithdrawSeen, FenceRules.Switch, FenceRules.Request];
 
     /// <summary>The next step of a fence that would happen, or an outage in which none would.</summary>
@@ -42,7 +42,7 @@ internal static class TrialRules
     private static TrialFailover FailoverOf(ClusterState s, View v, MemberName host)
     {
         var trial = Trial.Of(s);
-        var usable = VmRules.Usable(trial, v);
+        var usable = Eligibility.UsableHosts(trial, v);
         usable.Remove(host);
         var targets = Placer.Work(trial.With(host, h => h with { Over = h.Joined }), usable).Placed
             .Where(p => p.Host is not null && trial.Owns(host, p.Vm))

@@ -6,22 +6,19 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class OperationRules
 {
-    /// <summary>Members of earlier versions cannot read operations.</summary>
-    public static bool CanRecord(ClusterState s) => s.AllRead(new VmOperationEnded(default, default));
-
     /// <summary>The owner records a task that its hypervisor is running.</summary>
     public static Decision? Begin(ClusterState s, View v, Refusals no)
     {
-        if (s.Maintenance is not null) return null;
-        foreach (var own in VmRules.Own(s, v))
+        foreach (var own in s.Own(v))
         {
             var (vm, state, seen, _) = own;
             if (seen.Activity.Task is not { } task || own.Config is null) continue;
             // Our own start or stop is under way, and waits for the task by itself.
             if (state.Phase is VmPhase.Starting or VmPhase.Stopping) continue;
             if (s.OperationOf(vm) is { } open && !IsFollowedBy(open, task, own)) continue;
-            if (CanRecord(s))
-                return Decision.Record("operation", $"{vm} on {v.Self}: {task} has begun", Began(s, v, vm, task)).On(task.Id);
+            if (OperationRecords.CanRecord(s))
+                return Decision.Record("operation", $"{vm} on {v.Self}: {task} has begun", OperationRecords.Began(s, v, vm, task))
+                    .On(task.Id);
         }
         return null;
     }
@@ -32,15 +29,15 @@ internal static class OperationRules
         if (s.Derived.Operated.Length == 0) return null;
         foreach (var vm in s.Derived.Operated) Warn(s, v, vm, no);
         if (s.Maintenance is not null) return null;
-        foreach (var own in VmRules.Own(s, v))
+        foreach (var own in s.Own(v))
         {
             var (vm, state, seen, _) = own;
             if (s.OperationOf(vm) is not { IsMigration: false } operation) continue;
             // A release ends the operation. After a stop whose move was dropped none follows, and the VM could never start again.
-            var isStopOver = VmRules.IsGone(seen) && VmRules.WhyLeave(s, v, own) is null;
+            var isStopOver = seen.IsGone && StopReasons.WhyLeave(s, v, own) is null;
             if (state.Stop is not null && !isStopOver) continue;
             if (IsToAdopt(s, own)) return Adopt(v, own, operation);
-            if (IsIdle(seen, operation)) return End(v, own, operation);
+            if (OperationRecords.IsIdle(seen, operation)) return End(v, own, operation);
         }
         return null;
     }
@@ -50,9 +47,9 @@ internal static class OperationRules
     {
         foreach (var (vm, told) in v.Described)
         {
-            if (!told.WasDefinedHere || s.PhaseOf(vm) != VmPhase.Stopped || s.Maintenance is not null) continue;
+            if (!told.WasDefinedHere || s.PhaseOf(vm) != VmPhase.Stopped) continue;
             if (s.Vm(vm) is not { SavedOn: null } state || state.LastHost == v.Self) continue;
-            if (s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(v.Self) == true && CanRecord(s))
+            if (s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(v.Self) == true && OperationRecords.CanRecord(s))
                 return Decision.Record("relocate", $"{vm} was migrated offline to {v.Self}", new VmRelocated(vm, v.Self));
         }
         return null;
@@ -68,13 +65,6 @@ internal static class OperationRules
         return s.OperationOf(vm) is { IsMigration: false } && state.Search is null && !s.HasStray(vm);
     }
 
-    /// <summary>Whether this host has found its hypervisor idle, and searched its processes, since it learned of the operation.</summary>
-    public static bool IsIdle(VmObservation seen, VmOperation operation)
-    {
-        if (seen.SearchedSince < operation.Index || seen.Activity.IsBusy) return false;
-        return seen.Condition is not (VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping);
-    }
-
     /// <summary>The end of the owner's process, if it is no failure; otherwise null.</summary>
     public static Decision? Exit(ClusterState s, View v, in SeenVm own)
     {
@@ -87,10 +77,10 @@ internal static class OperationRules
         var isUnwatched = seen.Condition == VmCondition.Absent;
         var by = seen.EndedBy ?? (isUnwatched ? open?.Task : null);
         if (by is null && open is null) return GuestPoweredOff(s, v, own, config);
-        if (!CanRecord(s)) return null;
-        var search = isUnwatched || (by is null && seen.MayHaveMoved) ? SearchRules.Begin(s, v, vm) : [];
+        if (!OperationRecords.CanRecord(s)) return null;
+        var search = isUnwatched || (by is null && seen.MayHaveMoved) ? Searches.Begin(s, v, vm) : [];
         if (by is null) return Decision.Record("exit", $"{vm} has ended on {v.Self} during {open} ({seen.Detail})", [exited, .. search]);
-        List<Event> events = open?.Task == by ? [exited, .. search] : [Began(s, v, vm, by), exited, .. search];
+        List<Event> events = open?.Task == by ? [exited, .. search] : [OperationRecords.Began(s, v, vm, by), exited, .. search];
         if (!StaysStopped(s, v, by, config)) return Decision.Record("exit", $"{vm} was shut down on {v.Self} for {by}", events).On(by.Id);
         events.Add(new VmWanted(vm, false, by.User));
         if (by.Kind == OperationKind.Hibernate) events.Add(new VmHibernated(vm, v.Self));
@@ -101,23 +91,6 @@ internal static class OperationRules
             _ => $"stopped for {by}",
         };
         return Decision.Record("exit", $"{vm} was {how} on {v.Self}", events).On(by.Id);
-    }
-
-    /// <summary>The event that opens an operation on this host.</summary>
-    public static VmOperationBegan Began(ClusterState s, View v, VmName vm, HypervisorTask task) =>
-        new(vm, v.Self, s.Host(v.Self).Joined, task);
-
-    /// <summary>What an operator's command records so that it does not wait for the operations of these VMs.</summary>
-    public static IEnumerable<Event> Override(ClusterState s, IEnumerable<VmName> vms, string person) => vms
-        .Where(vm => s.OperationOf(vm) is { IsMigration: false, IsOverridden: false })
-        .Select(vm => new VmOperationOverridden(vm, person));
-
-    /// <summary>Why the owner may not stop and release the VM yet; null if it may.</summary>
-    public static string? WhyNotRelease(ClusterState s, View v, VmName vm)
-    {
-        if (s.OperationOf(vm) is not { IsEnding: false, IsOverridden: false } operation) return null;
-        if (operation.IsMigration) return $"waits for {operation}";
-        return s.IsGoingDown(v.Self) ? null : $"waits for {operation} (--force does not wait)";
     }
 
     /// <summary>One task has followed another without a pause. An operation that has started no process yet keeps its purpose.</summary>
@@ -137,7 +110,7 @@ internal static class OperationRules
     private static Decision? GuestPoweredOff(ClusterState s, View v, in SeenVm own, VmConfig config)
     {
         var (vm, state, seen, _) = own;
-        if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved || !CanRecord(s)) return null;
+        if (seen.Condition != VmCondition.GuestShutdown || seen.MayHaveMoved || !OperationRecords.CanRecord(s)) return null;
         var what = $"the guest of {vm} has powered itself off on {v.Self}";
         if (config.OnGuestShutdown == GuestShutdownPolicy.Restart || s.IsGoingDown(v.Self))
             return Decision.Record("exit", what, new VmExited(vm, state.Epoch, ByGuest: true));

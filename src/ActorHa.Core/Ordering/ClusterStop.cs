@@ -24,6 +24,9 @@ public sealed record StartCluster(string Operator) : Command(Operator);
 public sealed record ClusterStop(
     string Operator, bool IsHeld, TimeSpan? For, ImmutableSortedDictionary<MemberName, Incarnation> Boots, long Index)
 {
+    /// <summary>Why a VM is stopped, or does not start.</summary>
+    public const string Reason = "the cluster is stopped";
+
     /// <summary>The entry that ended it; 0 = none has.</summary>
     public long Ended { get; init; }
 }

@@ -1,17 +1,13 @@
 namespace ActorHa.Core;
 
 /// <summary>How a <see cref="ClusterStop"/> begins and ends. The rules that do not apply meanwhile are left out by the decider.</summary>
-public static class ClusterStopRules
+internal static class ClusterStopRules
 {
-    /// <summary>Why a VM is stopped, or does not start.</summary>
-    public const string Reason = "the cluster is stopped";
-
     /// <summary>Moves are cancelled, and backups are not waited for.</summary>
     internal static Decision Decide(ClusterState s, StopCluster c)
     {
-        if (s.Maintenance is { } m)
-            return Decision.Nothing("refused", $"maintenance, set by {m.Operator}: end it first (actorha maintenance off)");
-        if (s.IsStopped && (s.Stop!.IsHeld || !c.Hold)) return Decision.Nothing(CommandDecider.Already, $"{Reason} already");
+        if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
+        if (s.IsStopped && (s.Stop!.IsHeld || !c.Hold)) return Decision.Already($"{ClusterStop.Reason} already");
         var moves = s.Config.Vms.Keys.SelectMany(vm => MoveRules.Cancel(s, new(vm, c.Operator)).Events);
         return Decision.Record(
             "cluster stop",
@@ -21,7 +17,7 @@ public static class ClusterStopRules
 
     internal static Decision Decide(ClusterState s, StartCluster c) => s.IsStopped
         ? Decision.Record("cluster start", $"{c.Operator} starts the cluster", new ClusterStopEnded(c.Operator))
-        : Decision.Nothing(CommandDecider.Already, "the cluster is not stopped");
+        : Decision.Already("the cluster is not stopped");
 
     /// <summary>The stop ends when its time is over, or when the hosts have booted again.</summary>
     internal static Decision? End(ClusterState s, View v, Refusals no)

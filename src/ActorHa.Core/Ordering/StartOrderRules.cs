@@ -22,27 +22,14 @@ public sealed record VmOrderRestored(VmName Vm) : Event
 /// A VM with <c>after</c> starts when those VMs answer. It waits on the host that has taken it, so its memory is safe, and it does not
 /// count as a start that is under way.
 /// </summary>
-public static class StartOrderRules
+internal static class StartOrderRules
 {
-    /// <summary>The VMs that it starts after and that are not in service. One that an operator has stopped is not among them.</summary>
-    public static IEnumerable<VmName> Missing(ClusterState s, VmName vm) =>
-        s.Derived.Relations.After(vm).Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)));
-
-    /// <summary>Why the VM may not start yet, as in "waits for db to answer"; null if its order allows the start.</summary>
-    public static string? WhyWait(ClusterState s, VmName vm) =>
-        !s.Vm(vm).IsOutOfOrder && Missing(s, vm).Any() ? $"waits for {string.Join(", ", Missing(s, vm))} to answer" : null;
-
-    /// <summary>Whether the VM has a host, and is kept from starting there by its order.</summary>
-    public static bool IsWaiting(ClusterState s, VmName vm) =>
-        s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
-        && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
-
     /// <summary>The owner records that a wait has timed out, and any host that the order holds again. All members report it.</summary>
     internal static Decision? Follow(ClusterState s, View v, Refusals no)
     {
         foreach (var vm in s.Derived.OutOfOrder)
         {
-            if (Missing(s, vm).ToList() is [_, ..] missing)
+            if (StartDependencies.Missing(s, vm).ToList() is [_, ..] missing)
             {
                 if (s.Vm(vm).Wanted) no.Alarm(AlarmKind.StartOrder, vm.Value, $"{vm} no longer waits for {Silent(missing)}");
             }
@@ -55,8 +42,10 @@ public static class StartOrderRules
             var timeout = Spans.Of(s.Config.Vms[vm].AfterTimeout);
             if (s.Owns(v.Self, vm) && s.Maintenance is null && HasTimedOut(s, v, vm))
                 return Decision.Record(
-                    "start-order", $"{vm} starts after {timeout} without {Silent([.. Missing(s, vm)])}", new VmOrderTimedOut(vm));
-            no.Say(vm.Value, $"{vm} {WhyWait(s, vm)} (after-timeout: {timeout})");
+                    "start-order",
+                    $"{vm} starts after {timeout} without {Silent([.. StartDependencies.Missing(s, vm)])}",
+                    new VmOrderTimedOut(vm));
+            no.Say(vm.Value, $"{vm} {StartDependencies.WhyWait(s, vm)} (after-timeout: {timeout})");
         }
         return null;
     }
@@ -64,9 +53,9 @@ public static class StartOrderRules
     /// <summary>Only the owner knows that an earlier start or stop has left no process, so that a new start is due.</summary>
     private static bool IsHeldUp(ClusterState s, View v, VmName vm)
     {
-        if (IsWaiting(s, vm)) return true;
-        if (!s.Owns(v.Self, vm) || v.Vms.GetValueOrDefault(vm) is not { } seen || !VmRules.IsGone(seen)) return false;
-        return !VmRules.Permitted(v, s.Vm(vm).Start) && WhyWait(s, vm) is not null;
+        if (StartDependencies.IsWaiting(s, vm)) return true;
+        if (!s.Owns(v.Self, vm) || v.Vms.GetValueOrDefault(vm) is not { } seen || !seen.IsGone) return false;
+        return !v.Permits(s.Vm(vm).Start) && StartDependencies.WhyWait(s, vm) is not null;
     }
 
     /// <summary>
@@ -78,20 +67,11 @@ public static class StartOrderRules
         var (timeout, waited) = (s.Config.Vms[vm].AfterTimeout, v.SinceLearned(s.Vm(vm).Since));
         if (waited <= timeout) return false;
         if (waited > s.Derived.Relations.LongestWait(vm)) return true;
-        return Missing(s, vm).All(other => !IsWaiting(s, other) && !IsLate(other) && v.SinceLearned(s.Vm(other).Since) > timeout);
+        return StartDependencies.Missing(s, vm)
+            .All(other => !StartDependencies.IsWaiting(s, other) && !IsLate(other) && v.SinceLearned(s.Vm(other).Since) > timeout);
 
         // Its own wait has just timed out, and its start is the next entry.
         bool IsLate(VmName other) => s.Vm(other).IsOutOfOrder && s.PhaseOf(other) == VmPhase.Assigned;
-    }
-
-    /// <summary>At a shutdown the dependent VM stops first. It must not start elsewhere before the other one has stopped.</summary>
-    private static bool IsAboutToStop(ClusterState s, VmName vm)
-    {
-        var state = s.Vm(vm);
-        var host = s.Host(state.Owner!.Host);
-        if (host.IsClosed || state.Health?.Restart is not null) return true;
-        if (MoveRules.IsLive(state) || s.OperationOf(vm) is { IsOverridden: false } && !host.Leaving) return false;
-        return host.Leaving || state.MoveTo is not null;
     }
 
     private static string Silent(List<VmName> vms) => $"{string.Join(", ", vms)}, which {(vms.Count == 1 ? "does" : "do")} not answer";

@@ -43,14 +43,14 @@ public static class StopOrder
 
     /// <summary>A VM that is migrated away keeps running, and there is nothing to wait for.</summary>
     private static bool IsStoppedHere(ClusterState s, View v, VmName vm) =>
-        Array.Find(VmRules.Own(s, v), own => own.Vm == vm) is { Owned: true } found
+        Array.Find(s.Own(v), own => own.Vm == vm) is { Owned: true } found
         && s.OperationOf(vm) is not { IsMigration: true }
         && !Evacuation.IsPending(s, v, found);
 
     private static bool MayStillRun(ClusterState s, View v, VmName vm) => s.PhaseOf(vm) switch
     {
         VmPhase.Active or VmPhase.Starting => true,
-        VmPhase.Stopping => v.SinceLearned(s.Vm(vm).Stop!.Index) <= s.StopGraceOf(vm) + VmRules.KillTakes,
+        VmPhase.Stopping => v.SinceLearned(s.Vm(vm).Stop!.Index) <= s.StopGraceOf(vm) + VmLifecycle.KillTakes,
         _ => false,
     };
 }

@@ -8,7 +8,7 @@ public static class Foresight
     /// <summary>VMs that would wait if a host were lost now, with what for; none where no host is left, of which an alarm tells.</summary>
     public static ImmutableSortedDictionary<VmName, string> IfLost(ClusterState s, View v, MemberName host)
     {
-        var usable = VmRules.Usable(s, v);
+        var usable = Eligibility.UsableHosts(s, v);
         if (!usable.Remove(host) || usable.Count == 0) return ImmutableSortedDictionary<VmName, string>.Empty;
         var plan = Placer.Work(s.With(host, h => h with { Over = h.Joined }), usable);
         return plan.Placed

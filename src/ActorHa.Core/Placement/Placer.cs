@@ -12,7 +12,6 @@ public static class Placer
     // How a reason begins or ends that has a page of its own.
     private const string FailedTooOften = "failed too often on ";
     private const string NoMemory = "waits for memory: needs ";
-    private const string PutBack = "have been started there before the journal was put back";
 
     /// <summary>Places all VMs that are wanted and have no owner.</summary>
     /// <param name="s">Committed state.</param>
@@ -27,7 +26,7 @@ public static class Placer
     /// <summary>Works the plan out.</summary>
     internal static Plan Work(ClusterState s, IReadOnlySet<MemberName> usable)
     {
-        var free = s.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - MemoryUsed(s, h.Key));
+        var free = s.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - HostCapacity.MemoryUsed(s, h.Key));
         var placed = ImmutableArray.CreateBuilder<Placed>();
         var displaced = ImmutableSortedDictionary.CreateBuilder<VmName, VmName>();
         var keptFor = new List<(MemberName Host, VmName Vm)>();
@@ -56,7 +55,7 @@ public static class Placer
                 affinity.Plan(name, host);
             }
             // Nothing is stopped for a VM that would not start in its room.
-            else if (WhyWait(s, name, vm, state) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
+            else if (WhyWait(s, name) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
             {
                 var lacks = free[made.Host] < vm.MemoryMb ? "memory" : "a host";
                 // What will be free is not free yet: nobody else gets it before it is, nor what is kept of the rest.
@@ -76,8 +75,9 @@ public static class Placer
         bool KeepRoom(VmName name, VmConfig vm, VmState state)
         {
             // A migration has reserved its memory already.
-            if (IsFrozen(s, vm, state) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
-            foreach (var host in Allowed(s, vm, state).Where(h => usable.Contains(h) && free[h] >= vm.MemoryMb && affinity.Allows(name, h)))
+            if (FreezePolicy.IsFrozen(s, vm, state) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
+            foreach (var host in HostCapacity.Allowed(s, vm, state)
+                .Where(h => usable.Contains(h) && free[h] >= vm.MemoryMb && affinity.Allows(name, h)))
             {
                 free[host] -= vm.MemoryMb;
                 // One that keeps failing must not keep the other of two name servers down.
@@ -91,32 +91,12 @@ public static class Placer
 
     private static string KeptFor(ClusterState s, VmConfig vm, VmState state, List<(MemberName Host, VmName Vm)> kept)
     {
-        var others = string.Join(", ", kept.Where(room => Allowed(s, vm, state).Contains(room.Host)).Select(room => room.Vm));
+        var others = string.Join(", ", kept.Where(room => HostCapacity.Allowed(s, vm, state).Contains(room.Host)).Select(room => room.Vm));
         return others.Length == 0 ? "" : $"; room is kept for {others} (actorha vm stop frees it)";
     }
 
     /// <summary>Whether a VM is to be placed: wanted, and nowhere.</summary>
     internal static bool IsHomeless(ClusterState s, VmName vm) => s.Vm(vm).Wanted && !s.HasStray(vm) && !s.IsOwned(vm);
-
-    /// <summary>
-    /// Memory that VMs use on this host, MiB: those that it owns, also if they were taken out, and those that it migrates.
-    /// </summary>
-    public static long MemoryUsed(ClusterState s, MemberName host) =>
-        s.Vms.Where(v => (v.Value.Owner?.Host == host && s.IsOwned(v.Key)) || s.OperationOf(v.Key)?.Involves(s, host) == true)
-            .Sum(v => s.Config.Vms.GetValueOrDefault(v.Key)?.MemoryMb ?? v.Value.MemoryMb);
-
-    /// <summary>Whether a host has room for a VM beside those that it has.</summary>
-    internal static bool HasRoom(ClusterState s, MemberName host, VmConfig vm) =>
-        s.Config.Hosts[host].MemoryMb - MemoryUsed(s, host) >= vm.MemoryMb;
-
-    /// <summary>Hosts a VM may run on, best first.</summary>
-    public static IEnumerable<MemberName> Allowed(ClusterState s, VmConfig vm, VmState state)
-    {
-        if (state.Pin is { } pin) return [pin.Host];
-        var all = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
-        // Not marked for failover: it waits for its home, the first host of its list, or the host that owned it last.
-        return vm.Failover ? all : [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
-    }
 
     /// <summary>
     /// Whether a VM that may run elsewhere cannot before that host's life is over: the host owns it, or a process without permission may
@@ -131,42 +111,10 @@ public static class Placer
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
         var another = state.Stray?.Host == host && s.HasStray(vm);
         if (state.Epoch == Epoch.None) another |= Array.Exists(s.Derived.Leaving, left => s.Owns(host, left));
-        return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !Allowed(s, config, state).Contains(host);
+        return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !HostCapacity.Allowed(s, config, state).Contains(host);
     }
 
-    /// <summary>An orderly shutdown under the policy "freeze": its VMs wait until it is admitted again, or is proven lost.</summary>
-    private static bool IsFrozenFor(ClusterState s, MemberName host) =>
-        s.Config.Policies.Shutdown == ShutdownPolicy.Freeze && s.Host(host) is { IsLiving: true } h && (h.Leaving || h.Admitted < h.Joined);
-
-    /// <summary>What a VM waits for, whatever room there is; null = nothing. For a host that it may not run on any more it does not wait (found by the simulation).</summary>
-    private static string? WhyWait(ClusterState s, VmName vm, VmConfig config, VmState state)
-    {
-        if (RestoreRules.Unlooked(s, vm) is { } unlooked)
-        {
-            var may = s.Restored > 0 ? PutBack : "run there already";
-            return $"waits for {unlooked} to look for it: it may {may}";
-        }
-        if (s.WhySearched(vm) is { } searched) return searched;
-        if (s.OperationOf(vm) is { } operation) return $"waits for {operation}";
-        if (DiskRules.WhyUnsettled(vm, state) is { } unsettled) return unsettled;
-        // Two would write to its disks: also to one that the two definitions call by different paths.
-        if (state.Epoch == Epoch.None && s.Derived.Leaving is [var leaving, ..])
-        {
-            var host = s.Vm(leaving).Owner!.Host;
-            return $"waits until {leaving}, which was taken out, has ended on {host}: it may be the same VM under another name";
-        }
-        if (config is { MemoryIsTold: true, MemoryMb: 0 })
-            return "waits until its memory is known: its hypervisor's configuration could not be read yet";
-        if (!IsFrozen(s, config, state)) return null;
-        return $"waits for its host {state.LastHost}, which is being shut down or comes back "
-            + $"(policy freeze{AtMost(s)}; actorha vm start gives it to another)";
-    }
-
-    /// <summary>Whether a VM without an owner waits for the host that was shut down with it, by policy alone.</summary>
-    internal static bool IsFrozen(ClusterState s, VmConfig vm, VmState state) =>
-        state is { LastHost: { } last, MoveTo: null } && vm.Failover && IsFrozenFor(s, last) && Allowed(s, vm, state).Contains(last);
-
-    private static string AtMost(ClusterState s) => s.Config.Policies.FreezeAtMost is { } most ? $", for {Spans.Of(most)} at most" : "";
+    private static string? WhyWait(ClusterState s, VmName vm) => Eligibility.Of(Purpose.Assignment, s, null, vm)?.Text;
 
     private static MemberName? Choose(
         ClusterState s,
@@ -178,9 +126,9 @@ public static class Placer
         Affinity affinity,
         out string reason)
     {
-        reason = WhyWait(s, name, vm, state) ?? "";
+        reason = WhyWait(s, name) ?? "";
         if (reason.Length > 0) return null;
-        var spread = Spreading.Rank(s, vm, Allowed(s, vm, state).Where(s.Config.Hosts.ContainsKey), h => free[h]);
+        var spread = Spreading.Rank(s, vm, HostCapacity.Allowed(s, vm, state).Where(s.Config.Hosts.ContainsKey), h => free[h]);
         var allowed = affinity.Rank(name, spread, usable.Contains, h => free[h]).ToList();
         var rule = allowed.Where(usable.Contains).Select(h => affinity.WhyNot(name, h)).FirstOrDefault(why => why is not null);
         if (rule is not null) allowed.RemoveAll(h => usable.Contains(h) && !affinity.Allows(name, h));
@@ -224,7 +172,7 @@ public static class Placer
     {
         var page = AlarmKind.VmWaits;
         if (reason.StartsWith(FailedTooOften, StringComparison.Ordinal)) page = AlarmKind.VmFailed;
-        if (reason.EndsWith(PutBack, StringComparison.Ordinal)) page = AlarmKind.JournalPutBack;
+        if (reason.EndsWith(VmEligibility.AfterRestore, StringComparison.Ordinal)) page = AlarmKind.JournalPutBack;
         return new(vm.Value, $"{vm} {reason}", page);
     }
 }

@@ -13,7 +13,7 @@ internal static class SeveralFailures
         if (s.Config.Hosts.Count <= 2 && !HasJustStarted(s, v)) return false;
         var failing = s.Config.Hosts.Keys.Where(host => IsFailing(s, v, host)).ToList();
         if (failing.Count == 0) return false;
-        var usable = VmRules.Usable(s, v);
+        var usable = Eligibility.UsableHosts(s, v);
         var after = failing.Aggregate(WithAllPlaced(s, usable), (state, host) => state.With(host, h => h with { Over = h.Joined }));
         return Placer.Work(after, usable).Placed.Any(placed =>
             placed.Host is null

@@ -19,11 +19,10 @@ public sealed partial class DecisionEngine
             if (c.Command is RequestStart) _view = _view with { StartRequestedAt = _view.Now };
             var decision = CommandDecider.Decide(_state, _view, c.Command);
             if (decision.Acts) return (decision, c);
-            var isDone = decision.Rule == CommandDecider.Already;
-            todo.Add(new AnswerCommand(c.Ticket, isDone, decision.Because, 0)
+            todo.Add(new AnswerCommand(c.Ticket, decision.IsAlreadySo, decision.Because, 0)
             {
-                Elsewhere = decision.Rule == CommandDecider.Elsewhere,
-                IsTemporary = decision.Rule == CommandDecider.Later,
+                Elsewhere = decision.IsForAnotherMember,
+                IsTemporary = decision.IsTemporary,
             });
         }
         return null;
@@ -48,7 +47,7 @@ public sealed partial class DecisionEngine
     {
         if (_accept is not { } c || _pending is not null) return null;
         _accept = null;
-        var decision = WhyNotAccept() is { } why ? Decision.Nothing("refused", why) : RestoreRules.Accept(_state, (AcceptJournal)c.Command);
+        var decision = WhyNotAccept() is { } why ? Decision.Refused(why) : RestoreRules.Accept(_state, (AcceptJournal)c.Command);
         return (decision, c);
     }
 

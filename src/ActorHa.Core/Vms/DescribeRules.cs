@@ -93,7 +93,7 @@ internal static class DescribeRules
     internal static bool IsMine(ClusterState s, View v, VmName vm)
     {
         if (!v.IsHost) return false;
-        return s.IsOwned(vm) ? s.Owns(v.Self, vm) : VmRules.Usable(s, v).DefaultIfEmpty(v.Self).Min() == v.Self;
+        return s.IsOwned(vm) ? s.Owns(v.Self, vm) : Eligibility.UsableHosts(s, v).DefaultIfEmpty(v.Self).Min() == v.Self;
     }
 
     private static string Sentence(VmState state, VmDescription told, long memory)

@@ -37,7 +37,7 @@ internal static class FailureWarnings
     private static MemberName? NobodyLeft(ClusterState s, VmConfig config, VmState state)
     {
         if (!config.Failover || !state.Active || state.Owner?.Host is not { } owner) return null;
-        var others = Placer.Allowed(s, config, state).Where(h => h != owner).ToList();
+        var others = HostCapacity.Allowed(s, config, state).Where(h => h != owner).ToList();
         return others.Count > 0 && others.TrueForAll(state.GaveUpOn.Contains) ? owner : null;
     }
 }

@@ -8,12 +8,12 @@ internal static class FreezeRules
     {
         if (s.Config.Policies.FreezeAtMost is not { } most) return null;
         if (!v.IsHost || !v.Well || v.Stopping) return null;
-        if (s.Maintenance is not null || RestoreRules.Awaited(s) is not null) return null;
+        if (HostReports.Awaited(s) is not null) return null;
         if (!s.Derived.AnyHomeless) return null;
-        var usable = VmRules.Usable(s, v);
+        var usable = Eligibility.UsableHosts(s, v);
         // Who is first among those that may take them: all others see the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
-        var due = s.Config.Vms.Where(vm => Placer.IsHomeless(s, vm.Key) && Placer.IsFrozen(s, vm.Value, s.Vm(vm.Key)))
+        var due = s.Config.Vms.Where(vm => Placer.IsHomeless(s, vm.Key) && FreezePolicy.IsFrozen(s, vm.Value, s.Vm(vm.Key)))
             .Select(vm => vm.Key).Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();
         return due.Count == 0 ? null : Decision.Record(
             "thaw",

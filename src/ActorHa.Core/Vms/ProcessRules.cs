@@ -11,7 +11,7 @@ internal static class ProcessRules
     /// <summary>What supervisors see of VMs that we own: running, ended, failed.</summary>
     public static Decision? Observe(ClusterState s, View v, Refusals no)
     {
-        foreach (var own in VmRules.Own(s, v))
+        foreach (var own in s.Own(v))
         {
             var (vm, state, seen, _) = own;
             if (seen.Condition == VmCondition.Running && seen.Epoch == state.Epoch)
@@ -19,7 +19,7 @@ internal static class ProcessRules
                 if (state.Stop is null && s.Maintenance is null && OperationRules.IsToAdopt(s, own)) continue;
                 // A stop that this process did not permit is carried out by nobody; without a reason to leave it runs on.
                 var goesOn = state.Phase != VmPhase.Stopping
-                    || (!VmRules.Permitted(v, state.Stop) && VmRules.WhyLeave(s, v, own) is null);
+                    || (!v.Permits(state.Stop) && StopReasons.WhyLeave(s, v, own) is null);
                 if (state.Phase != VmPhase.Active && goesOn && state.Operation is not { IsMigration: true })
                     return Decision.Record(
                         "active", $"{vm} runs on {v.Self} ({state.Epoch}, pid {seen.Pid})", new VmActive(vm, state.Epoch, seen.Pid));
@@ -28,9 +28,9 @@ internal static class ProcessRules
                     return Decision.Record("steady", $"{vm} is stable again", new VmSteady(vm, state.Epoch));
                 continue;
             }
-            var lost = state.Phase == VmPhase.Active && VmRules.IsGone(seen);
+            var lost = state.Phase == VmPhase.Active && seen.IsGone;
             var ended = state.Start is { } start && start.Run == v.Run && seen.Order == start.Index
-                && VmRules.IsGone(seen) && seen.Condition != VmCondition.Absent;
+                && seen.IsGone && seen.Condition != VmCondition.Absent;
             if (!lost && !ended) continue;
             if (MigrationRules.IsHandOverDue(s, vm)) continue;
             if (s.Maintenance is not null)
@@ -47,7 +47,7 @@ internal static class ProcessRules
             var failed = new VmFailed(vm, state.Epoch, seen.Detail);
             if (Vanished(s, v, own, failed) is { } search) return search;
             var after = s.Evolve([failed], s.Index + 1);
-            return StartRules.WhyNotStart(after, v, own with { State = after.Vm(vm) }, 0) is null
+            return Eligibility.OfStart(after, v, own with { State = after.Vm(vm) }) is null
                 ? Decision.Record(
                     "restart",
                     $"{vm} has ended ({seen.Detail}): started again on {v.Self}",
@@ -64,7 +64,7 @@ internal static class ProcessRules
         var (vm, _, seen, _) = own;
         // Absent is what ended before this agent began to watch.
         if (!seen.MayHaveMoved && seen.Condition != VmCondition.Absent) return null;
-        if (SearchRules.Begin(s, v, vm) is not [var search]) return null;
+        if (Searches.Begin(s, v, vm) is not [var search]) return null;
         if (seen.Condition != VmCondition.StartFailed)
         {
             var how = seen.Detail.Length > 0 ? $" ({seen.Detail})" : "";
@@ -85,8 +85,8 @@ internal static class ProcessRules
         var reason = $"waits on {v.Self}, and is tried again: {seen.Detail}";
         if (state.Waiting != reason) return Decision.Record("blocked", $"{vm} {reason}", new VmWaiting(vm, reason));
         var pause = seen.Blocked > QuickTries ? s.Config.Timers.RetryMost : s.Config.Timers.RetryFirst * Math.Min(seen.Blocked, 3);
-        if (v.Now - seen.Since < pause || VmRules.WhyLeave(s, v, own) is not null) return null;
-        if (StartRules.WhyNotStart(s, v, own, 0) is not null) return null;
+        if (v.Now - seen.Since < pause || StopReasons.WhyLeave(s, v, own) is not null) return null;
+        if (Eligibility.OfStart(s, v, own) is not null) return null;
         return Decision.Record(
             "start", $"{vm} is tried again on {v.Self} ({state.Epoch})", new VmStarting(vm, state.Epoch, state.Owner!.Incarnation, v.Run));
     }

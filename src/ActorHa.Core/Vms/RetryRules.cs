@@ -15,18 +15,18 @@ internal static class RetryRules
     public static Decision? TryAgain(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || !v.Well || v.Stopping) return null;
-        if (s.Maintenance is not null || RestoreRules.Awaited(s) is not null) return null;
+        if (HostReports.Awaited(s) is not null) return null;
         if (!s.Derived.AnyHomeless) return null;
-        var usable = VmRules.Usable(s, v);
+        var usable = Eligibility.UsableHosts(s, v);
         foreach (var (vm, config) in s.Config.Vms)
         {
             var state = s.Vm(vm);
             if (state.GaveUpOn.IsEmpty || !Placer.IsHomeless(s, vm)) continue;
             if (v.Lacks.Missing.GetValueOrDefault(vm) is { Length: > 0 } missing) no.Say(vm.Value, $"{vm} lacks on {v.Self}: {missing}");
             // A host that has not failed it yet, and has room for it, is placement's business.
-            var others = Placer.Allowed(s, config, state).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
+            var others = HostCapacity.Allowed(s, config, state).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
             others = others.Where(h => new Affinity(s).Allows(vm, h));
-            if (others.Any(h => Placer.HasRoom(s, h, config))) continue;
+            if (others.Any(h => HostCapacity.HasRoom(s, h, config))) continue;
             var again = new VmTriedAgain(vm, state.Tries + 1);
             var isCounted = s.AllRead(again);
             if (WhyNow(s, v, vm, state, usable, isCounted) is not { } why) continue;

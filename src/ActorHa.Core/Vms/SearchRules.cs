@@ -12,48 +12,10 @@ internal static class SearchRules
     /// <summary>Three readings of a hypervisor's configuration: by then it shows whether a migration was committed.</summary>
     private static readonly TimeSpan DescribedWithin = TimeSpan.FromSeconds(15);
 
-    /// <summary>What ends maintenance, under which people may have started or migrated any VM.</summary>
-    public static Event[] EndMaintenance(ClusterState s, string by)
-    {
-        Event[] searches = [.. s.Config.Vms.Keys.Select(vm => new VmSearchBegan(vm, AfterMaintenance: true))];
-        return [new MaintenanceEnded(by), .. CanSearch(s) ? searches : []];
-    }
-
-    /// <summary>Members of earlier versions cannot.</summary>
-    public static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
-
-    /// <summary>
-    /// The search that an owner begins for a VM that has vanished; none where no other host could be running it unnoticed.
-    /// </summary>
-    public static Event[] Begin(ClusterState s, View v, VmName vm)
-    {
-        // A copy that is known blocks the start already, and beginning again would only delay its adoption.
-        if (Copies(s, vm).Any(host => host != v.Self)) return [];
-        var others = s.Derived.Others(v.Self).Any(other => other.State.IsLiving || v.Peer(other.Host).Power == Power.On);
-        return others && CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
-    }
-
-    /// <summary>
-    /// The VM's host was lost, and another one is up without an agent that watches it: a migration to there would have gone unnoticed on
-    /// both sides.
-    /// </summary>
-    public static bool IsDue(ClusterState s, View v, VmName vm)
-    {
-        if (s.Vm(vm) is not { Owner: { } lost, Search: null } || s.IsOwned(vm)) return false;
-        if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return false;
-        foreach (var (host, h) in s.Derived.Others(v.Self))
-        {
-            if (host == lost.Host || !h.IsLiving) continue;
-            if (v.Peer(host).Verdict is Verdict.AgentSilent or Verdict.Degraded) return CanSearch(s);
-        }
-        return false;
-    }
-
     /// <summary>A host records what it has found, and ends the searches that are complete with that.</summary>
     public static Decision? Search(ClusterState s, View v, Refusals no)
     {
         var isHere = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self).IsLiving;
-        if (s.Maintenance is not null) return null;
         if (isHere && BeginDue(s, v) is { } due) return due;
         if (s.Derived.Searched.Length == 0) return null;
         foreach (var vm in s.Derived.Searched) Warn(s, v, vm, no);
@@ -68,14 +30,14 @@ internal static class SearchRules
     /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
     public static Decision? Adopt(ClusterState s, View v, Refusals no)
     {
-        if (s.Derived.Searched.Length == 0 || s.Maintenance is not null) return null;
+        if (s.Derived.Searched.Length == 0) return null;
         if (!v.IsHost || s.Host(v.Self) is not { IsFit: true } me || me.Boot != v.Boot) return null;
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
             if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found) || MigrationRules.IsUnsettled(found)) continue;
             if (state.Search!.Results.GetValueOrDefault(v.Self) != new SearchResult(me.Joined, seen.Pid)) continue;
-            if (Unsearched(s, vm) is not null || Copies(s, vm).Count() > 1 || s.HasStray(vm)) continue;
+            if (Searches.Unsearched(s, vm) is not null || Searches.Copies(s, vm).Count() > 1 || s.HasStray(vm)) continue;
             // Rule 3: its owner first makes sure that nothing of it is left there.
             if (s.IsOwned(vm) && !owned) continue;
             if (IsConfiguredElsewhere(v, vm)) continue;
@@ -101,47 +63,8 @@ internal static class SearchRules
         if (IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin) return false;
         // Of several copies one goes on: that of its last host, or else the first by name.
         var self = v.Self;
-        return self == state.LastHost || Copies(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
+        return self == state.LastHost || Searches.Copies(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
     }
-
-    /// <summary>Another host on which a copy waits to be adopted; null = none.</summary>
-    public static MemberName? CopyElsewhere(ClusterState s, VmName vm, MemberName self) =>
-        s.HasStray(vm) ? null : Copies(s, vm).Where(host => host != self).Cast<MemberName?>().FirstOrDefault();
-
-    /// <summary>Whether a VM that should run cannot before this host has answered, or is proven off.</summary>
-    public static bool WaitsFor(ClusterState s, VmName vm, MemberName host)
-    {
-        if (s.Vm(vm) is not { Search: { } search, Wanted: true } state) return false;
-        var copies = Copies(s, vm).ToList();
-        if (s.Owns(host, vm)) return copies.Exists(other => other != host);
-        // A migration that cannot end would keep every other operation from the VM.
-        if (s.PhaseOf(vm) == VmPhase.Active && state.Operation is not { IsEnding: true }) return false;
-        if (search.Results.ContainsKey(host) && !copies.Contains(host)) return false;
-        return Placer.Allowed(s, s.Config.Vms[vm], state).Any(other => other != host);
-    }
-
-    /// <summary>Why the journal does not allow the search to end; null where it does.</summary>
-    public static string? WhyIncomplete(ClusterState s, VmName vm)
-    {
-        if (Unsearched(s, vm) is { } host)
-            return $"waits for {host} to search for it: it may have been started on or migrated to that host";
-        return Copies(s, vm).Select(there => $"waits for its copy on {there} to be adopted or stopped").FirstOrDefault();
-    }
-
-    /// <summary>A host that may be up and has not searched yet; null = none.</summary>
-    private static MemberName? Unsearched(ClusterState s, VmName vm)
-    {
-        foreach (var (host, h) in s.Derived.Configured)
-            if (h.IsLiving && s.Vm(vm).Search?.Results.ContainsKey(host) == false) return host;
-        return null;
-    }
-
-    private static IEnumerable<MemberName> Copies(ClusterState s, VmName vm) => s.Vm(vm).Search is not { } search
-        ? []
-        : search.Results
-            .Where(result => result.Value.Pid > 0 && s.Config.Hosts.ContainsKey(result.Key))
-            .Where(result => !s.IsOver(result.Key, result.Value.Incarnation))
-            .Select(result => result.Key);
 
     /// <summary>An owner reports only after it has recorded the end of its process: what is active then was seen running.</summary>
     private static bool RunsAtItsOwner(VmState state, VmSearch search) =>
@@ -153,7 +76,7 @@ internal static class SearchRules
     private static Decision? BeginDue(ClusterState s, View v)
     {
         if (!s.Derived.AnyHomeless) return null;
-        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && IsDue(s, v, vm)).ToList();
+        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && Searches.IsDue(s, v, vm)).ToList();
         if (due.Count == 0) return null;
         return Decision.Record(
             "search",
@@ -175,7 +98,7 @@ internal static class SearchRules
 
     private static string? WhyOpen(ClusterState s, View v, VmName vm)
     {
-        if (WhyIncomplete(s, vm) is { } why) return why;
+        if (Searches.WhyIncomplete(s, vm) is { } why) return why;
         if (s.Vm(vm).Operation is { IsMigrating: true } migration) return $"waits for {migration}";
         if (s.PhaseOf(vm) == VmPhase.Active) return null;
         // A proof is about one boot. People may have switched the host on since, and used it without its agent.

@@ -14,7 +14,7 @@ internal static class StrayRules
             // It is taken over as it runs, with this host's report.
             if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
-            if (state.Stray is { } old && old.Host == v.Self && !VmRules.IsThere(seen))
+            if (state.Stray is { } old && old.Host == v.Self && seen.IsGone)
             {
                 var gone = state.Operation is { IsEnding: true } ? $"the unused process of {vm}" : $"{vm} without permission";
                 return Decision.Record("stray", $"{gone} is gone from {v.Self}", new VmStrayStopped(vm, v.Self));

@@ -6,6 +6,9 @@ namespace ActorHa.Core;
 /// </summary>
 public sealed class VmLifecycle(Instant started, TimeSpan retry)
 {
+    /// <summary>A killed process is usually reaped in much less, however large its memory was.</summary>
+    internal static readonly TimeSpan KillTakes = TimeSpan.FromSeconds(10);
+
     /// <summary>Hypervisors do not announce the end of a task.</summary>
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
 

@@ -159,6 +159,9 @@ public sealed record VmState
     /// <summary>A process that ran without permission and is to be stopped: host, and the entry that says so.</summary>
     public StrayOrder? Stray { get; init; }
 
+    /// <summary>Whether the move that was ordered is to be live. A VM that has ended meanwhile is simply started on the target.</summary>
+    internal bool IsMovingLive => this is { MoveTo: not null, Move.Mode: not MoveMode.Offline, Active: true, Wanted: true };
+
     /// <summary>
     /// Where it is in its life by what was recorded of it. Whether its owner still lives is no part of that: see
     /// <see cref="ClusterState.PhaseOf"/>.

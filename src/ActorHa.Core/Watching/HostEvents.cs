@@ -104,7 +104,7 @@ public sealed record ConfigurationApplied(
         var others = Config.Vms.Any(vm => vm.Value.HasOtherStarters);
         // Once all hosts have reported, one that is added is a new one.
         // Nobody waits for its report, but to look for what others start there.
-        var reported = s.Restored > 0 && RestoreRules.Awaited(s) is null ? (others ? s.Restored : index) : 0;
+        var reported = s.Restored > 0 && HostReports.Awaited(s) is null ? (others ? s.Restored : index) : 0;
         var known = NotesOlder ? OlderDefinitions.Note(s, Config) : s.Vms;
         var added = Config.Hosts.Keys.Where(h => !s.Config.Hosts.ContainsKey(h)).ToList();
         var withNewStarters = Config.Vms.Where(vm => HasNewStarters(s, vm.Key, vm.Value)).Select(vm => vm.Key);

@@ -74,7 +74,7 @@ internal static class MemberRules
                 $"{v.Self} is recorded as fenced but is still running; killing its VMs. Reboot the host");
         if (me.Admitted == me.Joined) return null;
         if (me.IsClosed) return no.Say(v.Self.Value, $"{v.Self} has a fence pending: request {me.Request!.Number}");
-        if (me.Reported < s.Restored || WatchdogDrillRules.IsDrilled(me)) return null;
+        if (me.Reported < s.Restored || me.IsInWatchdogDrill) return null;
         if (WhyKeptOut(s, v, v.Self) is { } why) return no.Add(why);
         if (!SomebodyHearsUs(s, v, wellItself: false))
             return no.Say(v.Self.Value, $"{v.Self} has joined but is not admitted yet: no member has confirmed its heartbeats");
@@ -115,7 +115,7 @@ internal static class MemberRules
     public static Decision? EndMaintenance(ClusterState s, View v, Refusals no) => s.Maintenance switch
     {
         { For: { } time, Index: var at } when v.SinceLearned(at) > time =>
-            Decision.Record("maintenance", "maintenance has ended: its time limit has expired", SearchRules.EndMaintenance(s, "time")),
+            Decision.Record("maintenance", "maintenance has ended: its time limit has expired", Searches.EndMaintenance(s, "time")),
         { } m => no.Alarm(
             AlarmKind.Maintenance,
             "cluster",

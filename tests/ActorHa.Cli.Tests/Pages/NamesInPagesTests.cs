@@ -76,7 +76,7 @@ public sealed partial class NamesInPagesTests
         .SelectMany(s => OwnPath().Matches(s).Select(m => m.Value.TrimEnd('.', '/')))
         .Where(p => !Placeholder().IsMatch(p));
 
-    /// <summary>Types and their members: <c>VmRules.Takes</c>. A word alone may be anything, but where it has two humps.</summary>
+    /// <summary>Types and their members: <c>Takeover.Takes</c>. A word alone may be anything, but where it has two humps.</summary>
     private static IEnumerable<string> NamesOf(Page page) => page.Spans.Where(s => CodeName().IsMatch(s));
 
     [GeneratedRegex(@"(?<![\w./-])(ops|docs|src|tests|hocon)/[\w./-]*")]

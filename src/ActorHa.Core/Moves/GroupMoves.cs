@@ -53,7 +53,7 @@ internal static class GroupMoves
     /// <summary>The owner of each VM of a group that is being moved sees that move to its end.</summary>
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
-        if (s.Derived.GroupMoved.Length == 0 || !v.IsHost || s.Maintenance is not null) return null;
+        if (s.Derived.GroupMoved.Length == 0 || !v.IsHost) return null;
         foreach (var vm in s.Derived.GroupMoved)
         {
             var state = s.Vm(vm);
@@ -92,7 +92,7 @@ internal static class GroupMoves
         && s.Vm(vm) is { Active: true, Wanted: true }
         && s.MayMove(vm)
         && s.Config.Vms[vm].MayRunOn(from)
-        && MoveTargets.IsOpen(s, from)
+        && Eligibility.IsOpen(s, from)
         && MoveTargets.WhyNot(s, vm, [], from) is null;
 
     private static Decision Return(ClusterState s, VmName vm, MemberName from, VmName stayed) => Decision.Record(

@@ -17,9 +17,17 @@ public static class MoveTargets
     internal static MemberName? Best(ClusterState s, VmName vm, Func<MemberName, bool> accepts)
     {
         var affinity = new Affinity(s);
-        var hosts = affinity.Rank(vm, Others(s, vm).Where(accepts), host => IsOpen(s, host), host => Free(s, host));
+        var hosts = affinity.Rank(vm, Others(s, vm).Where(accepts), host => Eligibility.IsOpen(s, host), host => Free(s, host));
         var along = Along(s, vm);
         return hosts.Cast<MemberName?>().FirstOrDefault(host => WhyNot(s, vm, along, host!.Value) is null);
+    }
+
+    /// <summary>The best other host on which a failed guest could be restarted now.</summary>
+    internal static MemberName? ForRestart(ClusterState s, View v, VmName vm, Func<MemberName, bool> isSuitable)
+    {
+        // The healthy VMs of its group are not moved for it.
+        if (!s.MayMove(vm) || Along(s, vm).Count > 0) return null;
+        return Best(s, vm, host => (host == v.Self || v.Peer(host).Verdict == Verdict.Alive) && isSuitable(host));
     }
 
     /// <summary>What a placement rule has against the first other host; null if no rule is in the way.</summary>
@@ -49,34 +57,22 @@ public static class MoveTargets
         var affinity = new Affinity(s);
         if ((affinity.WhyNotWith(vm, target, along) ?? affinity.WhyNotApart(vm, target)) is { } rule) return $"{vm} {rule}";
         foreach (var other in along)
-            if ((WhyTied(s, other, target) ?? affinity.WhyNotApart(other, target)) is { } why)
-                return $"{vm} must run with {other}, and {other} {why}";
+        {
+            if (Eligibility.Of(Purpose.MoveAlong, s, null, other, target) is { } tie) return $"{vm} must run with {other}, and {tie.Text}";
+            if (affinity.WhyNotApart(other, target) is { } why) return $"{vm} must run with {other}, and {other} {why}";
+        }
         var (needed, free) = (affinity.Memory([vm, .. along]), Free(s, target));
         if (needed <= free) return null;
         var who = along.Count == 0 ? $"{vm} needs" : $"{vm} must run with {string.Join(", ", along)}: together they need";
         return $"{who} {needed} MiB, {target} has {Math.Max(0, free)}";
     }
 
-    private static string? WhyTied(ClusterState s, VmName vm, MemberName target)
-    {
-        var state = s.Vm(vm);
-        if (!s.Config.Vms[vm].Failover) return "is not marked for failover";
-        if (state.Pin is { } pin) return $"cannot leave {pin.Host}: {pin.Reason}";
-        if (!s.Config.Vms[vm].MayRunOn(target)) return $"may not run on {target}";
-        if (!state.Wanted) return $"is still running, although it is set to be stopped: wait, or run actorha vm start {vm}";
-        if (s.OperationOf(vm) is { IsMigration: true } migration) return $"is in {migration}: wait, or cancel it";
-        return s.Owns(target, vm) ? $"is about to leave {target}: wait, or run actorha vm move --cancel {vm}" : null;
-    }
-
     private static IEnumerable<MemberName> Others(ClusterState s, VmName vm)
     {
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
-        return Spreading.Rank(s, config, Placer.Allowed(s, config, state)).Where(host => host != state.Owner?.Host && IsOpen(s, host));
+        return Spreading.Rank(s, config, HostCapacity.Allowed(s, config, state))
+            .Where(host => host != state.Owner?.Host && Eligibility.IsOpen(s, host));
     }
-
-    /// <summary>Whether VMs may be moved to this host.</summary>
-    internal static bool IsOpen(ClusterState s, MemberName host) =>
-        s.Config.Hosts.ContainsKey(host) && s.Host(host) is { IsFit: true, Leaving: false, Standby: null };
 
     private static long Free(ClusterState s, MemberName host) => s.Derived.FreeMemory[host];
 }

@@ -9,16 +9,13 @@ internal static class MoveRules
     /// <summary>A move waits this long for a target whose heartbeats are missing.</summary>
     private static readonly TimeSpan TargetSilence = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether the move that was ordered is to be live. A VM that has ended meanwhile is simply started on the target.</summary>
-    public static bool IsLive(VmState state) => state is { MoveTo: not null, Move.Mode: not MoveMode.Offline, Active: true, Wanted: true };
-
     /// <summary>The events that order a move. Beside an older member it is offline.</summary>
     public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
         var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters;
         var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
-        return needsPlan && OperationRules.CanRecord(s) ? [ordered, planned] : [ordered];
+        return needsPlan && OperationRecords.CanRecord(s) ? [ordered, planned] : [ordered];
     }
 
     /// <summary>Why no VM can be moved live in this cluster; null if one can.</summary>
@@ -28,31 +25,31 @@ internal static class MoveRules
     /// <summary>What an operator's cancellation records, or why it is refused.</summary>
     public static Decision Cancel(ClusterState s, CancelMove c)
     {
-        static Decision No(string because) => Decision.Nothing("refused", because);
-        if (!s.Config.Vms.ContainsKey(c.Vm)) return No($"there is no VM {c.Vm}");
+        if (!s.Config.Vms.ContainsKey(c.Vm)) return Decision.Refused($"there is no VM {c.Vm}");
         var (state, reason) = (s.Vm(c.Vm), $"{c.Operator} cancelled it");
         var because = $"{c.Operator} cancels the move of {c.Vm}";
         if (s.OperationOf(c.Vm) is { IsMigrating: true } operation)
         {
-            if (operation.Migration is not { IsOurs: true } m) return No($"{c.Vm} is in {operation}: cancel that in the hypervisor");
-            if (m.Failure is not null) return Decision.Nothing(CommandDecider.Already, $"the move of {c.Vm} is being aborted already");
-            if (m.Phase >= MigrationPhase.Sent) return No($"it is too late: {c.Vm} has already been copied to {m.Target}");
+            if (operation.Migration is not { IsOurs: true } m)
+                return Decision.Refused($"{c.Vm} is in {operation}: cancel that in the hypervisor");
+            if (m.Failure is not null) return Decision.Already($"the move of {c.Vm} is being aborted already");
+            if (m.Phase >= MigrationPhase.Sent) return Decision.Refused($"it is too late: {c.Vm} has already been copied to {m.Target}");
             return Decision.Record("vm move cancel", because, new VmMigrationFailed(c.Vm, reason, IsImpossible: false));
         }
-        if (state.MoveTo is null) return Decision.Nothing(CommandDecider.Already, $"{c.Vm} is not being moved");
-        if (s.PhaseOf(c.Vm) != VmPhase.Active) return No($"it is too late: {c.Vm} has already been shut down for its move");
-        Event dropped = OperationRules.CanRecord(s) ? new VmMoveFailed(c.Vm, reason) : new VmMoveDropped(c.Vm, reason);
+        if (state.MoveTo is null) return Decision.Already($"{c.Vm} is not being moved");
+        if (s.PhaseOf(c.Vm) != VmPhase.Active) return Decision.Refused($"it is too late: {c.Vm} has already been shut down for its move");
+        Event dropped = OperationRecords.CanRecord(s) ? new VmMoveFailed(c.Vm, reason) : new VmMoveDropped(c.Vm, reason);
         return Decision.Record("vm move cancel", because, dropped);
     }
 
     /// <summary>The source begins a live move when its hypervisor has said that it can be live.</summary>
     public static Decision? Begin(ClusterState s, View v, Refusals no)
     {
-        if (s.Maintenance is not null || (v.Stopping && !s.Host(v.Self).Leaving)) return null;
-        foreach (var own in VmRules.Own(s, v))
+        if (v.Stopping && !s.Host(v.Self).Leaving) return null;
+        foreach (var own in s.Own(v))
         {
             var (vm, state, seen, _) = own;
-            if (!IsLive(state) || own.Config is not { } config || state.MoveTo == v.Self) continue;
+            if (!state.IsMovingLive || own.Config is not { } config || state.MoveTo == v.Self) continue;
             var (target, plan) = (state.MoveTo!.Value, state.Move!);
             if (s.OperationOf(vm) is { } open)
             {
@@ -64,9 +61,8 @@ internal static class MoveRules
             if (seen.SearchedSince < plan.Index || seen.Activity.IsBusy) continue;
             if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) continue;
             if ((check.HasFailed ? check.Text : WhyNotLive(state, config)) is { } why) return GiveUp(s, vm, why, isImpossible: true);
-            if (WhyNotThere(s, target, config) is { } unfit) return GiveUp(s, vm, unfit, isImpossible: false);
-            // A rule may have been added since the order, or another VM may have come there.
-            if (new Affinity(s).WhyNot(vm, target) is { } rule) return GiveUp(s, vm, $"it {rule}", isImpossible: false);
+            if (Eligibility.Of(Purpose.LiveMove, s, null, vm, target) is { } obstacle)
+                return GiveUp(s, vm, Sentence(obstacle, target), isImpossible: false);
             if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
             if (v.SinceLearned(plan.Index) > TargetSilence)
                 return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
@@ -98,24 +94,24 @@ internal static class MoveRules
             : null;
     }
 
-    private static string? WhyNotThere(ClusterState s, MemberName target, VmConfig config)
+    private static string Sentence(Obstacle obstacle, MemberName target) => obstacle.Kind switch
     {
-        if (!s.Config.Hosts.ContainsKey(target) || s.Host(target) is not { IsFit: true, Leaving: false })
-            return $"{target} may not take it";
-        return Placer.HasRoom(s, target, config) ? null : $"{target} has not enough free memory";
-    }
+        ObstacleKind.PlacementRule => obstacle.Text,
+        ObstacleKind.NoMemory => $"{target} has not enough free memory",
+        _ => $"{target} may not take it",
+    };
 
     private static Decision Began(ClusterState s, View v, in SeenVm own, string offer)
     {
         var (vm, target, plan) = (own.Vm, own.State.MoveTo!.Value, own.State.Move!);
-        var began = OperationRules.Began(s, v, vm, new HypervisorTask(OperationKind.Migration, plan.Operator, "")) with
+        var began = OperationRecords.Began(s, v, vm, new HypervisorTask(OperationKind.Migration, plan.Operator, "")) with
         {
             Migration = new VmMigration(target, s.Host(target).Joined)
             {
                 Id = plan.Index,
                 IsOurs = true,
-                IsCommittedByHypervisor = own.Config!.Driver == "proxmox",
-                SourceWaits = own.Config.Driver == "qemu",
+                IsCommittedByHypervisor = own.Config!.Capabilities.CommitsMigrations,
+                SourceWaits = own.Config.Capabilities.SourceWaits,
                 Offer = offer,
             },
         };

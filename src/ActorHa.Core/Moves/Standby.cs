@@ -24,21 +24,18 @@ public sealed record StandbyEnded(MemberName Host, string Operator) : Event
 /// <summary>Empties a host that a person set to standby: one VM after the other, as a person would move them (docs/cases.md, 48).</summary>
 internal static class StandbyRules
 {
-    /// <summary>A VM whose live move has failed is tried again after this.</summary>
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
-
     /// <summary>What a person's order records, or why it is refused.</summary>
     public static Decision Order(ClusterState s, SetStandby c)
     {
-        if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Nothing("refused", $"there is no host {c.Host}");
+        if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
         var set = s.Host(c.Host).Standby;
-        Event[] forced = c.Force ? [.. OperationRules.Override(s, s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)), c.Operator)] : [];
+        Event[] forced = c.Force ? [.. OperationRecords.Override(s, s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)), c.Operator)] : [];
         return (c.On, set) switch
         {
             (true, not null) when forced.Length > 0 =>
                 Decision.Record("standby on", $"{c.Operator} has {c.Host} emptied without waiting for its hypervisor's tasks", forced),
-            (true, not null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is in standby already, set by {set}"),
-            (false, null) => Decision.Nothing(CommandDecider.Already, $"{c.Host} is not in standby"),
+            (true, not null) => Decision.Already($"{c.Host} is in standby already, set by {set}"),
+            (false, null) => Decision.Already($"{c.Host} is not in standby"),
             (true, _) =>
                 Decision.Record(
                     "standby on",
@@ -51,7 +48,8 @@ internal static class StandbyRules
     /// <summary>The host itself moves the next of its VMs, the most important one first, when no other is on its way.</summary>
     public static Decision? Empty(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || v.Stopping || s.Maintenance is not null || s.Host(v.Self) is not { Standby: { } person, Leaving: false, IsFit: true } me || me.Boot != v.Boot) return null;
+        if (!v.IsHost || v.Stopping) return null;
+        if (s.Host(v.Self) is not { Standby: { } person, Leaving: false, IsFit: true } me || me.Boot != v.Boot) return null;
         return MoveNext(s, v, no, person);
     }
 
@@ -79,7 +77,7 @@ internal static class StandbyRules
     }
 
     /// <summary>It has arrived, and starts when other VMs answer.</summary>
-    private static bool IsOnlyWaiting(ClusterState s, VmName vm) => s.Vm(vm).MoveTo is null && StartOrderRules.IsWaiting(s, vm);
+    private static bool IsOnlyWaiting(ClusterState s, VmName vm) => s.Vm(vm).MoveTo is null && StartDependencies.IsWaiting(s, vm);
 
     private static string? WhyGroupLater(ClusterState s, View v, VmName vm) =>
         WhyLater(s, v, vm)
@@ -87,13 +85,7 @@ internal static class StandbyRules
             .Select(other => WhyLater(s, v, other) is { } why ? $"it must run with {other}: {why}" : null)
             .FirstOrDefault(why => why is not null);
 
-    private static string? WhyLater(ClusterState s, View v, VmName vm)
-    {
-        if (s.OperationOf(vm) is { IsOverridden: false } operation) return $"it waits for {operation}; --force does not wait";
-        return s.Vm(vm).FailedMove is { } failed && v.SinceLearned(failed.Index) < RetryAfter
-            ? $"its move is tried again within a minute, or run actorha vm move --offline {vm}: {failed.Reason}"
-            : null;
-    }
+    private static string? WhyLater(ClusterState s, View v, VmName vm) => Eligibility.Of(Purpose.LeaveStandby, s, v, vm)?.Text;
 
     /// <summary>
     /// One at a time is enough, and where one fails the next would fail, too: it is tried there, then elsewhere, or it waits and says why. What

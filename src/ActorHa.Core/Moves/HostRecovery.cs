@@ -11,7 +11,7 @@ internal static class HostRecovery
     {
         if (ReferenceEquals(before.Hosts, after.Hosts)) return recovered;
         foreach (var (host, _) in after.Hosts)
-            if (MoveTargets.IsOpen(after, host) && !MoveTargets.IsOpen(before, host)) recovered = recovered.SetItem(host, now);
+            if (Eligibility.IsOpen(after, host) && !Eligibility.IsOpen(before, host)) recovered = recovered.SetItem(host, now);
         return recovered;
     }
 

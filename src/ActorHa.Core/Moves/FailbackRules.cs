@@ -26,7 +26,7 @@ internal static class FailbackRules
                     return Decision.Record("failback", $"{vm} is stable on its preferred host {home}", new VmFailbackEnded(vm));
                 continue;
             }
-            if (!IsDue(s, vm, home) || !MoveTargets.IsOpen(s, home)) continue;
+            if (!IsDue(s, vm, home) || !Eligibility.IsOpen(s, home)) continue;
             if (state.Failbacks is { Count: >= MostAttempts }) no.Alarm(AlarmKind.Failback, vm.Value, GivenUp(vm, state, home));
             else if (host != v.Self) continue;
             else if ((WhyNotYet(s, v, vm, home) ?? later) is { } why)
@@ -54,18 +54,15 @@ internal static class FailbackRules
         foreach (var member in along.Prepend(vm))
         {
             if (!IsDue(s, member, home)) return $"it must run with {member}, which does not fail back there";
-            if (WhyBusy(s, v, member, home) is { } busy) return $"{member} {busy}";
+            if (Eligibility.Of(Purpose.Failback, s, v, member, home) is { } obstacle) return obstacle.Text;
+            if (WhyPausing(s, v, member) is { } pausing) return $"{member} {pausing}";
         }
         return MoveTargets.WhyNot(s, vm, along, home) ?? WhyWorse(s, [vm, .. along], v.Self, home);
     }
 
-    private static string? WhyBusy(ClusterState s, View v, VmName vm, MemberName home)
+    private static string? WhyPausing(ClusterState s, View v, VmName vm)
     {
         var (state, pause) = (s.Vm(vm), s.Config.Vms[vm].FailbackAfter);
-        if (s.OperationOf(vm) is { } operation) return $"is busy with {operation}";
-        if (state.Search is not null || s.HasStray(vm)) return "may have a process on another host";
-        if (state.GaveUpOn.Contains(home)) return "failed too often there";
-        if (!s.Answers(vm)) return "does not answer";
         if (state.Failbacks is not { } tried) return null;
         if (tried.Count >= MostAttempts) return "has used up its attempts";
         // A migration may take longer to fail than the pause lasts.
@@ -93,7 +90,9 @@ internal static class FailbackRules
         foreach (var (other, state) in s.Derived.Vms)
             if (GroupMoves.IsMoving(s, other) || state.GroupMoveFrom is not null) return $"{other} is being moved";
         if (!s.Derived.AnyHomeless) return null;
-        return Placer.Place(s, VmRules.Usable(s, v)).FirstOrDefault(p => p.Host is not null) is { } next ? $"{next.Vm} starts first" : null;
+        return Placer.Place(s, Eligibility.UsableHosts(s, v)).FirstOrDefault(p => p.Host is not null) is { } next
+            ? $"{next.Vm} starts first"
+            : null;
     }
 
     private static Decision Order(ClusterState s, VmName vm, MemberName home)

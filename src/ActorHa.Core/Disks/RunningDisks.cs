@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>Compares the disks of a VM's process on this host with those that the journal knows.</summary>
+internal static class RunningDisks
+{
+    /// <summary>
+    /// Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.
+    /// </summary>
+    public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) =>
+        LiveOf(own) is { } live && Change(s, v, own, live) is not null;
+
+    /// <summary>The disks of the process that runs, or ran last, under this very ownership; null where none are known.</summary>
+    public static LiveDisks? LiveOf(in SeenVm own)
+    {
+        var (_, state, seen, _) = own;
+        if (seen.Disks is not { } live || own.Config is null) return null;
+        // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
+        if (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted) return null;
+        return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
+    }
+
+    public static VmDisksChanged? Change(ClusterState s, View v, in SeenVm own, LiveDisks live)
+    {
+        var (vm, state, config) = (own.Vm, own.State, own.Config!);
+        if (state.Writes is null && live.Definition == config.Definition) return null;
+        var configured = v.DisksOf(vm, config);
+        var (before, now) = (state.Writes ?? configured, v.DisksOf(vm, config with { Definition = live.Definition }));
+        var file = state.File ?? new FileDefinition(OlderDefinitions.DigestOf(config), configured);
+        if (now.Equals(before)) return ReadOnlyChange(s, own, live, new(vm, state.Epoch, live.Definition, now, file, []));
+        // A disk that was only detached is as new as it can be, and free for others.
+        var left = now.Except(before).IsEmpty ? DiskSet.Empty : before.Except(now);
+        ImmutableArray<ReplacedDisk> replaced =
+            [.. left.Names.Select(disk => new ReplacedDisk(disk, vm, state.File?.Disks.Has(disk) != false))];
+        return new(vm, state.Epoch, live.Definition, now, file.Disks.Equals(now) ? null : file, replaced);
+    }
+
+    /// <summary>
+    /// The VM writes to the same disks, and reads others: its backing chain is shorter, or it has another read-only disk.
+    /// </summary>
+    private static VmDisksChanged? ReadOnlyChange(ClusterState s, in SeenVm own, LiveDisks live, VmDisksChanged change)
+    {
+        // Otherwise the difference may come from a newer file, which the process does not know yet.
+        var runsAsDefined = own.State is { Active: true, Writes: null, StartedWith: null } && live.BasedOn == own.Config!.Definition;
+        return runsAsDefined && s.AllRead(change) ? change : null;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using static ActorHa.Core.ObstacleKind;
+
+namespace ActorHa.Core;
+
+/// <summary>What a VM or a host is wanted for: the obstacles that count, in the order in which they are named.</summary>
+/// <param name="Subject">How a sentence about the VM begins.</param>
+/// <param name="Obstacles">The obstacles.</param>
+internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obstacles)
+{
+    /// <summary>Placement may choose this host.</summary>
+    public static readonly Purpose Placement = new(Subject.None, [NotAdmitted, Leaving, NotHeard]);
+
+    /// <summary>This member's host assigns VMs to itself.</summary>
+    public static readonly Purpose Failover = new(
+        Subject.None, [NotJoined, AgentStopping, Unhealthy, ObstacleKind.Maintenance, NotAdmitted, ClusterStopped, Leaving, AwaitedReport]);
+
+    /// <summary>A VM without an owner gets one, whichever host that is.</summary>
+    public static readonly Purpose Assignment = new(
+        Subject.None, [Unlooked, Search, Operation, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
+
+    /// <summary>The owner keeps a VM that does not run. Otherwise it releases the VM, because others may wait for what it holds.</summary>
+    public static readonly Purpose Keep = new(Subject.It, [LocalDisk, DiskInUse, FormerDisks]);
+
+    /// <summary>The owner starts or restarts a VM.</summary>
+    public static readonly Purpose Start = new(
+        Subject.It,
+        [
+            NotWanted, AwaitedReport, ObstacleKind.Maintenance, ClusterStopped, AgentStopping, FencePending, WatchdogUnarmed, NotConfigured,
+            Stray, Operation, Search, .. Keep.Obstacles, UnsettledDisks, UnrecordedDisks, StartOrder, TooManyStarts, FailedTooOften,
+            Backoff,
+        ]);
+
+    /// <summary>This member's host gets a process of a VM by a migration, or by a person's start.</summary>
+    public static readonly Purpose Receive = new(
+        Subject.Name, [NotJoined, NotAdmitted, AgentStopping, Leaving, Unhealthy, AwaitedReport, NotAllowed, NoMemory]);
+
+    /// <summary>The hook lets anything pass.</summary>
+    public static readonly Purpose Hook = new(Subject.Name, [NotConfigured, ObstacleKind.Maintenance, .. Receive.Obstacles, Stray, Search]);
+
+    /// <summary>The hook lets a start pass that is no migration.</summary>
+    public static readonly Purpose HookStart = new(
+        Subject.Name,
+        [
+            .. Hook.Obstacles, OwnedElsewhere, Migration, Unlooked, HostWithoutAgent, ProcessHere, SearchDue, MovingAway, BeingStarted,
+            OldMemory, LocalDisk, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
+        ]);
+
+    /// <summary>An operator moves a VM, wherever to.</summary>
+    public static readonly Purpose Move = new(
+        Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);
+
+    /// <summary>An operator names this host as the target.</summary>
+    public static readonly Purpose NamedTarget = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving]);
+
+    /// <summary>ActorHa chooses this host as the target of a move: for standby, failback, an evacuation or a failed guest.</summary>
+    public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Leaving]);
+
+    /// <summary>A VM moves to this host with its group.</summary>
+    public static readonly Purpose MoveAlong = new(Subject.Name, [NoFailover, LocalDisk, NotAllowed, StartedByHand, Migration, MovingAway]);
+
+    /// <summary>A move to this host that was ordered stays in force.</summary>
+    public static readonly Purpose OrderedMove = new(Subject.It, [NotAdmitted]);
+
+    /// <summary>The live migration to this host begins.</summary>
+    public static readonly Purpose LiveMove = new(Subject.It, [NotAHost, NotAdmitted, Leaving, NoMemory, PlacementRule]);
+
+    /// <summary>A VM fails back to this host.</summary>
+    public static readonly Purpose Failback = new(Subject.Name, [Operation, Search, Stray, GaveUpThere, NotAnswering]);
+
+    /// <summary>A host in standby moves a VM away.</summary>
+    public static readonly Purpose LeaveStandby = new(Subject.It, [ObstacleKind.Task, MoveJustFailed]);
+}
+
+/// <summary>How a sentence about a VM begins.</summary>
+internal enum Subject
+{
+    /// <summary>"waits for …": the caller puts the VM's name before it.</summary>
+    None,
+
+    /// <summary>"it waits for …".</summary>
+    It,
+
+    /// <summary>"mail waits for …".</summary>
+    Name,
+}

@@ -1,0 +1,39 @@
+namespace ActorHa.Core;
+
+/// <summary>Rule 8: how many hosts may be fenced at once, and how many must stay eligible.</summary>
+internal static class FenceBrake
+{
+    private static readonly FenceRequested LeavingHalf = new(Epoch.None, default, Incarnation.None, default, null) { LeavesHalf = true };
+
+    /// <summary>
+    /// Kernel rule 8: of two hosts at most one is closed; of more, a majority stays admitted and open (the mass-fence brake).
+    /// </summary>
+    /// <param name="s">Committed state.</param>
+    /// <param name="host">The host to be fenced.</param>
+    /// <param name="mayLeaveHalf">Half of the hosts are enough, see <see cref="MayLeaveHalf"/>.</param>
+    public static string? WhyNot(ClusterState s, MemberName host, bool mayLeaveHalf = false)
+    {
+        var hosts = s.Config.Hosts.Count;
+        var needed = hosts <= 2 ? 1 : (hosts / 2) + 1;
+        var left = s.Config.Hosts.Keys.Count(h => h != host && s.Host(h).IsFit);
+        if (mayLeaveHalf && hosts > 2) needed = (hosts + 1) / 2;
+        var closed = s.Config.Hosts.Keys.Where(h => h != host && s.Host(h).IsClosed).ToList();
+        if (mayLeaveHalf && left >= needed && closed.Count >= MostClosed(s))
+            return $"{host} may not be fenced yet: the fence of {string.Join(" or ", closed)} must end first";
+        return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) eligible to take over, {needed} needed";
+    }
+
+    /// <summary>
+    /// Whether a fence may leave only half of the hosts: two of four with a witness, or three of six, can have the quorum. Not if the
+    /// host still responds, because the quorum may depend on its etcd member.
+    /// </summary>
+    public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
+        verdict is Verdict.Silent or Verdict.PoweredOff && s.AllRead(LeavingHalf);
+
+    /// <summary>A request that <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it, too.</summary>
+    public static FenceRequested Requested(ClusterState s, Epoch request, MemberName host, MemberName asker, string? person) =>
+        new(request, host, s.Host(host).Joined, asker, person) { LeavesHalf = WhyNot(s, host) is not null };
+
+    /// <summary>How many hosts may have a fence pending at once.</summary>
+    public static int MostClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);
+}

@@ -1,0 +1,65 @@
+namespace ActorHa.Core;
+
+/// <summary>Decides <c>actorha power off</c> and <c>power on</c>.</summary>
+internal static class PowerCommands
+{
+    public static Decision PowerOff(ClusterState s, View v, PowerHost c)
+    {
+        var isOff = s.Host(c.Host) is { IsLiving: false, Joined.Number: > 0 } && !v.Peer(c.Host).IsHeard;
+        if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} requested a power-off");
+        if (isOff && s.Config.Hosts.ContainsKey(c.Host))
+            return WhyNotOff(s, v, c.Host) is { } why ? Decision.Refused(why) : Decision.Already(OffAlready(v, c.Host));
+        if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
+        var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
+        if (owned.Count > 0 && !c.Force)
+            return Decision.Refused(
+                $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
+        var request = s.LastEpoch.Next();
+        return Decision.Record("power off", $"{c.Operator} powers {c.Host} off ({request})",
+            FenceBrake.Requested(s, request, c.Host, v.Self, c.Operator), new FenceSwitching(request, c.Host, v.Self, v.Run));
+    }
+
+    public static Decision PowerOn(ClusterState s, View v, PowerHost c)
+    {
+        var isOn = c.Host == v.Self || v.Peer(c.Host).Verdict == Verdict.Alive;
+        if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Decision.Already($"{c.Host} is alive");
+        if (PowerRules.WhyNot(s, v, c.Host) is { } why) return Decision.Refused(why);
+        var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
+        var when = wait > 0 ? $" in {wait:0} s, when no earlier power-off command can still take effect" : "";
+        var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
+        return Decision.Record("power on", $"{c.Operator} powers {c.Host} on{when}", order);
+    }
+
+    /// <summary>Why a person may not have a host switched off through this member; null when he may.</summary>
+    public static Decision? RefuseOff(ClusterState s, View v, MemberName host)
+    {
+        if (!s.Config.Hosts.ContainsKey(host)) return Decision.Refused($"there is no host {host}");
+        var h = s.Host(host);
+        if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
+        if (host == v.Self) return Decision.NotHere($"{host} cannot fence itself: run the command on another member");
+        if (!h.IsLiving) return Decision.Refused(WhyNotOff(s, v, host) ?? OffAlready(v, host));
+        if (h.IsClosed) return Decision.Refused($"{host} is being fenced already");
+        if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);
+        if (v.IsHost && !s.Host(v.Self).IsFit)
+            return Decision.NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
+        return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused($"{host} is not protected: {why}") : null;
+    }
+
+    /// <summary>Why a host without a life in the journal may have power all the same; null while its proof is the last word.</summary>
+    private static string? WhyNotOff(ClusterState s, View v, MemberName host)
+    {
+        const string Help = "power it off at its fence device, or from here after it has joined";
+        var h = s.Host(host);
+        if (h.Joined == Incarnation.None) return $"{host} has never joined: {Help}";
+        var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
+        var wasSwitchedOn = endedByDevice && h.SwitchedOff is null;
+        // For a moment the watcher's reading is older than the proof.
+        var readsOn = v.Peer(host).Power == Power.On && v.SinceLearned(h.LastFenced) > s.Config.Timers.DevicePatience;
+        return wasSwitchedOn || readsOn ? $"{host} has been powered on since it was proven off: {Help}" : null;
+    }
+
+    /// <summary>A proof tells of its own time. A witness, or a host whose device is silent, knows nothing newer, and says so.</summary>
+    private static string OffAlready(View v, MemberName host) => v.Peer(host).Power is Power.On or Power.Off
+        ? $"{host} is already proven off"
+        : $"{host} is already proven off, unless it was powered on manually since: {v.Self} cannot read its power state";
+}

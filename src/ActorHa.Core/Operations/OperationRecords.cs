@@ -1,0 +1,24 @@
+namespace ActorHa.Core;
+
+/// <summary>What the rules and commands that deal with operations share.</summary>
+internal static class OperationRecords
+{
+    /// <summary>Members of earlier versions cannot read operations.</summary>
+    public static bool CanRecord(ClusterState s) => s.AllRead(new VmOperationEnded(default, default));
+
+    /// <summary>The event that opens an operation on this host.</summary>
+    public static VmOperationBegan Began(ClusterState s, View v, VmName vm, HypervisorTask task) =>
+        new(vm, v.Self, s.Host(v.Self).Joined, task);
+
+    /// <summary>What an operator's command records so that it does not wait for the operations of these VMs.</summary>
+    public static IEnumerable<Event> Override(ClusterState s, IEnumerable<VmName> vms, string person) => vms
+        .Where(vm => s.OperationOf(vm) is { IsMigration: false, IsOverridden: false })
+        .Select(vm => new VmOperationOverridden(vm, person));
+
+    /// <summary>Whether this host has found its hypervisor idle, and searched its processes, since it learned of the operation.</summary>
+    public static bool IsIdle(VmObservation seen, VmOperation operation)
+    {
+        if (seen.SearchedSince < operation.Index || seen.Activity.IsBusy) return false;
+        return seen.Condition is not (VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping);
+    }
+}

@@ -1,0 +1,28 @@
+namespace ActorHa.Core;
+
+/// <summary>Which VMs a VM with <c>after</c> is still waiting for.</summary>
+public static class StartDependencies
+{
+    /// <summary>The VMs that it starts after and that are not in service. One that an operator has stopped is not among them.</summary>
+    public static IEnumerable<VmName> Missing(ClusterState s, VmName vm) =>
+        s.Derived.Relations.After(vm).Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)));
+
+    /// <summary>Why the VM may not start yet, as in "waits for db to answer"; null if its order allows the start.</summary>
+    public static string? WhyWait(ClusterState s, VmName vm) =>
+        !s.Vm(vm).IsOutOfOrder && Missing(s, vm).Any() ? $"waits for {string.Join(", ", Missing(s, vm))} to answer" : null;
+
+    /// <summary>Whether the VM has a host, and is kept from starting there by its order.</summary>
+    public static bool IsWaiting(ClusterState s, VmName vm) =>
+        s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
+        && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
+
+    /// <summary>At a shutdown the dependent VM stops first. It must not start elsewhere before the other one has stopped.</summary>
+    private static bool IsAboutToStop(ClusterState s, VmName vm)
+    {
+        var state = s.Vm(vm);
+        var host = s.Host(state.Owner!.Host);
+        if (host.IsClosed || state.Health?.Restart is not null) return true;
+        if (state.IsMovingLive || s.OperationOf(vm) is { IsOverridden: false } && !host.Leaving) return false;
+        return host.Leaving || state.MoveTo is not null;
+    }
+}

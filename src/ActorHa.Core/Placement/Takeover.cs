@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>Which VMs without an owner this host assigns to itself.</summary>
+internal static class Takeover
+{
+    /// <summary>What this host takes now, with the permission to start where it may start at once.</summary>
+    public static Taking Takes(ClusterState s, View v)
+    {
+        if (!MayTake(s, v)) return Taking.Nothing;
+        var usable = Eligibility.UsableHosts(s, v);
+        var isArmed = HostEligibility.WhyUnarmed(s, v) is null;
+        var (events, words) = (ImmutableArray.CreateBuilder<Event>(), new List<string>());
+        var (epoch, starts) = (s.LastEpoch, StartRules.StartsUnderWay(s, v));
+        foreach (var placed in Placer.Place(s, usable))
+        {
+            var (vm, host, reason) = placed;
+            // A search takes milliseconds, and has an alarm of its own where it does not.
+            if (s.Vm(vm).Search is not null || s.OperationOf(vm) is not null) continue;
+            if (DiskAccess.WhyNotFree(s, v, vm, events) is { } inUse) (host, reason) = (null, inUse);
+            if (host is null)
+            {
+                // In a new cluster the host that its rules need joins within moments.
+                if (s.Derived.Relations.HasPlacementRules(vm) && AwaitsAllHosts(s, v, vm)) continue;
+                if (s.Vm(vm).Waiting == reason || !WaitReasons.AreOurs(s, v, usable, vm)) continue;
+                events.Add(RetryRules.Waits(s, vm, reason));
+                words.Add($"{vm} {reason}");
+                continue;
+            }
+            if (!isArmed || !IsOurs(s, v, placed)) continue;
+            epoch = epoch.Next();
+            events.Add(new VmAssigned(vm, v.Self, s.Host(v.Self).Joined, epoch));
+            words.Add($"{vm} → {v.Self} ({epoch})");
+            // It starts at once only where nothing of it is here, and not too many start together.
+            if (v.Vms.GetValueOrDefault(vm) is not { } seen || !seen.IsGone) continue;
+            if (starts >= s.Config.Policies.StartsAtOnce) continue;
+            if (StartDependencies.WhyWait(s, vm) is not null) continue;
+            events.Add(new VmStarting(vm, epoch, s.Host(v.Self).Joined, v.Run));
+            starts++;
+        }
+        return new(events.ToImmutable(), string.Join(", ", words));
+    }
+
+    /// <summary>Whether this host would take any VM now, if its watchdog were armed.</summary>
+    public static bool WouldTake(ClusterState s, View v)
+    {
+        if (!MayTake(s, v)) return false;
+        foreach (var placed in Placer.Place(s, Eligibility.UsableHosts(s, v)))
+            if (IsOurs(s, v, placed) && DiskAccess.WhyNotFree(s, v, placed.Vm, []) is null) return true;
+        return false;
+    }
+
+    public static bool MayTake(ClusterState s, View v) =>
+        s.Derived.AnyHomeless && Eligibility.OfHost(Purpose.Failover, s, v, v.Self) is null;
+
+    /// <summary>Whether placement gives the VM to this host, and now.</summary>
+    private static bool IsOurs(ClusterState s, View v, Placed placed)
+    {
+        if (placed.Host != v.Self || AwaitsItsHost(s, v, placed.Vm, v.Self)) return false;
+        if (Searches.IsDue(s, v, placed.Vm)) return false;
+        if (SeveralFailures.HoldsBack(s, v, placed.Vm)) return false;
+        return HostReports.UpAndUnlooked(s, v, placed.Vm) is null;
+    }
+
+    /// <summary>In the first minute a VM that never ran waits for the host that it prefers, unless that host's life is over.</summary>
+    private static bool AwaitsItsHost(ClusterState s, View v, VmName vm, MemberName chosen)
+    {
+        if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
+        var first = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).FirstOrDefault();
+        return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, Standby: null }
+            && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
+            && HostCapacity.MemoryUsed(s, first) + s.Config.Vms[vm].MemoryMb <= s.Config.Hosts[first].MemoryMb
+            && v.Now - v.Started < s.Config.Timers.StartupGrace;
+    }
+
+    private static bool AwaitsAllHosts(ClusterState s, View v, VmName vm) => s.Vm(vm).Epoch == Epoch.None && Spreading.AwaitsHosts(s, v);
+}
+
+/// <summary>VMs that a host takes with the entry that frees them, or by themselves.</summary>
+/// <param name="Events">What is recorded.</param>
+/// <param name="Sentence">For people; empty when there is nothing.</param>
+internal sealed record Taking(ImmutableArray<Event> Events, string Sentence)
+{
+    /// <summary>None.</summary>
+    public static readonly Taking Nothing = new([], "");
+
+    /// <summary>Behind the sentence about what frees them.</summary>
+    public string Behind => Sentence.Length > 0 ? $": {Sentence}" : "";
+}

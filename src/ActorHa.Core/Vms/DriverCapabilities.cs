@@ -1,0 +1,29 @@
+namespace ActorHa.Core;
+
+/// <summary>What a hypervisor's driver can do. The rules ask for these, and never for a driver's name.</summary>
+public sealed record DriverCapabilities
+{
+    private static readonly DriverCapabilities Qemu = new() { SourceWaits = true };
+    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true };
+    private static readonly DriverCapabilities Proxmox = new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true };
+
+    /// <summary>People, and the hypervisor itself at boot, can start its VMs.</summary>
+    public bool HasOtherStarters { get; private init; }
+
+    /// <summary>See <see cref="VmMigration.IsCommittedByHypervisor"/>.</summary>
+    public bool CommitsMigrations { get; private init; }
+
+    /// <summary>See <see cref="VmMigration.SourceWaits"/>.</summary>
+    public bool SourceWaits { get; private init; }
+
+    /// <summary>The hypervisor has an HA manager of its own, which must not manage the same VM.</summary>
+    public bool HasOwnHa { get; private init; }
+
+    /// <summary>Those of a driver. Of one that is not known, assume that others can start its VMs.</summary>
+    public static DriverCapabilities Of(string driver) => driver switch
+    {
+        "qemu" => Qemu,
+        "proxmox" => Proxmox,
+        _ => Libvirt,
+    };
+}

@@ -1,0 +1,28 @@
+namespace ActorHa.Core;
+
+/// <summary>Why a host has to stop a VM and give it up.</summary>
+internal static class StopReasons
+{
+    /// <summary>Why the owner must give the VM up; null when it stays.</summary>
+    public static string? WhyLeave(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, seen, _) = own;
+        if (own.Config is not { } config) return "it is no longer configured";
+        if (!state.Wanted && state is not { StartedByHand: true, Active: true }) return "an operator stopped it";
+        if (s.IsStopped) return ClusterStop.Reason;
+        if (state.Health?.Restart is { } restart && restart.IsDue(state, seen)) return restart.Reason;
+        if (state.MoveTo is { } target && target != v.Self && !state.IsMovingLive) return $"it moves to {target}";
+        if (s.Host(v.Self).Leaving && !Evacuation.IsPending(s, v, own)) return $"{v.Self} is being shut down";
+        if (config.Preemptible && Placer.Displaced(s, Eligibility.UsableHosts(s, v)).TryGetValue(vm, out var other))
+            return $"it makes room for {other}";
+        // A stop that was begun for one of these reasons finds the VM stopping or absent: the reason must hold until it is released.
+        if (!state.Active && seen.Condition != VmCondition.Running && (seen.IsGone || state.Stop is not null))
+        {
+            if (Searches.CopyElsewhere(s, vm, v.Self) is { } host) return $"it runs on {host}";
+            if (Eligibility.Of(Purpose.Keep, s, v, vm, v.Self) is { } disks) return disks.Text;
+            // Its group may have gone elsewhere while it was being stopped.
+            if (state.Stop is not null && new Affinity(s).WhyNotWith(vm, v.Self) is { } rule) return $"it {rule}";
+        }
+        return s.HasFailedTooOften(vm) && s.MayMove(vm) ? $"it failed {state.Failures} times on {v.Self}" : null;
+    }
+}
