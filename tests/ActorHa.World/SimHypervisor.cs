@@ -15,6 +15,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     private readonly Dictionary<VmName, HypervisorTask?> _tasks = [];
     private readonly Dictionary<VmName, HypervisorTask> _endedBy = [];
     private readonly HashSet<VmName> _starting = [];
+    private readonly Dictionary<VmName, SimGuest> _newest = [];
 
     /// <summary>Saved memory, with the <see cref="SimGuest.Run"/> that it belongs to.</summary>
     public Dictionary<VmName, long> Saved { get; } = [];
@@ -48,7 +49,15 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         _tasks.Clear();
         _endedBy.Clear();
         _starting.Clear();
+        _newest.Clear();
     }
+
+    /// <summary>A process has appeared on this host.</summary>
+    internal void Appeared(SimProcess process) => _newest[process.Vm] = process.Guest;
+
+    /// <summary>Whether a completed migration has ended the VM's last process here. Only libvirt says so, until the host reboots.</summary>
+    internal bool WasMigrated(VmName vm) =>
+        _newest.GetValueOrDefault(vm) is { HasMoved: true } && ProcessOf(vm) is null && world.DriverOf(vm) == "libvirt";
 
     /// <summary>
     /// Whether a start holds the VM's lock: from the hook's question until the process exists. Our own orders wait for it.
@@ -64,7 +73,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>What a driver would report before a search.</summary>
     internal VmActivity ActivityOf(VmName vm)
     {
-        if (!world.Operations) return VmActivity.None;
+        if (!world.Operations) return WasMigrated(vm) ? new() { WasMigrated = true } : VmActivity.None;
         var process = ProcessOf(vm);
         if (process is not null) _endedBy.Remove(vm);
         return new VmActivity
@@ -74,6 +83,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             CameByMigration = process?.Guest.CameByMigration == true,
             IsInert = process?.Guest.IsInert == true,
             EndedBy = _endedBy.GetValueOrDefault(vm),
+            WasMigrated = WasMigrated(vm),
         };
     }
 

@@ -190,6 +190,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     private SimProcess Appears(SimProcess process)
     {
         Processes.Add(process);
+        world.Member(name).Hypervisor.Appeared(process);
         process.Guest.StartedAt = world.Time.Now;
         if (process.Guest.IsExecuting) world.Outages.Back(process.Vm);
         world.Audit.Spawned(this, process);

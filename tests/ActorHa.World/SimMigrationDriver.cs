@@ -17,6 +17,8 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
 
     private SimProcess? Process => host.Hypervisor.ProcessOf(vm);
 
+    private bool CannotStart => host.Machine.Lacks(vm) || host.Machine.StorageStalls;
+
     /// <summary>Begins a step.</summary>
     public void Execute(MigrationOrder order)
     {
@@ -36,6 +38,9 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
             case MigrationStep.Check:
                 var hasDevice = world.HostDevices.Contains(vm);
                 Answer(order, hasDevice ? new(MigrationOutcome.Impossible, "it uses a host device") : MigrationAnswer.Done);
+                break;
+            case MigrationStep.CheckStart:
+                Answer(order, CannotStart ? Failed("its disk is missing") : MigrationAnswer.Done);
                 break;
             case MigrationStep.Receive:
                 Later(world.StartTakes(), () => Answer(order, Receive(order, startNumber)));
@@ -73,8 +78,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         if (box.IsVoid(startNumber)) return Failed("it is being stopped");
         if (Process is not null) return Failed("the target already has its process");
         if (order.Driver != "qemu") return MigrationAnswer.Done;
-        if (host.Machine.Lacks(vm) || host.Machine.StorageStalls)
-            return new(MigrationOutcome.Impossible, "its process did not start on the target");
+        if (CannotStart) return new(MigrationOutcome.Impossible, "its process did not start on the target");
         host.Machine.Appear(vm, order.Epoch, order.Definition, SimGuest.Incoming(world.Storage.DisksOf(order.Definition)));
         return MigrationAnswer.Done;
     }

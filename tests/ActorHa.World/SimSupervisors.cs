@@ -63,7 +63,11 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (!_boxes.TryGetValue(process.Vm, out var box)) return;
         var how = byGuest ? "the guest shut itself down" : "killed by signal 9";
         var moved = process.Guest.HasMoved;
-        member.Post(box, new VmEnded(process.Pid, byGuest, moved ? "its process has ended" : how) { MayHaveMoved = moved });
+        member.Post(box, new VmEnded(process.Pid, byGuest, moved ? "its process has ended" : how)
+        {
+            MayHaveMoved = moved,
+            WasMigrated = member.Hypervisor.WasMigrated(process.Vm),
+        });
     }
 
     /// <summary>A task of the hypervisor has ended a VM process.</summary>

@@ -137,7 +137,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             world.Audit.Stopped(_machine, vm);
             var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
-            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved });
+            Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = member.Hypervisor.WasMigrated(vm) });
         });
     }
 
