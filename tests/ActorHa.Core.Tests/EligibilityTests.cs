@@ -23,7 +23,7 @@ public sealed class EligibilityTests
         { "nothing", "" },
         { "maintenance", "failover restart move hook" },
         { "cluster stop", "failover restart" },
-        { "standby", "move failback standby" },
+        { "standby", "move waiting-move failback standby" },
         { "shutdown", "failover move waiting-move failback standby hook receive" },
         { "fence pending", "failover restart move waiting-move failback standby hook receive" },
         { "agent stops", "failover restart hook receive" },

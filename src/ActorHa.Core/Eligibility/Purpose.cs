@@ -60,10 +60,10 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose MoveAlong = new(Subject.Name, [NoFailover, LocalDisk, NotAllowed, StartedByHand, Migration, MovingAway]);
 
     /// <summary>A move to this host that was ordered stays in force.</summary>
-    public static readonly Purpose OrderedMove = new(Subject.It, [NotAdmitted]);
+    public static readonly Purpose OrderedMove = new(Subject.It, [NotAdmitted, Standby]);
 
     /// <summary>The live migration to this host begins.</summary>
-    public static readonly Purpose LiveMove = new(Subject.It, [NotAHost, NotAdmitted, Leaving, NoMemory, PlacementRule]);
+    public static readonly Purpose LiveMove = new(Subject.It, [NotAHost, .. OrderedMove.Obstacles, Leaving, NoMemory, PlacementRule]);
 
     /// <summary>A VM fails back to this host.</summary>
     public static readonly Purpose Failback = new(Subject.Name, [Operation, Search, Stray, GaveUpThere, NotAnswering]);
