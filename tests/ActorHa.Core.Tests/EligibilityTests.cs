@@ -10,8 +10,8 @@ public sealed class EligibilityTests
     {
         ["failover"] = [Purpose.Failover, Purpose.Placement, Purpose.Assignment],
         ["restart"] = [Purpose.Start],
-        ["move"] = [Purpose.Move, Purpose.NamedTarget],
-        ["waiting-move"] = [Purpose.OrderedMove, Purpose.LiveMove],
+        ["move"] = [Purpose.Move, Purpose.Target],
+        ["waiting-move"] = [Purpose.BeginMove],
         ["failback"] = [Purpose.ChosenTarget, Purpose.Failback],
         ["standby"] = [Purpose.ChosenTarget, Purpose.LeaveStandby],
         ["hook"] = [Purpose.HookStart],
@@ -33,7 +33,7 @@ public sealed class EligibilityTests
         { "stray", "restart failback hook" },
         { "backup", "failover restart failback standby" },
         { "no memory", "waiting-move receive" },
-        { "not allowed", "move hook receive" },
+        { "not allowed", "move waiting-move hook receive" },
         { "apart-from", "waiting-move" },
     };
 

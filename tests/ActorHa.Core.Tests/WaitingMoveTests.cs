@@ -17,4 +17,15 @@ public sealed class WaitingMoveTests
         Assert.Contains(events, e => e is VmMoveDropped or VmMoveFailed);
         Assert.DoesNotContain(events, e => e is VmStopping);
     }
+
+    [Fact]
+    public void A_guest_is_not_shut_down_for_a_target_that_is_being_shut_down() =>
+        Ordered().And(new HostLeaving(B, I(1))).Decides().ThenBecause("mail stays on applejack: rainbowdash is being shut down");
+
+    [Fact]
+    public void A_guest_is_not_shut_down_for_a_target_that_has_filled_up()
+    {
+        var c = Ordered().And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false));
+        c.Runs(Lists, B, 5).Runs(Tickets, B, 6).As(A).Decides().ThenRecords<VmMoveDropped>().ThenBecause("mail needs 96 MiB");
+    }
 }

@@ -50,8 +50,8 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose Move = new(
         Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);
 
-    /// <summary>An operator names this host as the target.</summary>
-    public static readonly Purpose NamedTarget = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving]);
+    /// <summary>A move to this host is ordered, or stays in force.</summary>
+    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving]);
 
     /// <summary>ActorHa chooses this host as the target of a move: for standby, failback, an evacuation or a failed guest.</summary>
     public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Leaving]);
@@ -59,11 +59,8 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     /// <summary>A VM moves to this host with its group.</summary>
     public static readonly Purpose MoveAlong = new(Subject.Name, [NoFailover, LocalDisk, NotAllowed, StartedByHand, Migration, MovingAway]);
 
-    /// <summary>A move to this host that was ordered stays in force.</summary>
-    public static readonly Purpose OrderedMove = new(Subject.It, [NotAdmitted, Standby]);
-
-    /// <summary>The live migration to this host begins.</summary>
-    public static readonly Purpose LiveMove = new(Subject.It, [NotAHost, .. OrderedMove.Obstacles, Leaving, NoMemory, PlacementRule]);
+    /// <summary>The guest is migrated to this host now, or shut down to be started there.</summary>
+    public static readonly Purpose BeginMove = new(Subject.It, [.. Target.Obstacles, NoMemory, PlacementRule]);
 
     /// <summary>A VM fails back to this host.</summary>
     public static readonly Purpose Failback = new(Subject.Name, [Operation, Search, Stray, GaveUpThere, NotAnswering]);

@@ -10,7 +10,7 @@ internal static class MoveCommand
             return Decision.Refused(refusal);
         var from = s.Vm(c.Vm).Owner!.Host;
         if (c.Target == from) return Decision.Already($"{c.Vm} is on {from} already");
-        if (c.Target is { } named && Eligibility.Of(Purpose.NamedTarget, s, null, c.Vm, named) is { } obstacle)
+        if (c.Target is { } named && Eligibility.Of(Purpose.Target, s, null, c.Vm, named) is { } obstacle)
             return Decision.Refused(obstacle.Text);
         if ((c.Target ?? MoveTargets.Best(s, c.Vm, _ => true)) is not { } to)
             return Decision.Refused($"no other host can take {c.Vm} now{(MoveTargets.WhyNone(s, c.Vm) is { } rule ? $": {rule}" : "")}");

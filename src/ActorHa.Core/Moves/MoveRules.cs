@@ -61,8 +61,8 @@ internal static class MoveRules
             if (seen.SearchedSince < plan.Index || seen.Activity.IsBusy) continue;
             if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) continue;
             if ((check.HasFailed ? check.Text : WhyNotLive(state, config)) is { } why) return GiveUp(s, vm, why, isImpossible: true);
-            if (Eligibility.Of(Purpose.LiveMove, s, null, vm, target) is { } obstacle)
-                return GiveUp(s, vm, Sentence(obstacle, target), isImpossible: false);
+            if (Eligibility.Of(Purpose.BeginMove, s, null, vm, target) is { } obstacle)
+                return GiveUp(s, vm, obstacle.Text, isImpossible: false);
             if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
             if (v.SinceLearned(plan.Index) > TargetSilence)
                 return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
@@ -93,13 +93,6 @@ internal static class MoveRules
             ? "its definition has changed since it was started"
             : null;
     }
-
-    private static string Sentence(Obstacle obstacle, MemberName target) => obstacle.Kind switch
-    {
-        ObstacleKind.PlacementRule => obstacle.Text,
-        ObstacleKind.NoMemory => $"{target} has not enough free memory",
-        _ => $"{target} may not take it",
-    };
 
     private static Decision Began(ClusterState s, View v, in SeenVm own, string offer)
     {

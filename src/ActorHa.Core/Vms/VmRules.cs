@@ -10,9 +10,8 @@ internal static class VmRules
         foreach (var own in s.Own(v))
         {
             var (vm, state, seen, _) = own;
-            if (state.MoveTo is { } target && target != v.Self && state.Operation is not { IsMigrating: true }
-                && Eligibility.Of(Purpose.OrderedMove, s, null, vm, target) is not null)
-                return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {target} may not take it", new VmMoveDropped(vm, $"{target} may not take it"));
+            if (WhyDropMove(s, v, own) is { } why)
+                return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {why}", new VmMoveDropped(vm, why));
             if (StopReasons.WhyLeave(s, v, own) is not { } reason) continue;
             if (s.Maintenance is not null) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
             if (VmEligibility.WhyNotStop(s, v, vm) is { } busy) { no.Say(vm.Value, $"{vm} {busy}: {reason}"); continue; }
@@ -76,5 +75,15 @@ internal static class VmRules
                     placed.Vm.Value,
                     $"{placed.Vm} waits for the agent of {host}, which has power: it may run there already (or actorha power off {host})");
         return null;
+    }
+
+    /// <summary>A guest is not shut down for a target that would not take it: it would only boot where it was.</summary>
+    private static string? WhyDropMove(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, _, _) = own;
+        if (state.MoveTo is not { } target || target == v.Self || own.Config is null) return null;
+        if (state.Operation is { IsMigrating: true }) return null;
+        var isAboutToStop = state is { Active: true, IsMovingLive: false };
+        return Eligibility.Of(isAboutToStop ? Purpose.BeginMove : Purpose.Target, s, null, vm, target)?.Text;
     }
 }
