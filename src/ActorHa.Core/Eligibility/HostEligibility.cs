@@ -23,8 +23,8 @@ internal static class HostEligibility
             FencePending when s.Host(host).IsClosed => $"{host} has a fence pending",
             Standby when s.Host(host).Standby is { } person =>
                 $"{host} is in standby, set by {person}: end it first (actorha standby off {host})",
-            Leaving when s.Host(host).Leaving => v is null ? $"{host} is being shut down" : ShuttingDown(host),
-            AgentStopping when v!.Stopping => q.Subject == Subject.It ? "the agent is stopping" : ShuttingDown(host),
+            Leaving when s.Host(host).Leaving => $"{host} is being shut down",
+            AgentStopping when v!.Stopping => $"the agent of {host} is stopping",
             Unhealthy when !v!.Well => $"{host} is unhealthy: {v.WhyUnwell}",
             NotHeard when host != v!.Self && v.Peer(host).Verdict != Verdict.Alive => $"the agent of {host} is not heard",
             WatchdogUnarmed => WhyUnarmed(s, v!),
@@ -45,8 +45,6 @@ internal static class HostEligibility
     }
 
     private static string Ineligible(MemberName host) => $"{host} is not admitted, or has a fence pending";
-
-    private static string ShuttingDown(MemberName host) => $"{host} or its agent is being shut down";
 
     private static string? WhyNoMemory(in Question q)
     {

@@ -39,8 +39,7 @@ internal static class StartGrants
         if (!s.IsOwned(vm) || state.Owner!.Host == v.Self) return Decision.Refused($"{vm} does not run on another host");
         if (state.Stop is not null) return Decision.Refused($"{vm} is being stopped on {state.Owner.Host}");
         if (!state.Active) return Later($"{vm} is not running on {state.Owner.Host}");
-        if (s.Host(v.Self).Standby is { } person)
-            return Decision.Refused($"{v.Self} is in standby, set by {person} (actorha standby off {v.Self})");
+        if (Eligibility.Of(Purpose.Target, s, null, vm, v.Self) is { } obstacle) return Decision.Refused(obstacle.Text);
         // The source knows who asked. The target's task is started by the hypervisor itself.
         var task = open?.Task ?? c.Task;
         var began = new VmOperationBegan(vm, state.Owner.Host, state.Owner.Incarnation, task)
