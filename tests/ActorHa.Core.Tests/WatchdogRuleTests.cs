@@ -279,4 +279,12 @@ public sealed class WatchdogRuleTests
 
     private static string? Breach(ClusterState s, Event e) =>
         Invariants.Breach(s, new JournalEntry(1, s.Index + 1, "x", B, DateTimeOffset.UnixEpoch, "", "", [], "", "", [e]), s.Evolve([e], s.Index + 1));
+
+    [Fact]
+    public void The_watchdog_of_a_host_that_can_sleep_is_no_proof()
+    {
+        var c = Silent().With(s => s.With(A, h => h with { CanSleep = "suspend is not masked" })).Later(Wait + 1);
+        ThatSeesAgain(c).Decides().ThenRecordsNo<HostFenced>().ThenSays("is no proof, because it could resume from sleep", alarm: true);
+        Assert.NotNull(Forecast.Of(c.State, c.View, A, new([A, B, W])).Obstacle);
+    }
 }

@@ -154,7 +154,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         get
         {
             var person = $"or for an operator (actorha fence confirm {host})";
-            if (WatchdogProtection.HasFailed(h)) return person;
+            if (WatchdogProtection.WhyNoProof(s, host) is not null) return person;
             return h.Watchdog is null ? person : $"for its watchdog, {person}";
         }
     }

@@ -27,13 +27,22 @@ public static class WatchdogProtection
     public static string? WhyNotProven(ClusterState s, MemberName host)
     {
         var h = s.Host(host);
-        if (h.CanSleep.Length > 0) return $"it could resume from sleep with its VMs running: {h.CanSleep}";
+        if (WhyNoProof(s, host) is { } never) return never;
         if (h.WatchdogDrilled is not { } drill) return $"its watchdog counts only after a drill ({DrillCommand(host)})";
-        if (HasFailed(h)) return $"its watchdog did not reset it in time in the last drill ({DrillCommand(host)})";
         if (drill.Timer.Identity == SoftwareIdentity) return "its watchdog is softdog, which cannot reset a hung kernel";
         if (!IsConfigured(s, host, drill.Timer))
             return $"its watchdog's device or timeout has changed since the drill ({DrillCommand(host)})";
         return h.Macs.ToHashSet().SetEquals(drill.Timer.Macs) ? null : $"its machine has changed since the drill ({DrillCommand(host)})";
+    }
+
+    /// <summary>
+    /// Why the host does not count as off when its watchdog's time is over; null = it does. A suspended host's timer stands still.
+    /// </summary>
+    public static string? WhyNoProof(ClusterState s, MemberName host)
+    {
+        var h = s.Host(host);
+        if (h.CanSleep.Length > 0) return $"it could resume from sleep with its VMs running: {h.CanSleep}";
+        return HasFailed(h) ? $"its watchdog did not reset it in time in the last drill ({DrillCommand(host)})" : null;
     }
 
     /// <summary>Whether its timer is known to be too slow. Another timeout does not clear that, because the chip is the same.</summary>

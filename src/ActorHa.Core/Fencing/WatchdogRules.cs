@@ -134,10 +134,10 @@ internal static class WatchdogRules
                 : "";
             return Alarm(AlarmKind.Watchdog, $"{host} is not protected by its watchdog: it was not armed in {r.Incarnation}{forWhom}");
         }
-        if (WatchdogProtection.HasFailed(s.Host(host)))
+        if (WatchdogProtection.WhyNoProof(s, host) is { } why)
             return Alarm(
                 AlarmKind.Watchdog,
-                $"the watchdog of {host} has failed its drill, so it is no proof: "
+                $"the watchdog of {host} is no proof, because {why}: "
                 + $"its VMs wait for a fence device, or for an operator (actorha fence confirm {host})");
         if (s.Maintenance is not null)
             return Alarm(AlarmKind.Maintenance, $"{host}: its watchdog does not count as proof during maintenance");

@@ -95,15 +95,15 @@ public static class Forecast
         if (v.Protections.GetValueOrDefault(host) is { Ready: false } check) fault = check.Detail;
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed) fault = unarmed;
         var needsBoth = WatchdogRules.NeedsTwo(s, host);
-        var hasFailed = WatchdogProtection.HasFailed(s.Host(host));
-        if (hasFailed && (needsBoth || fault is not null)) return ($"{host} cannot be fenced: its watchdog has failed its drill", null);
+        var needsWatchdog = needsBoth || fault is not null;
+        if (needsWatchdog && WatchdogProtection.WhyNoProof(s, host) is { } noProof) return ($"{host} cannot be fenced: {noProof}", null);
         // In observe mode nothing is armed; protection would arm it.
         var isArmed = s.Host(host).Watchdog is not null || (isObserving && s.Config.Hosts[host].Watchdog is not null);
         TimeSpan? wait = isArmed ? WatchdogProtection.ExpectedWait(s, host) : null;
         if (!isArmed && WatchdogProtection.IsAllOf(s.Config.Hosts[host])) fault = "its watchdog is not armed";
         if (fault is not null && (needsBoth || wait is null)) return ($"{host} cannot be fenced: {fault}", null);
         if (needsBoth && wait is null) return ($"two proofs are required, and the watchdog of {host} is not armed", null);
-        return (null, needsBoth || fault is not null ? wait : null);
+        return (null, needsWatchdog ? wait : null);
     }
 
     private static ClusterState Fenced(ClusterState s, View v, MemberName host)
