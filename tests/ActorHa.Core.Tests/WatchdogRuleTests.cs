@@ -287,4 +287,13 @@ public sealed class WatchdogRuleTests
         ThatSeesAgain(c).Decides().ThenRecordsNo<HostFenced>().ThenSays("is no proof, because it could resume from sleep", alarm: true);
         Assert.NotNull(Forecast.Of(c.State, c.View, A, new([A, B, W])).Obstacle);
     }
+
+    [Fact]
+    public void Maintenance_disarms_the_watchdog_of_a_host_with_vms_until_it_ends()
+    {
+        var c = WithDogs().As(A).AndMine(Arms(A)).Sees(v => v with { Watchdog = Live }).And(new MaintenanceBegan("ann", null));
+        Assert.Contains(c.Settle(), e => e is WatchdogDisarmed);
+        Assert.Equal(WatchdogMode.Release, WatchdogFeed.Empty.Order(c.State, c.View, null).Mode);
+        c.And(new MaintenanceEnded("ann")).Decides().ThenRecords<WatchdogArmed>();
+    }
 }

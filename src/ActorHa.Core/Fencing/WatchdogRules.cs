@@ -18,7 +18,10 @@ internal static class WatchdogRules
             if (failed) return TakeBack("watchdog-lost", $"the watchdog of {v.Self} no longer protects it: {v.Watchdog.Detail}", v.Watchdog.Detail);
             if (v.Stopping) return TakeBack("watchdog-disarm", $"the agent of {v.Self} stops: its watchdog is disarmed", "the agent stops");
             if (config is null) return TakeBack("watchdog-disarm", $"{v.Self} has no watchdog any more: it is disarmed", "not configured");
-            if (!Needed(s, v)) return TakeBack("watchdog-disarm", $"no VM is on {v.Self}: its watchdog is disarmed", "no VM is here");
+            if (!Needed(s, v))
+                return s.Maintenance is null
+                    ? TakeBack("watchdog-disarm", $"no VM is on {v.Self}: its watchdog is disarmed", "no VM is here")
+                    : TakeBack("watchdog-disarm", $"maintenance is on: the watchdog of {v.Self} is disarmed", "maintenance");
             SayWhatIsOdd(v, config, promise, no);
             var set = v.Watchdog.Condition == WatchdogCondition.Live ? v.Watchdog.Set : promise.Timeout;
             if (set != config.Timeout || promise.FeedFor != s.Config.Timers.QuorumTimeout)
@@ -64,6 +67,8 @@ internal static class WatchdogRules
     public static bool Needed(ClusterState s, View v)
     {
         if (!v.IsHost || s.IsObserving) return false;
+        // It would be no proof, and would reset the host for work on the network. What has begun here needs it until it is over.
+        if (s.Maintenance is not null) return s.Derived.Seen(v).Any(vm => IsArriving(s, v, vm));
         if (Occupied(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
         // A hook asks again and again while it waits for this.
@@ -164,4 +169,7 @@ internal static class WatchdogRules
         }
         return false;
     }
+
+    private static bool IsArriving(ClusterState s, View v, in SeenVm vm) =>
+        vm.Seen.Condition == VmCondition.Starting || s.OperationOf(vm.Vm) is { IsMigrating: true, Migration: { } m } && m.Target == v.Self;
 }
