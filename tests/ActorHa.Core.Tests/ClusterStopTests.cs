@@ -50,4 +50,19 @@ public sealed class ClusterStopTests
     [Fact]
     public void A_stop_that_comes_back_with_a_restored_journal_is_not_in_force() =>
         Assert.False(TheSite().After(Stop).With(s => s with { Restored = s.Index + 1 }).State.IsStopped);
+
+    [Theory]
+    [InlineData(7200)]
+    [InlineData(null)]
+    public void A_second_stop_replaces_the_time_limit(int? seconds)
+    {
+        var c = Case.TheSite().After(new StopCluster("ups") { For = Sec(300) });
+        c.After(new StopCluster("ann") { For = seconds is { } limit ? Sec(limit) : null });
+        c.Later(301).Decides().ThenRecordsNo<ClusterStopEnded>();
+    }
+
+    [Fact]
+    public void A_second_stop_sets_no_limit_to_one_that_is_held_without_any() =>
+        Case.TheSite().After(new StopCluster("ann") { Hold = true }).Commands(new StopCluster("ups") { For = Sec(300) })
+            .ThenNothing("already");
 }

@@ -7,12 +7,13 @@ internal static class ClusterStopRules
     internal static Decision Decide(ClusterState s, StopCluster c)
     {
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
-        if (s.IsStopped && (s.Stop!.IsHeld || !c.Hold)) return Decision.Already($"{ClusterStop.Reason} already");
+        var earlier = s.IsStopped ? s.Stop : null;
+        if (earlier is not null && !Changes(c, earlier)) return Decision.Already($"{ClusterStop.Reason} already");
         var moves = s.Config.Vms.Keys.SelectMany(vm => MoveRules.Cancel(s, new(vm, c.Operator)).Events);
         return Decision.Record(
             "cluster stop",
             $"{c.Operator} stops the cluster: all VMs are shut down, and no host is fenced",
-            [new ClusterStopBegan(c.Operator, c.Hold, c.For), .. moves]);
+            [new ClusterStopBegan(c.Operator, c.Hold || earlier?.IsHeld == true, c.For), .. moves]);
     }
 
     internal static Decision Decide(ClusterState s, StartCluster c) => s.IsStopped
@@ -42,6 +43,14 @@ internal static class ClusterStopRules
         var first = StopOrder.WaitsFor(
             s, v, own.Vm, other => s.Vm(other).Owner is { } owner && (owner.Host == v.Self || v.Peer(owner.Host).IsHeard));
         return first.Count == 0 ? null : $"{own.Vm} is stopped on {v.Self} after {string.Join(", ", first)}";
+    }
+
+    /// <summary>A second stop sets the time limit anew. A UPS's limit does not end a stop that a person holds without one.</summary>
+    private static bool Changes(StopCluster c, ClusterStop earlier)
+    {
+        if (c.Hold && !earlier.IsHeld) return true;
+        if (earlier is { IsHeld: true, For: null }) return false;
+        return c.For is not null || earlier.For is not null;
     }
 
     /// <summary>
