@@ -111,4 +111,12 @@ public sealed partial class KernelRules
         Assert.Equal([MigrationStep.Send], AtSwitchover(order, 11));
         Assert.Equal([MigrationStep.Send, MigrationStep.Close], AtSwitchover(order, 13));
     }
+
+    [Fact]
+    public void A_file_that_redefines_a_vm_is_refused_while_the_vm_is_migrated()
+    {
+        var c = Copying(A);
+        c.Commands(FileWith(c, Defined("qemu", (Mail, "@new")))).ThenNothing("mail is being migrated, and the file changes its definition");
+        c.Commands(FileWith(c, Defined("qemu", (Lists, "@new")))).ThenRecords<ConfigurationApplied>();
+    }
 }

@@ -15,8 +15,7 @@ internal sealed class DiskChanges
     {
         (_s, _v, Config) = (s, v, c.Config);
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
-        foreach (var vm in s.Derived.Operated.Where(vm => !c.Config.Vms.ContainsKey(vm) && s.OperationOf(vm)!.IsMigration))
-            Refusal ??= $"{vm} is being migrated, and the file removes it: try again when that has ended";
+        foreach (var vm in s.Derived.Operated.Where(vm => s.OperationOf(vm)!.IsMigration)) Refusal ??= WhyNotWhileMigrated(vm);
         if (s.IsObserving) Refusal ??= s.Config.Vms.Keys.Select(WhyStillRuns).FirstOrDefault(why => why is not null);
         var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
         var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
@@ -63,6 +62,18 @@ internal sealed class DiskChanges
             return $"{vm} now writes to {missing}, which the file does not name: {wayOut}";
         if (_s.Vm(vm).File is not null || (isAllowed && old.Count > 0)) _events.Add(new VmDisksConfigured(vm, named));
         return null;
+    }
+
+    /// <summary>
+    /// The target of a migration builds its process from the definition in force, and would get other disks than the guest has.
+    /// </summary>
+    private string? WhyNotWhileMigrated(VmName vm)
+    {
+        const string Later = "try again when that has ended";
+        if (!Config.Vms.TryGetValue(vm, out var next)) return $"{vm} is being migrated, and the file removes it: {Later}";
+        if (!_s.OperationOf(vm)!.IsMigrating || _s.Config.Vms.GetValueOrDefault(vm) is not { } now) return null;
+        var isSame = (now.Driver, now.Definition) == (next.Driver, next.Definition);
+        return isSame ? null : $"{vm} is being migrated, and the file changes its definition: {Later}";
     }
 
     /// <summary>In observe mode nobody stops a VM that the file removes, and the journal would forget its disks.</summary>
