@@ -74,4 +74,15 @@ public sealed class VmLifecycleSearchTests
         Hear(new VmStarted(E(1), true, 8, "started"), Overlay);
         Assert.Null(_watch.Seen.Disks);
     }
+
+    [Fact]
+    public void A_blocked_start_stays_blocked_after_a_search_that_timed_out()
+    {
+        Looks();
+        Orders(VmMode.Start, 10);
+        Hear(new VmStarted(E(1), false, 0, "no quorum") { IsBlocked = true });
+        Hear(new VmNotSeen("the hypervisor does not answer"));
+        Looks();
+        Assert.Equal((VmCondition.StartFailed, 1), (_watch.Seen.Condition, _watch.Seen.Blocked));
+    }
 }

@@ -39,6 +39,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>A process was seen, and its end was not.</summary>
     private bool _mayRun;
 
+    /// <summary>What was seen before the hypervisor fell silent, if that was no process.</summary>
+    private VmObservation? _goneBefore;
+
     /// <summary>Starts in a row that were blocked.</summary>
     private int _blocked;
 
@@ -86,7 +89,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 See(_seen, todo);
                 break;
             case VmNotSeen n when _busy == 0:
-                // What was started is not forgotten while the hypervisor is silent.
+                // What was started is not forgotten while the hypervisor is silent, and neither is a start that was blocked.
+                if (_seen.IsGone) _goneBefore = _seen;
                 See(new(VmCondition.Unknown, Started ? _seen.Epoch : null, Started ? _seen.Order : 0, 0, n.Why, now), todo);
                 break;
             case VmStarted a:
@@ -215,7 +219,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             if (!running || pid != _seen.Pid || l.Epoch != _seen.Epoch) See(new(VmCondition.Running, l.Epoch, running || Started ? _seen.Order : _stopped, pid, "found", now), todo);
         }
         else if (running) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
-        else if (_seen.Condition == VmCondition.Unknown && Started) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
+        else if (_seen.Condition == VmCondition.Unknown && Started)
+            See(_goneBefore ?? new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);
         else if (_seen.Condition == VmCondition.Unknown) See(new(VmCondition.Absent, null, 0, 0, "", now), todo);
     }
 
@@ -226,6 +231,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     {
         if (seen.Condition == VmCondition.Running)
             (_process, _vanished, _mayRun, _endedBy) = ((seen.Pid, seen.Epoch), false, true, null);
+        if (seen.Condition != VmCondition.Unknown) _goneBefore = null;
         var disks = _disks?.Pid == _process.Pid ? _disks : null;
         seen = seen with
         {
