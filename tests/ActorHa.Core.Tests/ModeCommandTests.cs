@@ -136,4 +136,15 @@ public sealed class ModeCommandTests
         Assert.Equal((true, false), (c.State.Observation!.IsGivingBack(A), c.State.Observation.IsGivingBack(B)));
         Assert.False(c.And(new HostGaveBack(A, [], [Mail])).State.Observation!.IsGivingBack(A));
     }
+
+    [Fact]
+    public void Protection_does_not_begin_while_a_task_has_a_vm_stopped()
+    {
+        var reboot = new HypervisorTask(OperationKind.Reboot, "ann", "");
+        var c = Observed.Site().As(A).Sees(Mail, VmCondition.Ended).Sees(Mail, seen => seen with { EndedBy = reboot });
+        c.Settle();
+        c.Commands(new Protect(3, "bob")).ThenNothing("its hypervisor is working on mail");
+        c.Sees(Mail, VmCondition.Running).Settle();
+        c.Commands(new Protect(3, "bob")).ThenRecords<ProtectionBegan>();
+    }
 }

@@ -102,6 +102,7 @@ public static class ModeCommands
         var hosts = s.Config.Hosts.Keys.ToDictionary(host => host, host => ObservedHost.Of(s, host));
         if (hosts.Where(h => h.Value.Running.Contains(vm)).Select(h => h.Key).ToList() is { Count: > 1 } both)
             return $"{vm} has a process on {string.Join(" and ", both)}: wait until its migration is over, or stop one";
+        if (hosts.Values.Any(h => h.Busy.Contains(vm))) return $"its hypervisor is working on {vm}: wait until that task is over";
         if (hosts.Values.Any(h => h.UnderOtherHa.GetValueOrDefault(vm)))
             return $"Proxmox's HA manages {vm}: run ha-manager remove vm:{config.Definition}";
         var isUnknown = config.Capabilities.HasOwnHa && !hosts.Values.Any(h => h.UnderOtherHa.ContainsKey(vm));

@@ -53,6 +53,10 @@ public sealed record ObservedHost(Incarnation Incarnation)
     /// <summary>The VMs that run there.</summary>
     public ImmutableSortedSet<VmName> Running { get; init; } = [];
 
+    /// <summary>The VMs that a task of its hypervisor is working on. Whether those run now says nothing of what is wanted.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<VmName> Busy { get; init; } = [];
+
     /// <summary>For each VM of which its hypervisor says so: whether the hypervisor's own HA manages it.</summary>
     public ImmutableSortedDictionary<VmName, bool> UnderOtherHa { get; init; } = ImmutableSortedDictionary<VmName, bool>.Empty;
 

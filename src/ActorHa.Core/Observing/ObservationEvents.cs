@@ -7,11 +7,15 @@ namespace ActorHa.Core;
 public sealed record VmsObserved(
     MemberName Host, long ConfigNumber, ImmutableSortedSet<VmName> Running, ImmutableSortedDictionary<VmName, bool> UnderOtherHa) : Event
 {
+    /// <summary>See <see cref="ObservedHost.Busy"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<VmName> Busy { get; init; } = [];
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         var next = ObservedHost.Change(
-            s, Host, h => h with { ConfigNumber = ConfigNumber, Running = Running, UnderOtherHa = UnderOtherHa });
+            s, Host, h => h with { ConfigNumber = ConfigNumber, Running = Running, UnderOtherHa = UnderOtherHa, Busy = Busy });
         if (next.Observation is not { } o) return s;
         var outages = o.Outages.Select(outage => AreBack(next, outage) ? outage with { VmsBack = index } : outage);
         return next with { Observation = o with { Outages = [.. outages] } };

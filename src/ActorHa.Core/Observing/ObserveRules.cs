@@ -5,6 +5,9 @@ namespace ActorHa.Core;
 /// <summary>What a member records in observe mode of what really happens.</summary>
 internal static class ObserveRules
 {
+    /// <summary>A task that has stopped a VM in order to start it again does so within this time.</summary>
+    private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(30);
+
     /// <summary>A host says which VMs run there, when it knows that of all.</summary>
     public static Decision? Vms(ClusterState s, View v, Refusals no)
     {
@@ -18,10 +21,14 @@ internal static class ObserveRules
             if (seen.Condition == VmCondition.Running && seen.Activity.IsInert != true) running = running.Add(vm);
             if (v.Described.GetValueOrDefault(vm)?.IsUnderOtherHa is { } isUnder) underHa = underHa.Add(vm, isUnder);
         }
+        var observed = new VmsObserved(
+            v.Self, s.ConfigNumber, running, underHa) { Busy = [.. s.Config.Vms.Keys.Where(vm => IsBusy(v, vm))] };
+        if (!observed.Busy.IsEmpty && !s.AllRead(observed)) observed = observed with { Busy = [] };
         var isKnown = known.ConfigNumber == s.ConfigNumber && known.Running.SetEquals(running) && known.UnderOtherHa.SequenceEqual(underHa);
-        if (isKnown) return null;
+        if (isKnown && known.Busy.SetEquals(observed.Busy)) return null;
         var names = running.IsEmpty ? "none of the VMs" : string.Join(", ", running);
-        return Decision.Record("observe-vms", $"{v.Self} runs {names}", new VmsObserved(v.Self, s.ConfigNumber, running, underHa));
+        var tasks = observed.Busy.IsEmpty ? "" : $"; its hypervisor is working on {string.Join(", ", observed.Busy)}";
+        return Decision.Record("observe-vms", $"{v.Self} runs {names}{tasks}", observed);
     }
 
     /// <summary>After a restore a host must report before it is admitted. It claims no VM: protection begins with a search.</summary>
@@ -94,6 +101,15 @@ internal static class ObserveRules
     }
 
     private static bool IsJoinedHost(ClusterState s, View v) => v.IsHost && s.Host(v.Self).Boot == v.Boot;
+
+    /// <summary>Tasks are read only with each scan, so the end of a process may be the first sign of one.</summary>
+    private static bool IsBusy(View v, VmName vm)
+    {
+        var seen = v.Vms[vm];
+        if (seen.Activity.Task is not null) return true;
+        var mayRestart = seen.EndedBy?.Kind is OperationKind.Reboot or OperationKind.Backup or OperationKind.Rollback;
+        return mayRestart && v.Now - seen.Since < RestartsWithin;
+    }
 }
 
 /// <summary>How far this host is with giving its VMs back.</summary>
