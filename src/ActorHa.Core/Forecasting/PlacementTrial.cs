@@ -82,15 +82,8 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
 
     private void Waits(VmName vm, string reason)
     {
-        var isIntended = !_s.Config.Vms[vm].Failover || _displaced.Contains(vm) || IsBarred(vm);
+        var isIntended = !_s.Config.Vms[vm].Failover || _displaced.Contains(vm) || new Affinity(_s).Bars(vm, usable.Contains);
         Record(new(vm, null, _notes.GetValueOrDefault(vm, reason), isIntended));
-    }
-
-    /// <summary>Strict rules keep it from every host that is left.</summary>
-    private bool IsBarred(VmName vm)
-    {
-        var hosts = HostCapacity.Allowed(_s, _s.Config.Vms[vm], _s.Vm(vm)).Where(usable.Contains).ToList();
-        return hosts.Count > 0 && !hosts.Exists(host => new Affinity(_s).Allows(vm, host));
     }
 
     private void Record(VmForecast outcome)

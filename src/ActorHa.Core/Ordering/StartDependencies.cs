@@ -3,9 +3,12 @@ namespace ActorHa.Core;
 /// <summary>Which VMs a VM with <c>after</c> is still waiting for.</summary>
 public static class StartDependencies
 {
-    /// <summary>The VMs that it starts after and that are not in service. One that an operator has stopped is not among them.</summary>
-    public static IEnumerable<VmName> Missing(ClusterState s, VmName vm) =>
-        s.Derived.Relations.After(vm).Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)));
+    /// <summary>
+    /// The VMs that it starts after and that are not in service. One that an operator has stopped, or that a strict rule keeps down, is not
+    /// among them.
+    /// </summary>
+    public static IEnumerable<VmName> Missing(ClusterState s, VmName vm) => s.Derived.Relations.After(vm)
+        .Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)) && !IsKeptDown(s, other));
 
     /// <summary>Why the VM may not start yet, as in "waits for db to answer"; null if its order allows the start.</summary>
     public static string? WhyWait(ClusterState s, VmName vm) =>
@@ -15,6 +18,9 @@ public static class StartDependencies
     public static bool IsWaiting(ClusterState s, VmName vm) =>
         s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
         && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
+
+    private static bool IsKeptDown(ClusterState s, VmName vm) =>
+        !s.IsOwned(vm) && s.Derived.Relations.HasPlacementRules(vm) && new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
 
     /// <summary>At a shutdown the dependent VM stops first. It must not start elsewhere before the other one has stopped.</summary>
     private static bool IsAboutToStop(ClusterState s, VmName vm)

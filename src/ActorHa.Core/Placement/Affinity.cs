@@ -78,6 +78,13 @@ internal sealed class Affinity(ClusterState s)
     /// <summary>Whether all strict rules allow the VM on this host.</summary>
     public bool Allows(VmName vm, MemberName host) => WhyNot(vm, host) is null;
 
+    /// <summary>Whether the VM has hosts among these, and strict rules keep it from all of them.</summary>
+    public bool Bars(VmName vm, Func<MemberName, bool> usable)
+    {
+        var hosts = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).Where(usable).ToList();
+        return hosts.Count > 0 && !hosts.Exists(host => Allows(vm, host));
+    }
+
     /// <summary>The strict rule that keeps the VM from this host, as in "must run apart from ns1, which is on pve1"; null = none.</summary>
     public string? WhyNot(VmName vm, MemberName host) =>
         _rules.HasPlacementRules(vm) ? WhyNotWith(vm, host) ?? WhyNotApart(vm, host) : null;
