@@ -29,6 +29,9 @@ internal static class StartOrderRules
     {
         foreach (var vm in s.Derived.OutOfOrder)
         {
+            if (v.IsHost && CannotStartEither(s, vm))
+                return Decision.Record(
+                    "start-order", $"{vm} could not start either: it waits for the others again", new VmOrderRestored(vm));
             if (StartDependencies.Missing(s, vm).ToList() is [_, ..] missing)
             {
                 if (s.Vm(vm).Wanted) no.Alarm(AlarmKind.StartOrder, vm.Value, $"{vm} no longer waits for {Silent(missing)}");
@@ -49,6 +52,10 @@ internal static class StartOrderRules
         }
         return null;
     }
+
+    /// <summary>What keeps all of them down is their storage, most often. When that is back, they start in their order.</summary>
+    private static bool CannotStartEither(ClusterState s, VmName vm) =>
+        s.Vm(vm) is { Active: false, Owner: null, GaveUpOn.IsEmpty: false };
 
     /// <summary>Only the owner knows that an earlier start or stop has left no process, so that a new start is due.</summary>
     private static bool IsHeldUp(ClusterState s, View v, VmName vm)
