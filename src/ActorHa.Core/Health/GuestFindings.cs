@@ -11,6 +11,9 @@ internal sealed class GuestFindings
     /// <summary>A guest whose disk is still full is paused again well within this time.</summary>
     private static readonly TimeSpan ResumeHolds = TimeSpan.FromSeconds(0.5);
 
+    /// <summary>A backup freezes the guest's file systems, and may pause it, for less than this.</summary>
+    private static readonly TimeSpan BackupFreezes = TimeSpan.FromSeconds(30);
+
     private readonly Instant _now;
     private readonly List<MonitoredGuest> _unreachable = [];
     private readonly Instant? _allAskedSince;
@@ -41,7 +44,10 @@ internal sealed class GuestFindings
     public GuestReport OfOwn(MonitoredGuest guest)
     {
         GuestReport Report(GuestFinding finding, string detail = "") => new(guest.State.Epoch, guest.Pid, finding, detail);
-        if (!guest.IsJudged) return Report(GuestFinding.Pending);
+        if (!guest.IsJudged)
+            return guest.IsProbed && WhyDownInBackup(guest) is { } why
+                ? Report(GuestFinding.FailsInBackup, why)
+                : Report(GuestFinding.Pending);
         if (guest.Disks.Misses >= DiskMisses)
             return Report(GuestFinding.StorageLost, guest.Disks.Last!.Detail) with { UnreadableSince = guest.Disks.FirstMiss };
         if (guest.Sign == GuestSign.IoError) return Report(GuestFinding.StorageLost, guest.SignDetail);
@@ -100,6 +106,12 @@ internal sealed class GuestFindings
 
     private MonitoredGuest? AlsoUnreachable(MonitoredGuest guest) =>
         guest.UnreachableSince is null ? null : _unreachable.Find(other => other != guest);
+
+    private string? WhyDownInBackup(MonitoredGuest guest)
+    {
+        if (guest.Sign == GuestSign.Crashed) return guest.SignDetail;
+        return Failed(guest) is { } failed && _now - failed.FirstMiss > BackupFreezes ? $"{failed}" : null;
+    }
 
     private string? WhyDoubtful(MonitoredGuest guest, ProbeState failed)
     {

@@ -114,4 +114,7 @@ public enum GuestFinding
 
     /// <summary>See <see cref="FailureCause.Storage"/>.</summary>
     StorageLost,
+
+    /// <summary>It has crashed or fails its probes while it is being backed up. That is reported, and never acted on.</summary>
+    FailsInBackup,
 }

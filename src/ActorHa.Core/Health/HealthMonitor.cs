@@ -100,7 +100,7 @@ public sealed class HealthMonitor
     private List<RunProbe> Probe(View v, GuestFindings findings, Instant now)
     {
         var due = new List<(Instant At, MonitoredGuest Guest, ProbeState Probe)>();
-        foreach (var guest in _guests.Values.Where(g => g.IsJudged))
+        foreach (var guest in _guests.Values.Where(g => g.IsProbed))
         {
             foreach (var probe in guest.Probes.Append(guest.Disks).Where(p => p.Open == 0))
             {
@@ -136,6 +136,7 @@ public sealed class HealthMonitor
 
     private static TimeSpan? DisksInterval(MonitoredGuest guest, View v)
     {
+        if (!guest.IsJudged) return null;
         if (!guest.IsOwn) return v.IsHost && guest.ToCheck is { Cause: FailureCause.Storage } ? LostDisksEvery : null;
         if (guest.Sign == GuestSign.IoError || guest.Disks.Misses > 0) return LostDisksEvery;
         if (guest.Config is null) return null;

@@ -26,6 +26,10 @@ internal static class HealthRules
         return s.IsGoingDown(state.Owner!.Host) ? "it is being shut down" : null;
     }
 
+    /// <summary>Whether a guest that should be in service is being backed up.</summary>
+    public static bool IsInBackup(ClusterState s, VmName vm) =>
+        s.Maintenance is null && s.OperationOf(vm)?.Task.Kind == OperationKind.Backup && s.Vm(vm) is { Active: true, Wanted: true };
+
     /// <summary>The owner records that guests answer, have failed, or no longer count as failed.</summary>
     public static Decision? Record(ClusterState s, View v, Refusals no)
     {
@@ -76,6 +80,11 @@ internal static class HealthRules
         var (vm, state, seen, _) = own;
         var health = state.Health ?? GuestHealth.New;
         var ended = new GuestFailureEnded(vm, state.Epoch);
+        if (IsInBackup(s, vm) && ReportOf(v, own) is { Finding: GuestFinding.FailsInBackup } down)
+            no.Alarm(
+                AlarmKind.GuestFailed,
+                vm.Value,
+                $"{vm} does not answer on {v.Self} ({down.Detail}): it is not restarted while {s.OperationOf(vm)} is running");
         if ((own.Config?.Health is null ? "it is no longer monitored" : WhyNotJudged(s, vm, seen)) is { } why)
             return health.Failure is null ? null : ($"the failure of {vm} is not acted on: {why}", ended);
         if (ReportOf(v, own) is not { } report) return null;

@@ -36,6 +36,11 @@ internal sealed class MonitoredGuest(VmName vm)
     /// <summary>It runs, and nobody has paused it, is backing it up or migrating it, or has begun maintenance.</summary>
     public bool IsJudged { get; private set; }
 
+    /// <summary>
+    /// It is judged, or it runs here during a backup. A backup can take hours, so a failure is then reported, though not acted on.
+    /// </summary>
+    public bool IsProbed { get; private set; }
+
     /// <summary>When the start-up grace of its probes began.</summary>
     public Instant GraceFrom { get; private set; }
 
@@ -69,9 +74,11 @@ internal sealed class MonitoredGuest(VmName vm)
         if (isNew) _resets.Clear();
         var isVisible = IsOwn ? Pid > 0 || isUnseen : State.Owner is { } owner && v.Peer(owner.Host).IsHeard;
         var isJudged = isVisible && HealthRules.WhyNotJudged(s, vm, seen) is null && Sign != GuestSign.Paused;
-        if (isNew || isJudged != IsJudged) BeginAgain(now);
-        if (isNew || isJudged != IsJudged) Disks.Forget();
-        IsJudged = isJudged;
+        var isProbed = isJudged || (IsOwn && isVisible && HealthRules.IsInBackup(s, vm) && Sign != GuestSign.Paused);
+        var isChanged = isNew || (isJudged, isProbed) != (IsJudged, IsProbed);
+        if (isChanged) BeginAgain(now);
+        if (isChanged) Disks.Forget();
+        (IsJudged, IsProbed) = (isJudged, isProbed);
         var needsOthers = StartDependencies.Missing(s, vm).Any();
         if (needsOthers != _needsOthers) BeginAgain(now);
         _needsOthers = needsOthers;
@@ -83,7 +90,7 @@ internal sealed class MonitoredGuest(VmName vm)
     public bool Leave(Instant now)
     {
         if (Config is not null) Configure(null, now);
-        (IsOwn, IsJudged, State) = (false, false, VmState.New);
+        (IsOwn, IsJudged, IsProbed, State) = (false, false, false, VmState.New);
         return _reported.Sign != GuestSign.Running;
     }
 
