@@ -49,7 +49,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void A_stopping_agent_starts_nothing() => Assigned().Sees(v => v with { Stopping = true }).Decides().ThenNothing("the agent is stopping");
+    public void A_stopping_agent_starts_nothing() => Assigned().Sees(v => v with { Stopping = true }).Decides().ThenNothing("is stopping");
 
     [Fact]
     public void Starts_are_throttled()

@@ -146,7 +146,8 @@ public sealed class WatchdogRuleTests
     [Fact]
     public void Under_maintenance_and_from_a_closed_host_it_proves_nothing()
     {
-        ThatSeesAgain(Silent().And(new MaintenanceBegan("operator", null)).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("maintenance");
+        ThatSeesAgain(Silent().And(new MaintenanceBegan("operator", null)).Later(1000)).Decides()
+            .ThenRecordsNo<HostFenced>().ThenSays("its watchdog does not count as proof during maintenance");
         ThatSeesAgain(Silent().And(Joins(B, 2)).Sees(v => v with { Boot = BootOf(B, 2) }).Later(1000)).Decides().ThenRecordsNo<HostFenced>();
     }
 

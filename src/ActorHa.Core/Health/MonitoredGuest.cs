@@ -73,8 +73,9 @@ internal sealed class MonitoredGuest(VmName vm)
         if (isNew) (_subject, Resumes) = (subject, default);
         if (isNew) _resets.Clear();
         var isVisible = IsOwn ? Pid > 0 || isUnseen : State.Owner is { } owner && v.Peer(owner.Host).IsHeard;
-        var isJudged = isVisible && HealthRules.WhyNotJudged(s, vm, seen) is null && Sign != GuestSign.Paused;
-        var isProbed = isJudged || (IsOwn && isVisible && HealthRules.IsInBackup(s, vm) && Sign != GuestSign.Paused);
+        var shouldAnswer = isVisible && Sign != GuestSign.Paused;
+        var isJudged = shouldAnswer && HealthRules.WhyNotJudged(s, vm, seen) is null;
+        var isProbed = isJudged || (shouldAnswer && IsOwn && HealthRules.IsInBackup(s, vm));
         var isChanged = isNew || (isJudged, isProbed) != (IsJudged, IsProbed);
         if (isChanged) BeginAgain(now);
         if (isChanged) Disks.Forget();

@@ -29,7 +29,7 @@ internal static class StartOrderRules
     {
         foreach (var vm in s.Derived.OutOfOrder)
         {
-            if (v.IsHost && CannotStartEither(s, vm))
+            if (v.IsHost && CannotStartEither(s, v, vm))
                 return Decision.Record(
                     "start-order", $"{vm} could not start either: it waits for the others again", new VmOrderRestored(vm));
             if (StartDependencies.Missing(s, vm).ToList() is [_, ..] missing)
@@ -54,8 +54,14 @@ internal static class StartOrderRules
     }
 
     /// <summary>What keeps all of them down is their storage, most often. When that is back, they start in their order.</summary>
-    private static bool CannotStartEither(ClusterState s, VmName vm) =>
-        s.Vm(vm) is { Active: false, Owner: null, GaveUpOn.IsEmpty: false };
+    private static bool CannotStartEither(ClusterState s, View v, VmName vm)
+    {
+        var state = s.Vm(vm);
+        if (state is { Owner: null, GaveUpOn.IsEmpty: false }) return true;
+        if (!s.Owns(v.Self, vm) || state is not { Phase: VmPhase.Assigned, Failures: > 1 }) return false;
+        // Otherwise its new wait would have timed out already.
+        return v.SinceLearned(state.Since) < s.Config.Vms.GetValueOrDefault(vm)?.AfterTimeout;
+    }
 
     /// <summary>Only the owner knows that an earlier start or stop has left no process, so that a new start is due.</summary>
     private static bool IsHeldUp(ClusterState s, View v, VmName vm)
