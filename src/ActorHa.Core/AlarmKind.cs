@@ -179,6 +179,12 @@ public enum AlarmKind
     /// <summary>A background job of the agent keeps failing.</summary>
     JobFailing,
 
+    /// <summary>A VM may run on a machine outside the cluster.</summary>
+    VmOutside,
+
+    /// <summary>The hypervisor no longer has a managed VM.</summary>
+    VmDestroyed,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -198,6 +204,6 @@ public static class AlarmKinds
     public static bool FailsStatus(this AlarmKind kind) => kind
         is AlarmKind.GuestStandsStill or AlarmKind.GuestFailed or AlarmKind.GuestUnchecked or AlarmKind.StorageLost
         or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
-        or AlarmKind.ClusterStopped
+        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed
         or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded;
 }

@@ -15,6 +15,7 @@ public static class ClusterDecider
     [
         (MemberRules.Join, Modes.All),
         (HardwareRules.Report, Modes.All),
+        (InventoryRules.Guests, Modes.All),
         (RestoreRules.Report, Modes.Protected),
         (ObserveRules.Restored, Modes.Observing),
         (ObserveRules.Back, Modes.Observing),
@@ -24,8 +25,10 @@ public static class ClusterDecider
         (FenceRules.Prove, Modes.Protected),
         (WatchdogRules.Expired, Modes.Protected),
         (MemberRules.Admit, Modes.All),
+        (MemberRules.NotJoined, Modes.Protected),
         (TrialRules.Step, Modes.Observing),
         (FenceRules.Switch, Modes.Protected),
+        (FenceRules.Stall, Modes.Normal),
         (FenceRules.Request, Modes.Normal | Modes.Maintenance),
         (PowerRules.End, Modes.Protected),
         (PowerRules.Again, Modes.Protected),
@@ -36,12 +39,16 @@ public static class ClusterDecider
         (WatchdogRules.Arm, Modes.Protected),
         (ObserveRules.Disarm, Modes.Observing),
         (ObserveRules.GiveBack, Modes.Observing),
+        (DiskRules.Follow, Modes.Observing),
         (ObserveRules.Vms, Modes.Observing),
         (ObserveRules.Silence, Modes.Observing),
         (OperationRules.Begin, Modes.Normal | Modes.Stopped),
         (MigrationRules.Notice, Modes.Normal | Modes.Stopped),
+        (StrayRules.Adopt, Modes.Normal | Modes.Stopped),
         (StrayRules.Stray, Modes.Protected),
         (DiskRules.Follow, Modes.Protected),
+        (OutsideRules.Follow, Modes.Protected),
+        (InventoryRules.Processes, Modes.Protected),
         (MigrationRules.Step, Modes.Protected),
         (ProcessRules.Observe, Modes.Protected),
         (OperationRules.Follow, Modes.Protected),
@@ -50,11 +57,13 @@ public static class ClusterDecider
         (DiskRules.Pin, Modes.Protected),
         (GroupMoves.Follow, Modes.Normal),
         (MoveRules.Begin, Modes.Normal),
+        (MoveRules.ConfirmRestart, Modes.Normal),
         (Evacuation.Next, Modes.Normal),
         (HealthRules.Record, Modes.Protected),
         (VmRules.Release, Modes.Protected),
         (RetryRules.TryAgain, Modes.Normal),
         (FreezeRules.Thaw, Modes.Normal),
+        (IdentityRules.Follow, Modes.All),
         (DescribeRules.Describe, Modes.All),
         (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
         (VmRules.Take, Modes.Normal | Modes.Maintenance),
@@ -64,6 +73,7 @@ public static class ClusterDecider
         (HealthRules.Check, Modes.Protected),
         (RecoveryRules.Restart, Modes.Protected),
         (StorageRules.Fence, Modes.Normal | Modes.Maintenance),
+        (FailbackRules.Forget, Modes.Protected),
         (FailbackRules.Next, Modes.Normal | Modes.Maintenance),
         (PowerRules.Lapse, Modes.Protected),
         (MemberRules.EndMaintenance, Modes.Maintenance | Modes.Stopped),
@@ -111,13 +121,14 @@ public static class ClusterDecider
             var because = $"not quorate: no fencing and no VM starts, running VMs keep running; {WayBack(s, v)}";
             return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
+        if (Membership.WhyNoMember(s, v) is { } stranger) return new(null, [stranger]);
         if (MemberRules.OtherMachine(s, v) is { } other) return new(null, [new(v.Self.Value, other, AlarmKind.TwoOfOneName)]);
         var mode = ModeOf(s);
         foreach (var (rule, modes) in rules)
         {
             if ((modes & mode) != mode || rule(s, v, no) is not { Acts: true } decision) continue;
             // Neither keeps the later rules from their turn.
-            if (Readers.WhyNot(s, decision.Events.SelectMany(SchemaAdditions.In)) is { } unread)
+            if (decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null) is { } unread)
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
             else if (ScarceRoom.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
             else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)

@@ -144,7 +144,10 @@ public sealed record ClusterState
     internal bool HasFailedTooOften(VmName vm) => Vm(vm).Failures > (Config.Vms.GetValueOrDefault(vm)?.MaxRestarts ?? 0);
 
     /// <summary>The VMs that this member owns in its present boot, with what it sees of them.</summary>
-    internal SeenVm[] Own(View v) => !v.IsHost || Host(v.Self).Boot != v.Boot ? [] : Derived.Own(v);
+    internal SeenVm[] Own(View v) => IsPresentBoot(v) ? Derived.Own(v) : [];
+
+    /// <summary>Whether this member is a host whose present boot has joined.</summary>
+    internal bool IsPresentBoot(View v) => v.IsHost && Host(v.Self).Boot == v.Boot;
 
     /// <summary>True while a process without permission may still run in a life that is not over.</summary>
     public bool HasStray(VmName vm) => Vm(vm).Stray is { } t && !IsOver(t.Host, t.Incarnation);
@@ -257,9 +260,19 @@ public sealed record HostState
     [Since("0.4.0")]
     public HostInventory? Inventory { get; init; }
 
+    /// <summary>See <see cref="HostsNotJoined"/>.</summary>
+    [Since("0.4.0")]
+    public bool WasNotJoined { get; init; }
+
+    /// <summary>False for a host that is known to be only configured so far.</summary>
+    internal bool Counts => !WasNotJoined || Joined > Incarnation.None;
+
     /// <summary>Closed: has an open fence request.</summary>
     [JsonIgnore]
     public bool IsClosed => Request is not null;
+
+    /// <summary>Whether its pending fence counts against the number that may be pending at once.</summary>
+    internal bool TakesFenceSlot => Request is { IsStalled: false } && Counts;
 
     /// <summary>Its newest life is not over (as far as the journal knows).</summary>
     [JsonIgnore]
@@ -307,6 +320,10 @@ public sealed record FenceRequest(
     /// <summary>Entry by which a host that has disputed this request was last asked again; 0 = never.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Challenged { get; init; }
+
+    /// <summary>See <see cref="FenceStalled"/>.</summary>
+    [Since("0.4.0")]
+    public bool IsStalled { get; init; }
 
     /// <summary>Where it is in its life.</summary>
     /// <param name="host">What is known of the host that it is about.</param>

@@ -82,6 +82,7 @@ public static class CommandDecider
     {
         // Also its stop: it would be announced in the name of the other.
         _ when MemberRules.OtherMachine(s, v) is { } other => Decision.Refused(other),
+        _ when Membership.HasMembers(s) && Membership.WhyNoMember(s, v) is { } stranger => Decision.NotHere(stranger.Because),
         ApplyConfig c => ConfigCommand.Apply(s, v, c),
         _ when s.ConfigNumber == 0 => Decision.Refused("no configuration has been applied yet: run actorha config apply FILE"),
         _ when s.IsObserving && ModeCommands.WhileObserving(v, command) is { } answer => answer,
@@ -118,6 +119,11 @@ public static class CommandDecider
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         var state = s.Vm(c.Vm);
         var isDown = s.PhaseOf(c.Vm) is VmPhase.Waiting or VmPhase.Stopped or VmPhase.Assigned;
+        if (c.Running && state.Outside is not null)
+            return Decision.Record(
+                "vm start",
+                $"{c.Operator} starts {c.Vm}, and states that it does not run outside the cluster",
+                new VmWanted(c.Vm, true, c.Operator), new VmReturned(c.Vm));
         if (c.Running && isDown && state.Unsettled is not null)
             return Decision.Record(
                 "vm start",
@@ -140,7 +146,7 @@ public static class CommandDecider
         if (!c.On) return s.Maintenance is null
             ? Decision.Already("maintenance is already off")
             : Decision.Record("maintenance off", $"{c.Operator} ends maintenance", Searches.EndMaintenance(s, c.Operator));
-        if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed)
+        if (s.Hosts.FirstOrDefault(h => h.Value is { IsClosed: true, Counts: true }) is { Value: not null } closed)
             return Decision.Refused($"{closed.Key} is being fenced: wait until that is over");
         var length = c.For is { } t ? $" for {Spans.Of(t)}" : "";
         return Decision.Record(

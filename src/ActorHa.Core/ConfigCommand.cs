@@ -14,17 +14,12 @@ internal static class ConfigCommand
             return Decision.Already($"configuration {s.ConfigNumber} is already applied");
         if (s.ConfigNumber > 0 && c.Config.Name != s.Config.Name)
             return Decision.Refused($"this is cluster {s.Config.Name}, not {c.Config.Name}");
-        // What it runs by the line that was lost nobody here knows: without it nobody would wait for its word (rule 16).
-        var unheard = s.Derived.Configured.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h.Host) && HostReports.IsAwaited(s, h.State))
-            .Host;
-        if (unheard.Value is not null)
-            return Decision.Refused(
-                $"{unheard} is missing from the file and has not reported its VMs since the journal was restored: "
-                + "wait until it reports or is proven off");
-        var gone = s.Hosts.Keys.FirstOrDefault(h => !c.Config.Hosts.ContainsKey(h) && s.Vms.Keys.Any(vm => s.Owns(h, vm)));
-        if (gone.Value is not null) return Decision.Refused($"{gone} is missing from the file but still owns VMs: move them first");
-        if (s.Hosts.FirstOrDefault(h => h.Value.IsClosed) is { Value: not null } closed)
-            return Decision.Refused($"{closed.Key} is being fenced: wait");
+        var removed = s.Config.Hosts.Keys.Where(host => !c.Config.Hosts.ContainsKey(host)).ToList();
+        foreach (var host in removed)
+            if (Membership.WhyNotRemove(s, v, host) is { } why) return Decision.Refused(why);
+        // The request against a host that has never joined ends only with its join, or with a person's word.
+        foreach (var (host, h) in s.Derived.Configured)
+            if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait");
         var disks = new DiskChanges(s, v, c);
         if (disks.Refusal is { } old) return Decision.Refused(old);
         var number = s.ConfigNumber + 1;
@@ -36,9 +31,11 @@ internal static class ConfigCommand
             .Where(vm => s.AllRead(vm));
         Event[] observes = number == 1 && c.Config.ObserveFirst ? [new ObservationBegan(c.Operator)] : [];
         var mode = observes.Length > 0 ? "; the cluster only observes until actorha protect" : "";
+        var guests = string.Concat(removed.Select(host => HostInventory.Note(s, host)));
+        var removals = removed.SelectMany(host => Membership.Removal(s, host));
         return Decision.Record(
             "config apply",
-            $"{c.Operator} applied configuration {number}{disks.Notes}{mode}",
-            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes]);
+            $"{c.Operator} applied configuration {number}{disks.Notes}{mode}{guests}",
+            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals]);
     }
 }

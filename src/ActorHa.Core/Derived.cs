@@ -36,6 +36,11 @@ internal sealed class Derived(ClusterState state)
     /// <summary>The state that all of this is about.</summary>
     public ClusterState State => state;
 
+    /// <summary>
+    /// The newest listing of this host's guests that has nothing to add to this state. It saves comparing them at every turn.
+    /// </summary>
+    public GuestsListed? RecordedListing { get; set; }
+
     /// <summary>See <see cref="JournalCodec.Hash(ClusterState)"/>.</summary>
     public string Hash => _hash ??= JournalCodec.WorkHash(state);
 
@@ -105,7 +110,7 @@ internal sealed class Derived(ClusterState state)
 
     /// <summary>VMs that run nowhere for a reason that was recorded: without a host, or with one whose start is blocked.</summary>
     public Refusal[] Waiting =>
-        _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true })
+        _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false })
             .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting)
             .Select(vm => Placer.Tell(vm.Key, vm.Value.Waiting!))];
 

@@ -16,7 +16,7 @@ public static class Invariants
             s = e.Apply(s, entry.Index);
         }
         // I4: never two open requests in opposite directions; of two hosts at most one is closed.
-        var closed = after.Config.Hosts.Keys.Count(h => after.Host(h).IsClosed);
+        var closed = after.Config.Hosts.Keys.Count(h => after.Host(h).TakesFenceSlot);
         return closed > FenceBrake.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
     }
 
@@ -42,6 +42,8 @@ public static class Invariants
         // I2: nothing is started before all hosts have searched for a VM that may have gone elsewhere.
         VmAssigned a when s.Vm(a.Vm).Search is not null => $"I2: {a.Vm} is assigned while it is searched for",
         VmStarting t when s.Vm(t.Vm).Search is not null => $"I2: {t.Vm} is started while it is searched for",
+        VmAssigned a when s.Vm(a.Vm).Outside is not null => $"I2: {a.Vm} is assigned while it may run outside the cluster",
+        VmStarting t when s.Vm(t.Vm).Outside is not null => $"I2: {t.Vm} is started while it may run outside the cluster",
         // I2: during an operation only its own starts happen, and only on the hosts that it involves.
         VmAssigned a when s.OperationOf(a.Vm) is { } open => $"I2: {a.Vm} is assigned during {open}",
         VmStarting t when s.OperationOf(t.Vm) is { } open => $"I2: {t.Vm} is started during {open}",

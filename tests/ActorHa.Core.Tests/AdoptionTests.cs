@@ -42,10 +42,10 @@ public sealed class AdoptionTests
         c.Settle();
         c.As(A, run: 2).Sees(Wiki, VmCondition.Running);
         Assert.DoesNotContain(c.Settle(), e => e is VmStrayFound or VmStarting or VmStopping);
-        // Another process is a copy by hand.
+        // Another process in its place is the only copy, and is adopted in turn.
         c.Sees(v => v with { Vms = v.Vms.SetItem(Wiki, v.Vms[Wiki] with { Pid = 8 }) })
             .Decides()
-            .ThenRecords<VmStrayFound>(s => s.Vm == Wiki);
+            .ThenRecords<VmAdopted>(s => s.Vm == Wiki);
     }
 
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>

@@ -184,7 +184,8 @@ public sealed class CommandTests
         TheSite().Commands(Applies(expected: 0)).ThenNothing("configuration 0 was to be replaced, but 1 has been applied since");
         TheSite().Commands(Applies("sha1")).ThenNothing("configuration 1 is already applied");
         TheSite().Commands(Applies() with { Config = World.Site.Config() with { Name = "other" } }).ThenNothing("this is cluster ppnrw, not other");
-        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(Applies(change: b => b.Hosts.Remove(A))).ThenNothing("applejack is missing from the file but still owns VMs");
+        TheSite().And(new VmReleased(Mail, E(1), false)).Commands(Applies(change: b => b.Hosts.Remove(A)))
+            .ThenNothing("applejack is missing from the file but still owns lists");
         Closed().Commands(Applies()).ThenNothing("applejack is being fenced: wait");
         TheSite().Commands(Applies()).ThenRecords<ConfigurationApplied>(c => c.Number == 2);
         Given().Commands(Applies(expected: 0)).ThenRecords<ConfigurationApplied>(c => c.Number == 1);

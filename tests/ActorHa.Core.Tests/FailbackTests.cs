@@ -97,4 +97,14 @@ public sealed class FailbackTests
         c.Decides().ThenQuiet();
         c.Later(601).Decides().ThenRecords<VmFailbackEnded>();
     }
+
+    [Fact]
+    public void It_does_not_go_back_to_where_its_guest_has_failed_until_that_host_has_rebooted()
+    {
+        var c = Away().And(new VmLeftHost(Mail, A, LeaveCause.GuestFailed)).Later(9999);
+        c.Decides().ThenNothing("mail has left applejack because its guest failed there", alarm: true);
+        Assert.Contains(
+            c.And(Joins(A, 2), Admits(A, 2)).And([.. new[] { Lists, Tickets, MonitorVm }.Select(vm => new VmWanted(vm, false, "ann"))])
+            .Later(301).Settle(), e => e is VmFailbackBegan);
+    }
 }

@@ -46,6 +46,9 @@ public sealed class JournalLeaves
         new VmOrderTimedOut(Mail), new VmOrderRestored(Mail), new VmGroupMoveBegan(Mail, A), new VmGroupMoveEnded(Mail),
         new VmFailbackBegan(Mail), new VmFailbackEnded(Mail), new VmKeptOnHost(Mail, B),
         new InventoryChanged(A, I(1), [new("libvirt", "web", "web") { IsRunning = true, Disks = new(["a"]) }], ["libvirt/old"]),
+        new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
+        new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
+        new VmMoveNeedsRestart(Mail, "it uses a host device"),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

@@ -142,12 +142,12 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_20_a_stopped_vm_that_was_started_under_maintenance_runs_until_it_is_stopped_again()
+    public void Rule_20_a_stopped_vm_that_was_started_under_maintenance_is_wanted_until_it_is_stopped_again()
     {
         var c = SiteOf("libvirt")
             .And(new VmWanted(Mail, false, "operator"), new VmReleased(Mail, E(1), false), new VmSearchBegan(Mail, true), Finds(A))
             .As(B).Sees(Mail, VmCondition.Running);
-        Assert.Equal([typeof(VmSearched), typeof(VmAdopted)], c.Settle().Select(e => e.GetType()));
+        Assert.Equal([typeof(VmSearched), typeof(VmAdopted), typeof(VmWanted)], c.Settle().Select(e => e.GetType()));
         c.After(new WantVm(Mail, false, "operator")).Decides().ThenRecords<VmStopping>();
     }
 

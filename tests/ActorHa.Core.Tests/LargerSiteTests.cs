@@ -135,4 +135,39 @@ public sealed class LargerSiteTests
             c.And(new AgentStarted(host, RunOf(host), "1"), Joins(host), Admits(host)).Sees(host, Verdict.Alive);
         return c;
     }
+
+    [Fact]
+    public void A_fence_that_has_stalled_no_longer_holds_up_the_next_and_its_host_stays_ineligible()
+    {
+        var c = FourHosts().And(Asks(D, C, 20)).Sees(D, Verdict.Silent).Later(31).Sees(A, Verdict.Silent);
+        var before = c.State;
+        var events = c.Settle().ToList();
+        Assert.Contains(events, e => e is FenceRequested r && r.Host == A);
+        Assert.Null(Invariants.Breach(before, new JournalLine().Entry(B, [.. events]), c.State));
+        Assert.False(c.State.Host(D).IsFit);
+    }
+
+    [Fact]
+    public void The_search_after_a_live_move_asks_its_two_hosts_and_then_goes_on_with_an_earlier_one()
+    {
+        var ours = new VmMigration(B, I(1)) { IsOurs = true, WasSent = true };
+        var began = new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "ann", "")) { Migration = ours };
+        var c = FourHosts().And(began);
+        Assert.Equal([A, B], Searches.AfterMigration(c.State, Mail).Hosts);
+        c = FourHosts().And(new VmSearchBegan(Mail, AfterMaintenance: true), new VmSearched(Mail, C, I(1), 0), began);
+        c.Enter([.. MigrationEnd.Record(c.State, Mail, "done").Events]).And(new VmSearched(Mail, A, I(1), 0));
+        c.Sees(Mail, VmCondition.Absent).Settle();
+        Assert.Null(c.State.OperationOf(Mail));
+        Assert.Equal([D], c.State.Vm(Mail).Search!.Hosts);
+    }
+
+    [Fact]
+    public void A_failover_first_asks_the_hosts_that_could_have_received_the_vm()
+    {
+        var c = FourHosts(Defined("libvirt")).And([.. new[] { A, B, C, D }.Select(host => new HostReported(host, I(1), []))]);
+        c.And(Asks(A, B, 20), Fenced(A, 20)).Sees(A, Verdict.PoweredOff).Sees(D, Verdict.Silent, 600).Decides()
+            .ThenRecords<VmSearchBegan>(search => search.Vm == Mail && search.Hosts.SetEquals([B, C]));
+        Assert.DoesNotContain(c.Settle(), e => e is VmAssigned);
+        Assert.Contains(c.And(new VmSearched(Mail, C, I(1), 0)).Sees(Mail, VmCondition.Absent).Settle(), e => e is VmAssigned);
+    }
 }

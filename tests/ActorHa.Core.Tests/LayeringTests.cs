@@ -29,6 +29,7 @@ public sealed class LayeringTests
 
     [Theory]
     [InlineData(nameof(Eligibility))]
+    [InlineData(nameof(Copies))]
     public void What_answers_the_rules_calls_none_of_them(string type) => Assert.DoesNotContain(Reached(type), Decides);
 
     [Fact]

@@ -118,4 +118,12 @@ public sealed class StandbyTests
         Assert.Equal(Op, Site().And(Joins(A, 2), Admits(A, 2)).State.Host(A).Standby);
         Assert.Equal(Op, Site().And(new JournalRestored(Op)).State.Host(A).Standby);
     }
+
+    [Theory]
+    [InlineData(LeaveCause.GuestFailed, "the guest of mail has failed on rainbowdash")]
+    [InlineData(LeaveCause.StartFailed, "mail could not be started on rainbowdash")]
+    public void It_does_not_reboot_a_guest_on_a_host_that_it_has_left_for_a_failure(LeaveCause cause, string why) =>
+        Site(b => b.Vms[Lists] = b.Vms[Lists] with { Failover = false }).And(new VmLeftHost(Mail, B, cause))
+            .And(new VmWanted(Tickets, false, Op), new VmReleased(Tickets, E(3), false))
+            .Sees(Tickets, VmCondition.Absent).Decides().ThenNothing(why);
 }

@@ -63,7 +63,8 @@ public sealed class VmRuleTests
 
     [Fact]
     public void A_process_of_an_older_ownership_confirms_nothing_also_where_it_is_left_alone() =>
-        Assigned().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running, 1).Decides().ThenNothing("mail runs on rainbowdash without permission: it keeps running because maintenance is on");
+        Assigned().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running, 1).Decides().ThenRecordsNo<VmActive>()
+            .ThenSays("mail runs on rainbowdash without permission: it keeps running because maintenance is on");
 
     [Fact]
     public void A_preemptible_vm_makes_room_and_then_waits_for_room_itself()
@@ -130,7 +131,8 @@ public sealed class VmRuleTests
         // The next copy, found after that one was stopped (seed 880011590).
         c.Sees(Mail, VmCondition.Running, null, c.Index).Decides().ThenRecords<VmStrayFound>();
         c.Sees(Mail, VmCondition.Absent, null, c.Index).Decides().ThenRecords<VmStrayStopped>();
-        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides().ThenNothing("it keeps running because maintenance is on");
+        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides().ThenRecordsNo<VmStrayFound>()
+            .ThenSays("it keeps running because maintenance is on");
     }
 
     [Fact]

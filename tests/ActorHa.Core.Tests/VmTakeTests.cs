@@ -93,12 +93,17 @@ public sealed class VmTakeTests
         // An order of an earlier agent, and one that was only read, are no order of this process.
         TheSite().And(new VmStrayFound(Mail, B, I(1), RunOf(B, 0), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Run == RunOf(B));
         TheSite().And(new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmStrayFound>();
-        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides().ThenNothing("without permission: it keeps running", alarm: true);
+        TheSite().And(new MaintenanceBegan("operator", null)).Sees(Mail, VmCondition.Running).Decides()
+            .ThenSays("without permission: it keeps running", alarm: true);
     }
 
     [Fact]
-    public void What_has_ended_under_maintenance_is_left_and_is_an_alarm() =>
-        TheSite().And(new MaintenanceBegan("operator", null)).As(A).Sees(Mail, VmCondition.Ended, 1).Decides().ThenNothing("mail has ended (seen Ended): it is not restarted because maintenance is on", alarm: true);
+    public void What_has_ended_under_maintenance_is_recorded_and_left_and_is_an_alarm()
+    {
+        var c = TheSite().And(new MaintenanceBegan("operator", null)).As(A).Sees(Mail, VmCondition.Ended, 1);
+        Assert.IsType<VmExited>(Assert.Single(c.Settle()));
+        c.Decides().ThenNothing("mail has ended (seen Ended): it is not restarted because maintenance is on", alarm: true);
+    }
 
     [Fact]
     public void A_start_that_has_not_begun_is_no_failure_and_another_agent_s_is_not_ours_to_judge()

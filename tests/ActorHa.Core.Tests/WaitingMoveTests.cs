@@ -28,4 +28,46 @@ public sealed class WaitingMoveTests
         var c = Ordered().And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false));
         c.Runs(Lists, B, 5).Runs(Tickets, B, 6).As(A).Decides().ThenRecords<VmMoveDropped>().ThenBecause("mail needs 96 MiB");
     }
+
+    private static Case Answers(Case c, MigrationStep step, MigrationOutcome outcome) => c.Sees(Mail, seen => seen with
+    {
+        Migration = new(c.State.Vm(Mail).Move!.Index, MigrationReport.None.Steps.Add(step, new(outcome, "as the driver says"))),
+    });
+
+    [Fact]
+    public void A_check_that_merely_failed_is_no_reason_for_a_reboot() =>
+        Answers(Ordered(MoveMode.PreferLive), MigrationStep.Check, MigrationOutcome.Failed).Decides().ThenRecords<VmMoveFailed>();
+
+    [Theory]
+    [InlineData(MigrationOutcome.Done, typeof(VmMovePlanned))]
+    [InlineData(MigrationOutcome.Failed, typeof(VmMoveFailed))]
+    public void A_lasting_obstacle_leads_to_a_reboot_only_if_the_target_could_start_the_vm(MigrationOutcome target, Type outcome)
+    {
+        var c = Answers(Ordered(MoveMode.PreferLive), MigrationStep.Check, MigrationOutcome.Impossible);
+        Assert.IsType<VmMoveNeedsRestart>(Assert.Single(c.Settle()));
+        Assert.Equal(MigrationStep.CheckStart, c.As(B).Orders().Vms[Mail].Migration?.Step);
+        Assert.IsType(outcome, Assert.Single(Answers(c, MigrationStep.CheckStart, target).Settle()));
+    }
+
+    [Fact]
+    public void Nor_if_its_last_start_there_has_failed() =>
+        Answers(
+            Ordered(MoveMode.PreferLive)
+                .And(new VmLeftHost(Mail, B, LeaveCause.StartFailed)), MigrationStep.Check, MigrationOutcome.Impossible)
+            .Decides().ThenRecords<VmMoveFailed>();
+
+    [Theory]
+    [InlineData(MoveMode.Offline)]
+    [InlineData(MoveMode.PreferLive)]
+    public void It_waits_for_a_block_job(MoveMode mode) =>
+        Ordered(mode).And(new VmDisksUnsettled(Mail, "a block commit is running")).Later(3600)
+            .Decides().ThenNothing("waits, because a block commit is running");
+
+    [Fact]
+    public void One_that_cannot_begin_says_why_and_fails_in_the_end()
+    {
+        var c = Ordered(MoveMode.Live).And(new VmSearchBegan(Mail, AfterMaintenance: false), new VmSearched(Mail, A, I(1), 0));
+        c.Decides().ThenNothing("the move of mail to rainbowdash has not begun: it waits for rainbowdash to search");
+        c.Later(61).Decides().ThenRecords<VmMoveFailed>();
+    }
 }

@@ -16,7 +16,7 @@ internal sealed class DiskChanges
         (_s, _v, Config) = (s, v, c.Config);
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
         foreach (var vm in s.Derived.Operated.Where(vm => s.OperationOf(vm)!.IsMigration)) Refusal ??= WhyNotWhileMigrated(vm);
-        if (s.IsObserving) Refusal ??= s.Config.Vms.Keys.Select(WhyStillRuns).FirstOrDefault(why => why is not null);
+        Refusal ??= s.Config.Vms.Keys.Select(WhyStillRuns).FirstOrDefault(why => why is not null);
         var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
         var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
         if (isRecorded) _events.AddRange(kept);
@@ -76,14 +76,18 @@ internal sealed class DiskChanges
         return isSame ? null : $"{vm} is being migrated, and the file changes its definition: {Later}";
     }
 
-    /// <summary>In observe mode nobody stops a VM that the file removes, and the journal would forget its disks.</summary>
+    /// <summary>Nobody stops a process that the cluster does not own, and the journal would forget its disks with its VM.</summary>
     private string? WhyStillRuns(VmName vm)
     {
-        if (Config.Vms.ContainsKey(vm) || Trial.HostOf(_s, vm) is not { } host) return null;
-        if (!_s.Config.Vms[vm].HasOtherStarters) return $"the file removes {vm}, which runs on {host}: shut its guest down first";
+        if (Config.Vms.ContainsKey(vm)) return null;
+        var isOutside = _s.Vm(vm).Outside is not null;
+        var hosts = _s.Config.Hosts.Keys.Where(host => Presence.IsReported(_s, vm, host)).ToList();
+        if (!isOutside && hosts.Count == 0) return null;
+        var where = isOutside ? "may run outside the cluster" : $"runs on {string.Join(" and ", hosts)}";
+        if (!isOutside && !_s.Config.Vms[vm].HasOtherStarters) return $"the file removes {vm}, which {where}: shut its guest down first";
         var writes = Before(vm).Union(_s.Vm(vm).Writes);
         return Config.Vms.Keys.Where(other => After(other).Names.Any(writes.Has))
-            .Select(other => $"the file gives {other} a disk of {vm}, which runs on {host}: stop {vm} first")
+            .Select(other => $"the file gives {other} a disk of {vm}, which {where}: stop {vm} first")
             .FirstOrDefault();
     }
 
@@ -91,7 +95,7 @@ internal sealed class DiskChanges
     private VmDisksKept? Kept(VmName vm)
     {
         var state = _s.Vm(vm);
-        if (!DiskUsers.MayWrite(_s, vm)) return null;
+        if (!Presence.IsAnywhere(_s, vm)) return null;
         // An adopted process has no start at which its older definition could be noted.
         var isRedefined = state.Adopted != 0 && Config.Vms.GetValueOrDefault(vm)?.Definition != _s.Config.Vms[vm].Definition;
         if (Before(vm).Equals(After(vm)) && !isRedefined) return null;

@@ -3,13 +3,13 @@ namespace ActorHa.Core;
 /// <summary>Rules that keep the journal in step with the disks that VMs really have: a VM starts on those that it last wrote to.</summary>
 internal static class DiskRules
 {
-    /// <summary>The owner records what people have done to the disks of a running VM. It comes before any restart or release.</summary>
+    /// <summary>A host records what people have done to the disks of a running VM. It comes before any restart or release.</summary>
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
-        if (!v.IsHost || s.Host(v.Self).Boot != v.Boot) return null;
-        foreach (var own in s.Derived.Own(v))
+        if (!s.IsPresentBoot(v)) return null;
+        foreach (var own in s.Derived.Seen(v))
         {
-            if (RunningDisks.LiveOf(own) is not { } live) continue;
+            if (RunningDisks.LiveOf(s, v, own) is not { } live) continue;
             var change = RunningDisks.Change(s, v, own, live);
             if (change is not null && !s.AllRead(change))
             {
@@ -67,7 +67,7 @@ internal static class DiskRules
         var unsettled = live.Unsettled.Length > 0 ? live.Unsettled : null;
         var records = live.Records.Length > 0 ? live.Records : null;
         // Once the end of the process is recorded, its last report does not take back a person's decision to start it.
-        var isOver = seen.Condition != VmCondition.Running && state.Phase == VmPhase.Assigned;
+        var isOver = seen.Condition != VmCondition.Running && own.Owned && state.Phase == VmPhase.Assigned;
         if (isOver && unsettled is not null) unsettled = state.Unsettled;
         if (change is null && unsettled == state.Unsettled && records == state.Records) return null;
         var news = new List<(Event Event, string Words)>();

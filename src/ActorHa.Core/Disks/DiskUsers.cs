@@ -8,12 +8,21 @@ namespace ActorHa.Core;
 /// </summary>
 public delegate DiskSet DiskReader(VmName vm, VmConfig config);
 
-/// <summary>Another VM whose process may write to a disk.</summary>
+/// <summary>Another guest whose process may write to a disk.</summary>
+/// <param name="Disk">The disk.</param>
+/// <param name="Other">The managed VM; default for an unmanaged guest.</param>
+/// <param name="Host">Where it is; null = not known.</param>
 internal sealed record DiskConflict(string Disk, VmName Other, MemberName? Host)
 {
+    /// <summary>The guest, if the cluster does not manage it.</summary>
+    public HostGuest? Unmanaged { get; init; }
+
+    /// <summary>Its name for people.</summary>
+    public string Writer => Unmanaged is null ? Other.Value : $"the unmanaged guest {Unmanaged}";
+
     /// <summary>Why the VM that needs the disk waits.</summary>
     public string Reason =>
-        $"waits for its disk {Disk}: {Other} may write to it{(Host is { } host ? $" on {host}" : "")} until it is stopped";
+        $"waits for its disk {Disk}: {Writer} may write to it{(Host is { } host ? $" on {host}" : "")} until it is stopped";
 }
 
 /// <summary>Rule 21: which VMs may be writing to which disk, under whatever name and definition they were started.</summary>
@@ -22,7 +31,7 @@ internal sealed class DiskUsers
     private readonly ClusterState _state;
     private readonly Dictionary<VmName, DiskSet> _needs = [];
     private readonly Dictionary<string, List<VmName>> _users = [];
-
+    private readonly ILookup<string, DiskConflict> _unmanaged;
     /// <summary>Works them out, for one state and one reading of the hypervisors' configurations.</summary>
     public DiskUsers(ClusterState s, View v)
     {
@@ -30,11 +39,17 @@ internal sealed class DiskUsers
         foreach (var (vm, config) in s.Config.Vms) _needs[vm] = v.DisksOf(vm, config).Union(v.Described.GetValueOrDefault(vm)?.Disks);
         foreach (var (vm, state) in s.Derived.Vms)
         {
-            if (!MayWrite(s, vm)) continue;
+            if (!Presence.IsAnywhere(s, vm)) continue;
             foreach (var disk in NeededBy(vm).Union(state.Writes).Names)
                 if (!_users.TryAdd(disk, [vm])) _users[disk].Add(vm);
         }
-        Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value))];
+        _unmanaged = (
+            from host in s.Config.Hosts.Keys
+            from guest in HostInventory.Unmanaged(s, host)
+            where guest.IsRunning
+            from disk in guest.Disks.Union(guest.SharedDisks).Names
+            select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
+        Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
     }
 
     /// <summary>The reader that this was worked out with.</summary>
@@ -43,12 +58,8 @@ internal sealed class DiskUsers
     /// <summary>The reading that this was worked out for.</summary>
     public ImmutableSortedDictionary<VmName, VmDescription> Described { get; }
 
-    /// <summary>Disks that two running VMs have, by people's doing at the hypervisor.</summary>
+    /// <summary>Disks that two guests have, by people's doing at the hypervisor.</summary>
     public Refusal[] Alarms { get; }
-
-    /// <summary>Whether a process of the VM may live, or may have left unwritten data in a host's page cache.</summary>
-    public static bool MayWrite(ClusterState s, VmName vm) =>
-        s.IsObserving || s.IsOwned(vm) || s.HasStray(vm) || s.Vm(vm).Search is not null || s.OperationOf(vm) is not null;
 
     /// <summary>The disks that the VM's next start would write to.</summary>
     public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;
@@ -62,7 +73,9 @@ internal sealed class DiskUsers
         foreach (var disk in disks.Names)
             foreach (var other in _users.GetValueOrDefault(disk) ?? [])
                 if (other != vm) return new(disk, other, HostOf(other));
-        return null;
+        // A disk counts as shared only if both guests say so.
+        return disks.Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault()
+            ?? SharedBy(vm).Names.SelectMany(disk => _unmanaged[disk]).FirstOrDefault(other => other.Unmanaged!.Disks.Has(other.Disk));
     }
 
     /// <summary>Why the VM may not start on the disks of its definition; null where it may.</summary>
@@ -89,20 +102,35 @@ internal sealed class DiskUsers
     /// <summary>Whether its last process had disks that its next one will not have: those are flushed and released first.</summary>
     public bool HasFormerDisks(VmName vm) => _state.Vm(vm).Writes is { } writes && !writes.Except(NeededBy(vm)).IsEmpty;
 
-    private MemberName? HostOf(VmName vm)
-    {
-        if (_state.IsOwned(vm)) return _state.Vm(vm).Owner!.Host;
-        return _state.HasStray(vm) ? _state.Vm(vm).Stray!.Host : null;
-    }
+    private MemberName? HostOf(VmName vm) =>
+        _state.IsOwned(vm) ? _state.Vm(vm).Owner!.Host : Presence.Hosts(_state, vm).Cast<MemberName?>().FirstOrDefault();
+
+    private DiskSet SharedBy(VmName vm) => Described.GetValueOrDefault(vm)?.SharedDisks ?? DiskSet.Empty;
 
     private IEnumerable<Refusal> TwoWriters(string disk, List<VmName> users)
     {
-        if (users.Count < 2) yield break;
+        if (users.Count < 2 && !_unmanaged.Contains(disk)) yield break;
         var running = users.FindAll(vm => _state.PhaseOf(vm) == VmPhase.Active && _state.Vm(vm).Writes?.Has(disk) != false);
-        if (running.Count > 1)
+        var writers = running.Select(vm => vm.Value).Concat(_unmanaged[disk].Select(other => other.Writer)).ToList();
+        if (running.Count > 0 && writers.Count > 1)
             yield return new(
                 running[0].Value,
-                $"{string.Join(" and ", running)} are running with the same disk {disk}, which is not declared shared: stop one of them",
+                $"{string.Join(" and ", writers)} are running with the same disk {disk}, which is not declared shared: stop one of them",
                 AlarmKind.VmDisks);
+    }
+
+    /// <summary>
+    /// A drive's mark as shared may only mean that every host has it. It is no alarm, because guests may share it on purpose.
+    /// </summary>
+    private IEnumerable<Refusal> OnOneSharedDrive()
+    {
+        var managed = _state.Config.Vms.Keys.SelectMany(vm => SharedBy(vm).Names.Select(disk => (Disk: disk, Guest: vm.Value)));
+        var unmanaged = _state.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(_state, host))
+            .SelectMany(guest => guest.SharedDisks.Names.Select(disk => (Disk: disk, Guest: $"{guest}")));
+        return managed.Concat(unmanaged).Distinct().GroupBy(use => use.Disk, use => use.Guest).Where(guests => guests.Count() > 1)
+            .Select(guests => new Refusal(
+                guests.First(),
+                $"{string.Join(" and ", guests)} have the same drive {guests.Key}, which is marked as shared: "
+                + "nothing keeps them from writing to it at once"));
     }
 }

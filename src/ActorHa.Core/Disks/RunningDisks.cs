@@ -9,15 +9,21 @@ internal static class RunningDisks
     /// Whether the VM's process has, or had, other disks than the journal knows: it is neither restarted nor released then.
     /// </summary>
     public static bool IsUnrecorded(ClusterState s, View v, in SeenVm own) =>
-        LiveOf(own) is { } live && Change(s, v, own, live) is not null;
+        LiveOf(s, v, own) is { } live && Change(s, v, own, live) is not null;
 
-    /// <summary>The disks of the process that runs, or ran last, under this very ownership; null where none are known.</summary>
-    public static LiveDisks? LiveOf(in SeenVm own)
+    /// <summary>
+    /// The disks of the process that runs, or ran last, under this very ownership, or that people run here as the only copy. Null where
+    /// none are known.
+    /// </summary>
+    public static LiveDisks? LiveOf(ClusterState s, View v, in SeenVm found)
     {
-        var (_, state, seen, _) = own;
-        if (seen.Disks is not { } live || own.Config is null) return null;
+        var (vm, state, seen, owned) = found;
+        if (seen.Disks is not { } live || found.Config is null) return null;
+        if (Presence.IsReported(s, vm, v.Self)) return Copies.RunsElsewhere(s, v, vm) ? null : live;
         // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
-        if (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted) return null;
+        if (!owned || (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted)) return null;
+        // So is what its process had, if people have run the VM elsewhere since that ended.
+        if (seen.IsGone && state.RanByHand) return null;
         return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
     }
 

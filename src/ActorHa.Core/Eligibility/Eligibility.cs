@@ -51,7 +51,7 @@ internal static class Eligibility
         ObstacleKind.OwnedElsewhere => !q.VmState.Active,
         // The hook lets every start pass once it has learned of it.
         ObstacleKind.Maintenance => q.Request is not null,
-        ObstacleKind.Stray or ObstacleKind.Search or ObstacleKind.WatchdogUnarmed => true,
+        ObstacleKind.Stray or ObstacleKind.Reported or ObstacleKind.Search or ObstacleKind.WatchdogUnarmed => true,
         ObstacleKind.Operation or ObstacleKind.Task or ObstacleKind.Migration => true,
         _ => false,
     };
@@ -72,6 +72,9 @@ internal readonly record struct Question(ClusterState State, View? View, VmName 
 
     /// <summary>Of a hook's request.</summary>
     public RequestStart? Request { get; init; }
+
+    /// <summary>The disks of a process that others start; null = not known.</summary>
+    public DiskSet? Disks { get; init; }
 
     /// <summary>See <see cref="Purpose.Subject"/>.</summary>
     public Subject Subject { get; init; }

@@ -17,7 +17,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
 
     /// <summary>A VM without an owner gets one, whichever host that is.</summary>
     public static readonly Purpose Assignment = new(
-        Subject.None, [Unlooked, Search, Operation, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
+        Subject.None, [Unlooked, Search, Operation, Reported, Outside, Destroyed, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
 
     /// <summary>The owner keeps a VM that does not run. Otherwise it releases the VM, because others may wait for what it holds.</summary>
     public static readonly Purpose Keep = new(Subject.It, [LocalDisk, DiskInUse, FormerDisks]);
@@ -27,8 +27,8 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.It,
         [
             NotWanted, AwaitedReport, ObstacleKind.Maintenance, ClusterStopped, AgentStopping, FencePending, WatchdogUnarmed, NotConfigured,
-            Stray, Operation, Search, .. Keep.Obstacles, UnsettledDisks, UnrecordedDisks, StartOrder, TooManyStarts, FailedTooOften,
-            Backoff,
+            Stray, Operation, Search, Reported, Outside, Destroyed, .. Keep.Obstacles, UnsettledDisks, UnrecordedDisks, StartOrder,
+            TooManyStarts, FailedTooOften, Backoff,
         ]);
 
     /// <summary>This member's host gets a process of a VM by a migration, or by a person's start.</summary>
@@ -42,8 +42,16 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose HookStart = new(
         Subject.Name,
         [
-            .. Hook.Obstacles, OwnedElsewhere, Migration, Unlooked, HostWithoutAgent, ProcessHere, SearchDue, MovingAway, BeingStarted,
-            OldMemory, LocalDisk, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
+            .. Hook.Obstacles, OwnedElsewhere, Migration, Reported, Outside, Unlooked, HostWithoutAgent, ProcessHere, SearchDue,
+            MovingAway, BeingStarted, OldMemory, LocalDisk, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
+        ]);
+
+    /// <summary>This member's host adopts the only process of a VM, which a person has started without the hook.</summary>
+    public static readonly Purpose Adopt = new(
+        Subject.Name,
+        [
+            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, DiskInUse,
+            RequestedDisks,
         ]);
 
     /// <summary>An operator moves a VM, wherever to.</summary>
@@ -63,7 +71,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose BeginMove = new(Subject.It, [.. Target.Obstacles, NoMemory, PlacementRule]);
 
     /// <summary>A VM fails back to this host.</summary>
-    public static readonly Purpose Failback = new(Subject.Name, [Operation, Search, Stray, GaveUpThere, NotAnswering]);
+    public static readonly Purpose Failback = new(Subject.Name, [FailedThere, Operation, Search, Stray, GaveUpThere, NotAnswering]);
 
     /// <summary>A host in standby moves a VM away.</summary>
     public static readonly Purpose LeaveStandby = new(Subject.It, [ObstacleKind.Task, MoveJustFailed]);

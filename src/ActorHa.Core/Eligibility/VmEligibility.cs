@@ -30,6 +30,9 @@ internal static class VmEligibility
                 q.Say($"is on {state.Owner!.Host}; to have it here: actorha vm move {vm} {host}"),
             NoFailover when !q.Config.Failover => q.Say("is not marked for failover: it stays with its host"),
             Stray when s.HasStray(vm) => $"a process without permission is still there, on {state.Stray!.Host}",
+            Reported => q.Say(WhyReported(s, vm)),
+            Outside when state.Outside is { } outside => q.Say(outside.Explain(vm)),
+            Destroyed when state.Destroyed is { } destroyed => q.Say($"is not started: {destroyed}"),
             Search => q.Say(Searches.WhyWait(s, vm)),
             SearchDue when Searches.IsDue(s, v!, vm) => q.Say("may have been migrated to a host whose agent is not running"),
             Unlooked when HostReports.Unlooked(s, vm) is { } unlooked =>
@@ -46,6 +49,8 @@ internal static class VmEligibility
             Renamed when state.Epoch == Epoch.None && s.Derived.Leaving is [var old, ..] =>
                 q.Say($"waits until {old}, which was taken out, has ended on {s.Vm(old).Owner!.Host}: "
                     + "it may be the same VM under another name"),
+            FailedThere when LeftHosts.Why(s, vm, host) == LeaveCause.GuestFailed =>
+                q.Say($"has left {host} because its guest failed there"),
             MemoryUnknown when q.Config is { MemoryIsTold: true, MemoryMb: 0 } =>
                 q.Say("waits until its memory is known: its hypervisor's configuration could not be read yet"),
             Frozen when FreezePolicy.IsFrozen(s, q.Config, state) => q.Say(FreezePolicy.Reason(s, state)),
@@ -64,9 +69,23 @@ internal static class VmEligibility
     /// <summary>Why the owner may not stop the VM yet; null if it may.</summary>
     public static string? WhyNotStop(ClusterState s, View v, VmName vm)
     {
-        if (s.OperationOf(vm) is not { IsEnding: false, IsOverridden: false } operation) return null;
+        if (s.OperationOf(vm) is not { IsEnding: false, IsOverridden: false } operation)
+            return s.IsGoingDown(v.Self) ? null : WhyMoveWaitsForDisks(s.Vm(vm));
         if (operation.IsMigration) return $"waits for {operation}";
         return s.IsGoingDown(v.Self) ? null : $"waits for {operation} (--force does not wait)";
+    }
+
+    /// <summary>A block job is the last step of the usual libvirt backup. A move waits for it as for the backup itself.</summary>
+    public static string? WhyMoveWaitsForDisks(VmState state) =>
+        state is { Active: true, Wanted: true, MoveTo: not null, Move: not { IsForced: true }, Unsettled: { } job }
+            ? $"waits, because {job} (--force does not wait)"
+            : null;
+
+    private static string? WhyReported(ClusterState s, VmName vm)
+    {
+        foreach (var (host, _) in s.EachHost())
+            if (Presence.IsReported(s, vm, host)) return $"waits for the process that people have started on {host}";
+        return null;
     }
 
     private static string? WhyProcessHere(in Question q)

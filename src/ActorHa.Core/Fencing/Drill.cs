@@ -82,12 +82,12 @@ internal static class DrillRules
         // That its smart plugs have not been drilled is no reason to refuse a drill.
         var asIfDrilled = s.Evolve([new SmartPlugsDrilled(c.Host, Arming.Fingerprint(s, c.Host))], s.Index);
         if (PowerCommands.RefuseOff(asIfDrilled, v, c.Host) is { } refusal) return refusal;
-        if (WhyNotNow(s, v, c.Host) is { } notNow) return Decision.Refused(notNow);
+        if (WhyNotNow(s, v, c.Host, c.Force) is { } notNow) return Decision.Refused(notNow);
         var request = s.LastEpoch.Next();
         Event[] skipped = HardwareRules.SmartPlugLevel(s.Config, c.Host) is > 0 and var level
             ? [new FenceLevelFailed(request, c.Host, level - 1, "skipped: the drill tests the smart plugs")]
             : [];
-        return Decision.Record("drill", $"{c.Operator} drills {c.Host}: powering it off ({request})",
+        return Decision.Record("drill", $"{c.Operator} drills {c.Host}: powering it off ({request}){HostInventory.Note(s, c.Host)}",
         [
             new FenceRequested(request, c.Host, s.Host(c.Host).Joined, v.Self, $"{c.Operator} (drill)"),
             new DrillBegan(c.Host, request, v.Self, c.Operator),
@@ -97,12 +97,13 @@ internal static class DrillRules
     }
 
     /// <summary>What speaks against any kind of drill of this host; null = nothing.</summary>
-    public static string? WhyNotNow(ClusterState s, View v, MemberName host)
+    public static string? WhyNotNow(ClusterState s, View v, MemberName host, bool isForced)
     {
         if (s.Hosts.FirstOrDefault(h => h.Value.Drill is not null || h.Value.WatchdogDrill is not null) is { Value: not null } other)
             return $"{other.Key} is already in a drill";
-        var there = s.Vms.Where(vm => s.Owns(host, vm.Key) || vm.Value.Stray?.Host == host).Select(vm => vm.Key).ToList();
+        var there = Presence.Vms(s, host);
         if (there.Count > 0) return $"{host} owns {string.Join(", ", there)}: a drill is for a host without VMs; move or stop them first";
+        if (!isForced && PowerCommands.WhyNotForGuests(s, host) is { } guests) return guests;
         var isHealthy = s.Host(host).IsFit && v.Peer(host).Verdict == Verdict.Alive;
         return isHealthy ? null : $"{host} is not alive and admitted: a drill needs a healthy host";
     }

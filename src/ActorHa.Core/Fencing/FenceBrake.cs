@@ -13,11 +13,11 @@ internal static class FenceBrake
     /// <param name="mayLeaveHalf">Half of the hosts are enough, see <see cref="MayLeaveHalf"/>.</param>
     public static string? WhyNot(ClusterState s, MemberName host, bool mayLeaveHalf = false)
     {
-        var hosts = s.Config.Hosts.Count;
+        var hosts = s.Config.Hosts.Keys.Count(h => h == host || s.Host(h).Counts);
         var needed = hosts <= 2 ? 1 : (hosts / 2) + 1;
         var left = s.Config.Hosts.Keys.Count(h => h != host && s.Host(h).IsFit);
         if (mayLeaveHalf && hosts > 2) needed = (hosts + 1) / 2;
-        var closed = s.Config.Hosts.Keys.Where(h => h != host && s.Host(h).IsClosed).ToList();
+        var closed = s.Config.Hosts.Keys.Where(h => h != host && s.Host(h).TakesFenceSlot).ToList();
         if (mayLeaveHalf && left >= needed && closed.Count >= MostClosed(s))
             return $"{host} may not be fenced yet: the fence of {string.Join(" or ", closed)} must end first";
         return left >= needed ? null : $"{host} may not be fenced: only {left} other host(s) eligible to take over, {needed} needed";
@@ -36,4 +36,16 @@ internal static class FenceBrake
 
     /// <summary>How many hosts may have a fence pending at once.</summary>
     public static int MostClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);
+}
+
+/// <summary>
+/// A fence has had no result for so long that others no longer wait for it. Its host stays ineligible, and fences nobody.
+/// </summary>
+[Since("0.4.0")]
+public sealed record FenceStalled(Epoch Request, MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is { } open && open.Number == Request
+        ? s.With(Host, h => h with { Request = open with { IsStalled = true } })
+        : s;
 }

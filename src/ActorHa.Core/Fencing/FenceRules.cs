@@ -8,6 +8,8 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class FenceRules
 {
+    private static readonly TimeSpan StallsAfter = TimeSpan.FromSeconds(30);
+
     /// <summary>A host that can append is not silent: it refutes the challenge. After switching only when no SET can take effect (kernel rule 11).</summary>
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
@@ -126,6 +128,22 @@ internal static class FenceRules
             if (fence.IsInOurHands) continue;
             if ((fence.WhyNotUs() ?? fence.WhyNotYet()) is not { } why) return fence.Next();
             no.Add(why);
+        }
+        return null;
+    }
+
+    /// <summary>A fence that cannot be proven must not keep the next host from being fenced. That takes four hosts to matter.</summary>
+    public static Decision? Stall(ClusterState s, View v, Refusals no)
+    {
+        if (s.Config.Hosts.Count < 4) return null;
+        foreach (var (host, h) in Others(s, v))
+        {
+            if (!h.TakesFenceSlot) continue;
+            var limit = StallsAfter + (h.Watchdog is { } armed ? WatchdogTiming.Wait(armed.FeedFor, armed.Timeout) : TimeSpan.Zero);
+            var stalled = new FenceStalled(h.Request!.Number, host);
+            if (v.SinceLearned(h.Request.Index) > limit && s.AllRead(stalled))
+                return Decision.Record(
+                    "fence-stalled", $"{host} is not proven off after {Spans.Of(limit)}: other fences no longer wait for that", stalled);
         }
         return null;
     }

@@ -10,12 +10,13 @@ internal static class PowerCommands
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
             return WhyNotOff(s, v, c.Host) is { } why ? Decision.Refused(why) : Decision.Already(OffAlready(v, c.Host));
         if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
-        var owned = s.Vms.Keys.Where(vm => s.Owns(c.Host, vm)).ToList();
+        var owned = Presence.Vms(s, c.Host);
         if (owned.Count > 0 && !c.Force)
             return Decision.Refused(
                 $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
+        if (!c.Force && WhyNotForGuests(s, c.Host) is { } guests) return Decision.Refused(guests);
         var request = s.LastEpoch.Next();
-        return Decision.Record("power off", $"{c.Operator} powers {c.Host} off ({request})",
+        return Decision.Record("power off", $"{c.Operator} powers {c.Host} off ({request}){HostInventory.Note(s, c.Host)}",
             FenceBrake.Requested(s, request, c.Host, v.Self, c.Operator), new FenceSwitching(request, c.Host, v.Self, v.Run));
     }
 
@@ -44,6 +45,11 @@ internal static class PowerCommands
             return Decision.NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
         return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused($"{host} is not protected: {why}") : null;
     }
+
+    /// <summary>Why cutting a host's power needs <c>--force</c> for the sake of unmanaged guests; null if none runs there.</summary>
+    public static string? WhyNotForGuests(ClusterState s, MemberName host) => HostInventory.RunningUnmanaged(s, host) is [_, ..] guests
+        ? $"{host} runs guests that ActorHa does not manage: {guests}. Shut them down first, or use --force (they lose their power)"
+        : null;
 
     /// <summary>Why a host without a life in the journal may have power all the same; null while its proof is the last word.</summary>
     private static string? WhyNotOff(ClusterState s, View v, MemberName host)

@@ -131,7 +131,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     private bool IsWrittenHere(VmName vm)
     {
         if (s.Derived.Disks(v).Conflict(vm) is not { } conflict) return false;
-        return conflict.Host == host || s.Vm(conflict.Other).Search?.Results.ContainsKey(host) == false;
+        return conflict.Host == host || (conflict.Unmanaged is null && s.Vm(conflict.Other).Search?.Awaits(host) == true);
     }
 
     /// <summary>Its agent was stopped on purpose, for a time that is not over.</summary>

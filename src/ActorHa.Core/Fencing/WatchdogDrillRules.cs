@@ -29,7 +29,7 @@ internal static class WatchdogDrillRules
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         if (c.Host == v.Self)
             return Decision.NotHere($"{c.Host} cannot time its own reset: run the command on another member");
-        if (DrillRules.WhyNotNow(s, v, c.Host) is { } notNow) return Decision.Refused(notNow);
+        if (DrillRules.WhyNotNow(s, v, c.Host, c.Force) is { } notNow) return Decision.Refused(notNow);
         if (s.Host(c.Host).Leaving) return Decision.Refused($"{c.Host} is being shut down");
         if (WhyNeeded(s, v, c.Host) is { } needed) return Decision.Refused(needed);
         return Decision.Record(
@@ -94,7 +94,7 @@ internal static class WatchdogDrillRules
     {
         if (v.Stopping) return Abort(v.Self, "its agent stops");
         if (v.Watchdog.Condition == WatchdogCondition.Failed) return Abort(v.Self, v.Watchdog.Detail);
-        if (WatchdogRules.Occupied(s, v)) return Abort(v.Self, "a VM may be running on it");
+        if (Copies.AnyHere(s, v)) return Abort(v.Self, "a VM may be running on it");
         if (WhyNeeded(s, v, v.Self) is { } needed) return Abort(v.Self, needed);
         if (drill.Timer is { } unfed) return v.SinceLearned(drill.Unfed) > Limit(unfed) ? Late(v.Self, unfed) : null;
         if (v.Watchdog.Condition != WatchdogCondition.Live) return null;

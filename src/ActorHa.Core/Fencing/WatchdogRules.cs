@@ -69,7 +69,7 @@ internal static class WatchdogRules
         if (!v.IsHost || s.IsObserving) return false;
         // It would be no proof, and would reset the host for work on the network. What has begun here needs it until it is over.
         if (s.Maintenance is not null) return s.Derived.Seen(v).Any(vm => IsArriving(s, v, vm));
-        if (Occupied(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
+        if (Copies.AnyHere(s, v) || s.Host(v.Self).IsInWatchdogDrill) return true;
         if (v.Stopping || !s.Host(v.Self).IsFit) return false;
         // A hook asks again and again while it waits for this.
         if (v.Now - v.StartRequestedAt < s.Config.Timers.QuorumTimeout) return true;
@@ -156,18 +156,6 @@ internal static class WatchdogRules
                 AlarmKind.DeviceNotBelieved,
                 $"{host} must have been reset by its watchdog {wait.TotalSeconds:0.#} s after request {r.Number}, "
                 + $"but it is {v.Peer(host).Verdict}: its watchdog is not trusted");
-    }
-
-    /// <summary>A VM is owned here, or a process may be here. What was not looked at yet may be.</summary>
-    internal static bool Occupied(ClusterState s, View v)
-    {
-        foreach (var (vm, state) in s.Derived.Vms)
-        {
-            if (v.Vms.GetValueOrDefault(vm)?.Condition is null or VmCondition.Unknown or VmCondition.Starting or VmCondition.Running or VmCondition.Stopping
-                || s.Owns(v.Self, vm) || (state.Stray?.Host == v.Self && s.HasStray(vm))) return true;
-            if (state.Operation?.Migration?.Target == v.Self) return true;
-        }
-        return false;
     }
 
     private static bool IsArriving(ClusterState s, View v, in SeenVm vm) =>

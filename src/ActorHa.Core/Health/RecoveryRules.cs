@@ -39,7 +39,9 @@ internal static class RecoveryRules
             else
             {
                 var reason = isStorage ? $"{v.Self} has lost its storage" : "its guest has failed";
-                return Decision.Record("guest-restart", what, new GuestRestartOrdered(vm, state.Epoch, failure.Cause, reason, host));
+                var left = host == v.Self || isStorage ? [] : LeftHosts.Note(s, vm, v.Self, LeaveCause.GuestFailed);
+                return Decision.Record(
+                    "guest-restart", what, [new GuestRestartOrdered(vm, state.Epoch, failure.Cause, reason, host), .. left]);
             }
         }
         return null;

@@ -10,6 +10,17 @@ public sealed record HostInventory(Incarnation Incarnation)
     public ImmutableSortedDictionary<string, HostGuest> Guests { get; init; } =
         ImmutableSortedDictionary.Create<string, HostGuest>(StringComparer.Ordinal);
 
+    /// <summary>Managed VMs of which people have started a process there during maintenance.</summary>
+    public ImmutableSortedSet<VmName> Processes { get; init; } = [];
+
+    /// <summary>For messages: "web (105), build", the unmanaged guests that run on a host; empty if none does.</summary>
+    public static string RunningUnmanaged(ClusterState s, MemberName host) =>
+        PlainText.Short(string.Join(", ", Unmanaged(s, host).Where(guest => guest.IsRunning)));
+
+    /// <summary>The same as the end of an entry's sentence.</summary>
+    internal static string Note(ClusterState s, MemberName host) =>
+        RunningUnmanaged(s, host) is [_, ..] guests ? $"; {host} runs guests that ActorHa does not manage or move: {guests}" : "";
+
     /// <summary>The unmanaged guests of a host, as it last reported them.</summary>
     public static IEnumerable<HostGuest> Unmanaged(ClusterState s, MemberName host)
     {
@@ -28,12 +39,19 @@ public sealed record HostInventory(Incarnation Incarnation)
 public sealed record InventoryChanged(
     MemberName Host, Incarnation Incarnation, ImmutableArray<HostGuest> Changed, ImmutableArray<string> Removed) : Event
 {
+    /// <summary>See <see cref="HostInventory.Processes"/>: all of them.</summary>
+    public ImmutableSortedSet<VmName> Processes { get; init; } = [];
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         if (s.Host(Host).Joined != Incarnation) return s;
         var known = s.Host(Host).Inventory is { } last && last.Incarnation == Incarnation ? last : new(Incarnation);
         var guests = known.Guests.RemoveRange(Removed).SetItems(Changed.Select(guest => KeyValuePair.Create(guest.Key, guest)));
-        return s.With(Host, h => h with { Inventory = known with { Guests = guests } });
+        var next = s.With(Host, h => h with { Inventory = known with { Guests = guests, Processes = Processes } });
+        // Memory that was saved before is older than what such a process writes.
+        foreach (var vm in Processes.Except(known.Processes)
+            .Where(s.Vms.ContainsKey)) next = next.With(vm, v => v with { SavedOn = null, RanByHand = true });
+        return next;
     }
 }

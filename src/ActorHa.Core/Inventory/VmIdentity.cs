@@ -13,3 +13,21 @@ public sealed record VmIdentity(string Value, string Definition)
         return isRedefined ? null : identity.Value;
     }
 }
+
+/// <summary>The VM is this guest of its hypervisor: for the first time, or again after a restore.</summary>
+[Since("0.4.0")]
+public sealed record VmIdentified(VmName Vm, VmIdentity Identity) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Identity = Identity, Destroyed = null }) : s;
+}
+
+/// <summary>See <see cref="VmState.Destroyed"/>.</summary>
+[Since("0.4.0")]
+public sealed record VmDestroyed(VmName Vm, string Reason) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Destroyed = Reason, SavedOn = null }) : s;
+}

@@ -38,10 +38,7 @@ internal static class HostReports
     {
         if (s.Vm(vm).Added == 0) return null;
         foreach (var (host, h) in s.Derived.Configured)
-        {
-            if (host == v.Self || h.IsLiving || h.Reported >= s.Vm(vm).Added) continue;
-            if (v.Peer(host).Power == Power.On) return host;
-        }
+            if (host != v.Self && h.Reported < s.Vm(vm).Added && IsUpWithoutAgent(s, v, host, vm)) return host;
         return null;
     }
 
@@ -51,7 +48,7 @@ internal static class HostReports
         if (h.Reported >= s.Vm(vm).Added) return false;
         if (h.IsLiving) return true;
         // No agent has ever run there; its hypervisor may.
-        return h.Joined == Incarnation.None && s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters == true;
+        return h.Joined == Incarnation.None && CountsFor(s, h, vm) && s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters == true;
     }
 
     /// <summary>Any VM waits for this host to look for it.</summary>
@@ -61,4 +58,13 @@ internal static class HostReports
             if (h.Reported < state.Added && !s.IsOwned(vm) && IsToLook(s, h, vm)) return true;
         return false;
     }
+
+    /// <summary>Whether a host has power although no boot of it is known to live: people may be running the VM there.</summary>
+    public static bool IsUpWithoutAgent(ClusterState s, View v, MemberName host, VmName vm) =>
+        !s.Host(host).IsLiving && v.Peer(host).Power == Power.On && CountsFor(s, s.Host(host), vm);
+
+    /// <summary>
+    /// A VM that the cluster has run can have reached a host that never joined only by leaving the cluster, which is recorded.
+    /// </summary>
+    private static bool CountsFor(ClusterState s, HostState h, VmName vm) => h.Counts || s.Vm(vm).Epoch == Epoch.None;
 }

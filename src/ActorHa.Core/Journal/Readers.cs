@@ -17,9 +17,15 @@ public static class Readers
     public static bool AllRead(this ClusterState s, params ReadOnlySpan<Event> events)
     {
         foreach (var e in events)
-            if (WhyNot(s, SchemaAdditions.In(e)) is not null) return false;
+            if (WhyNot(s, e) is not null) return false;
         return true;
     }
+
+    /// <summary>
+    /// Who does not read this event yet; null where everybody does. A host that has never joined cannot veto the entry that says so.
+    /// </summary>
+    internal static string? WhyNot(ClusterState s, Event e) =>
+        WhyNot(s, SchemaAdditions.In(e), e is HostsNotJoined missing ? member => !missing.Hosts.Contains(member) : null);
 
     /// <summary>Who does not read these words yet, for people; null where everybody does.</summary>
     /// <param name="s">The state.</param>

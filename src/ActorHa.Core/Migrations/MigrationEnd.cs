@@ -17,7 +17,7 @@ internal static class MigrationEnd
     public static Decision Record(ClusterState s, VmName vm, string because)
     {
         var (state, migration) = (s.Vm(vm), s.Vm(vm).Operation!.Migration);
-        List<Event> events = [new VmMigrationEnded(vm), new VmSearchBegan(vm, AfterMaintenance: false)];
+        List<Event> events = [new VmMigrationEnded(vm), Searches.AfterMigration(s, vm)];
         if (migration is not { IsOurs: true } || state.Move?.Index != migration.Id || state.MoveTo is null)
             return Decision.Record("migration-end", because, events);
         if (migration.Failure is not { } failure)

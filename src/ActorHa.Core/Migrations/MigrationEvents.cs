@@ -12,6 +12,15 @@ public sealed record VmMovePlanned(VmName Vm, MoveMode Mode, string Operator) : 
         s.Vm(Vm).MoveTo is null ? s : s.With(Vm, v => v with { Move = new MovePlan(index, Mode, Operator) { IsForced = IsForced } });
 }
 
+/// <summary>See <see cref="MovePlan.NeedsRestart"/>.</summary>
+[Since("0.4.0")]
+public sealed record VmMoveNeedsRestart(VmName Vm, string Reason) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vm(Vm).Move is { } plan ? s.With(Vm, v => v with { Move = plan with { Index = index, NeedsRestart = Reason } }) : s;
+}
+
 /// <summary>A live move is given up. The VM stays where it is.</summary>
 [Since("0.3.0")]
 public sealed record VmMoveFailed(VmName Vm, string Reason) : Event

@@ -21,6 +21,10 @@ public sealed record MovePlan(long Index, MoveMode Mode, string Operator)
 {
     /// <summary>It waits for no task of the hypervisor, not even for one that is recorded later.</summary>
     public bool IsForced { get; init; }
+
+    /// <summary>Why it cannot be live. The guest runs on until the target has said that it could boot it. Null = it may be live.</summary>
+    [Since("0.4.0")]
+    public string? NeedsRestart { get; init; }
 }
 
 /// <summary>A live move that was given up, with the VM still on its source.</summary>

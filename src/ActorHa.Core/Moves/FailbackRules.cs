@@ -28,10 +28,25 @@ internal static class FailbackRules
             }
             if (!IsDue(s, vm, home) || !Eligibility.IsOpen(s, home)) continue;
             if (state.Failbacks is { Count: >= MostAttempts }) no.Alarm(AlarmKind.Failback, vm.Value, GivenUp(vm, state, home));
+            else if (Eligibility.Of(Purpose.Failback, s, v, vm, home) is { Kind: ObstacleKind.FailedThere } failed)
+                no.Alarm(AlarmKind.Failback, vm.Value, $"{failed.Text}, and does not fail back: actorha vm move {vm} {home}");
             else if (host != v.Self) continue;
             else if ((WhyNotYet(s, v, vm, home) ?? later) is { } why)
                 no.Say(vm.Value, $"{vm} does not fail back to {home} yet: {why}");
             else return Order(s, vm, home);
+        }
+        return null;
+    }
+
+    /// <summary>A VM that has worked for its steady time on a host that it once left may be sent there again.</summary>
+    public static Decision? Forget(ClusterState s, View v, Refusals no)
+    {
+        foreach (var own in s.Own(v))
+        {
+            var (vm, state, _, _) = own;
+            if (!state.Left.ContainsKey(v.Self) || !s.Answers(vm) || state.Health?.Restart is not null) continue;
+            if (v.SinceLearned(Math.Max(state.Since, state.Health?.Since ?? 0)) > own.Config?.SteadyAfter)
+                return Decision.Record("steady", $"{vm} works on {v.Self} again", new VmLeftHost(vm, v.Self, null));
         }
         return null;
     }
@@ -86,7 +101,7 @@ internal static class FailbackRules
     private static string? WhyLater(ClusterState s, View v)
     {
         foreach (var (host, h) in s.Derived.Configured)
-            if (h.IsClosed) return $"{host} has a fence pending";
+            if (h is { IsClosed: true, Counts: true }) return $"{host} has a fence pending";
         foreach (var (other, state) in s.Derived.Vms)
             if (GroupMoves.IsMoving(s, other) || state.GroupMoveFrom is not null) return $"{other} is being moved";
         if (!s.Derived.AnyHomeless) return null;
@@ -101,7 +116,13 @@ internal static class FailbackRules
         return Decision.Record(
             "failback",
             $"{vm} fails back to its preferred host {home}{GroupMoves.Beside(along)}",
-            [.. GroupMoves.Order(s, vm, home, MoveMode.Live, "failback"), .. along.Prepend(vm).Select(each => new VmFailbackBegan(each))]);
+            [
+                .. GroupMoves.Order(s, vm, home, MoveMode.Live, "failback"),
+                .. along.Prepend(vm).Select(each => new VmFailbackBegan(each)),
+                // If its guest fails there, it may be moved away once more.
+                .. along.Prepend(vm).Where(each => s.Vm(each).Health?.WasMoved == true)
+                    .Select(each => new GuestSteady(each, s.Vm(each).Epoch)),
+            ]);
     }
 
     private static string GivenUp(VmName vm, VmState state, MemberName home)

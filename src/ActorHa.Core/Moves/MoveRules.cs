@@ -9,11 +9,14 @@ internal static class MoveRules
     /// <summary>A move waits this long for a target whose heartbeats are missing.</summary>
     private static readonly TimeSpan TargetSilence = TimeSpan.FromSeconds(10);
 
+    /// <summary>A move that has not begun fails after this, unless it waits for a task, which may take hours.</summary>
+    private static readonly TimeSpan WaitsAtMost = TimeSpan.FromMinutes(1);
+
     /// <summary>The events that order a move. Beside an older member it is offline.</summary>
     public static Event[] Order(ClusterState s, VmName vm, MemberName target, MoveMode mode, string person, bool isForced = false)
     {
         var ordered = new VmMoveOrdered(vm, target, person);
-        var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters;
+        var needsPlan = mode != MoveMode.Offline || s.Config.Vms[vm].HasOtherStarters || s.Vm(vm).Unsettled is not null;
         var planned = new VmMovePlanned(vm, mode, person) { IsForced = isForced };
         return needsPlan && OperationRecords.CanRecord(s) ? [ordered, planned] : [ordered];
     }
@@ -47,42 +50,88 @@ internal static class MoveRules
     {
         if (v.Stopping && !s.Host(v.Self).Leaving) return null;
         foreach (var own in s.Own(v))
+            if (own.State.IsMovingLive && own.Config is not null && own.State.MoveTo != v.Self && Begin(s, v, own, no) is { } decision)
+                return decision;
+        return null;
+    }
+
+    /// <summary>The target of a move that cannot be live says whether it could boot the VM. Only then is the guest shut down.</summary>
+    public static Decision? ConfirmRestart(ClusterState s, View v, Refusals no)
+    {
+        if (!s.IsPresentBoot(v)) return null;
+        foreach (var (vm, state, seen, _) in s.Derived.Seen(v))
         {
-            var (vm, state, seen, _) = own;
-            if (!state.IsMovingLive || own.Config is not { } config || state.MoveTo == v.Self) continue;
-            var (target, plan) = (state.MoveTo!.Value, state.Move!);
-            if (s.OperationOf(vm) is { } open)
-            {
-                if (open.IsOverridden) return GiveUp(s, vm, $"it is busy with {open}", isImpossible: true);
-                if (!open.IsMigration) no.Say(vm.Value, $"the move of {vm} to {target} waits for {open} (--force does not wait)");
-                continue;
-            }
-            if (state.Search is not null || s.HasStray(vm) || seen.Condition != VmCondition.Running) continue;
-            if (seen.SearchedSince < plan.Index || seen.Activity.IsBusy) continue;
-            if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) continue;
-            if ((check.HasFailed ? check.Text : WhyNotLive(state, config)) is { } why) return GiveUp(s, vm, why, isImpossible: true);
-            if (Eligibility.Of(Purpose.BeginMove, s, null, vm, target) is { } obstacle)
-                return GiveUp(s, vm, obstacle.Text, isImpossible: false);
-            if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
-            if (v.SinceLearned(plan.Index) > TargetSilence)
-                return GiveUp(s, vm, $"the agent of {target} is not heard", isImpossible: false);
+            if (state is not { IsMovingLive: true, Move: { NeedsRestart: { } why } plan } || state.MoveTo != v.Self) continue;
+            if (seen.Migration.Of(plan.Index)[MigrationStep.CheckStart] is not { } check || !s.IsOwned(vm)) continue;
+            return check.HasFailed ? Fail(s, vm, $"{why}, and it could not be started there: {check.Text}") : Restart(s, vm, why);
         }
         return null;
     }
 
-    /// <summary>A move that cannot be live goes on offline, if it may. After any other failure the VM stays where it is.</summary>
+    /// <summary>
+    /// A move that cannot be live, for a reason that lasts, goes on offline if it may and the target could start the VM. After any other
+    /// failure the VM stays where it is.
+    /// </summary>
     public static Decision GiveUp(ClusterState s, VmName vm, string why, bool isImpossible)
     {
         var state = s.Vm(vm);
-        if (isImpossible && state.Move is { Mode: MoveMode.PreferLive } plan)
-            return Decision.Record(
-                "move-offline",
-                $"{vm} cannot be moved live, so it is stopped and started on {state.MoveTo}: {why}",
-                new VmMovePlanned(vm, MoveMode.Offline, plan.Operator) { IsForced = plan.IsForced });
-        var what = isImpossible ? "cannot be moved live" : "was not moved";
-        return Decision.Record(
-            "move-failed", $"{vm} {what} to {state.MoveTo}, and stays on {state.LastHost}: {why}", new VmMoveFailed(vm, why));
+        if (!isImpossible || state.Move is not { Mode: MoveMode.PreferLive })
+            return Fail(s, vm, why, isImpossible ? "cannot be moved live" : "was not moved");
+        var (target, ask) = (state.MoveTo!.Value, new VmMoveNeedsRestart(vm, why));
+        // A host that is being shut down stops the guest anyway.
+        if (!state.IsMovingLive || s.IsGoingDown(state.LastHost!.Value) || !s.AllRead(ask)) return Restart(s, vm, why);
+        if (LeftHosts.Why(s, vm, target) == LeaveCause.StartFailed)
+            return Fail(s, vm, $"{why}, and its last start there has failed (actorha vm move --offline {vm} tries it all the same)");
+        return Decision.Record("move-check", $"{vm} cannot be moved live, so {target} checks whether it could start it: {why}", ask);
     }
+
+    private static Decision? Begin(ClusterState s, View v, in SeenVm own, Refusals no)
+    {
+        var (vm, state, seen, _) = own;
+        var (target, plan) = (state.MoveTo!.Value, state.Move!);
+        if (plan.NeedsRestart is not null)
+            return v.SinceLearned(plan.Index) > WaitsAtMost ? Fail(s, vm, $"{target} has not said whether it could start it") : null;
+        if (s.OperationOf(vm) is { } open)
+        {
+            if (open.IsOverridden) return GiveUp(s, vm, $"it is busy with {open}", isImpossible: true);
+            return open.IsMigration ? null : no.Say(vm.Value, $"the move of {vm} to {target} waits for {open} (--force does not wait)");
+        }
+        if (VmEligibility.WhyMoveWaitsForDisks(state) is { } job) return no.Say(vm.Value, $"the move of {vm} to {target} {job}");
+        if (WhyNotYet(s, v, own) is var (wait, since))
+            return since > WaitsAtMost ? Fail(s, vm, wait) : no.Say(vm.Value, $"the move of {vm} to {target} has not begun: {wait}");
+        if (seen.Condition != VmCondition.Running || seen.SearchedSince < plan.Index || seen.Activity.IsBusy)
+            return v.SinceLearned(plan.Index) > TargetSilence ? no.Say(vm.Value, $"the move of {vm} waits for its hypervisor") : null;
+        if (Eligibility.Of(Purpose.BeginMove, s, null, vm, target) is { } obstacle) return Fail(s, vm, obstacle.Text);
+        if (WhyNotLive(state, own.Config!) is { } lasting) return GiveUp(s, vm, lasting, isImpossible: true);
+        if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) return null;
+        if (check.HasFailed) return GiveUp(s, vm, check.Text, check.Outcome == MigrationOutcome.Impossible);
+        if (v.Peer(target).Verdict == Verdict.Alive) return Began(s, v, own, check.Text);
+        return v.SinceLearned(plan.Index) > TargetSilence ? Fail(s, vm, $"the agent of {target} is not heard") : null;
+    }
+
+    /// <summary>What usually passes within moments, and for how long it has held the move up.</summary>
+    private static (string Why, TimeSpan Since)? WhyNotYet(ClusterState s, View v, in SeenVm own)
+    {
+        var (vm, state, seen, _) = own;
+        TimeSpan Since(long index) => v.SinceLearned(Math.Max(state.Move!.Index, index));
+        if (Searches.HoldsUpMigration(s, vm, v.Self, state.MoveTo!.Value))
+            return ($"it {Searches.WhyWait(s, vm)}", Since(state.Search!.Index));
+        if (s.HasStray(vm)) return ($"a process without permission is still there, on {state.Stray!.Host}", Since(state.Stray.Index));
+        var isSilent = seen.Condition == VmCondition.Unknown && v.Now - seen.Since > TargetSilence;
+        return isSilent ? ($"the hypervisor of {v.Self} does not answer", Since(0)) : null;
+    }
+
+    private static Decision Restart(ClusterState s, VmName vm, string why)
+    {
+        var (state, plan) = (s.Vm(vm), s.Vm(vm).Move!);
+        return Decision.Record(
+            "move-offline",
+            $"{vm} cannot be moved live, so it is stopped and started on {state.MoveTo}: {why}",
+            new VmMovePlanned(vm, MoveMode.Offline, plan.Operator) { IsForced = plan.IsForced });
+    }
+
+    private static Decision Fail(ClusterState s, VmName vm, string why, string what = "was not moved") => Decision.Record(
+        "move-failed", $"{vm} {what} to {s.Vm(vm).MoveTo}, and stays on {s.Vm(vm).LastHost}: {why}", new VmMoveFailed(vm, why));
 
     private static string? WhyNotLive(VmState state, VmConfig config)
     {

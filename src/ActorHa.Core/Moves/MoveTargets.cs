@@ -7,10 +7,11 @@ public static class MoveTargets
     /// The best other host that could take the VM and its group now, under all rules; null = none. It is what <c>vm move</c> without a
     /// target chooses, except that it skips hosts that this member does not hear, and those on which the VM has failed too often.
     /// </summary>
-    public static MemberName? Best(ClusterState s, View v, VmName vm)
+    public static MemberName? Best(ClusterState s, View v, VmName vm, Func<MemberName, bool>? accepts = null)
     {
         if (!s.Config.Vms.ContainsKey(vm) || !s.IsOwned(vm) || !s.MayMove(vm) || !s.Vm(vm).Wanted) return null;
-        return Best(s, vm, host => (host == v.Self || v.Peer(host).Verdict == Verdict.Alive) && !s.Vm(vm).GaveUpOn.Contains(host));
+        var usable = Eligibility.UsableHosts(s, v);
+        return Best(s, vm, host => usable.Contains(host) && !s.Vm(vm).GaveUpOn.Contains(host) && accepts?.Invoke(host) != false);
     }
 
     /// <summary>The best of the hosts that the caller accepts.</summary>
@@ -27,7 +28,8 @@ public static class MoveTargets
     {
         // The healthy VMs of its group are not moved for it.
         if (!s.MayMove(vm) || Along(s, vm).Count > 0) return null;
-        return Best(s, vm, host => (host == v.Self || v.Peer(host).Verdict == Verdict.Alive) && isSuitable(host));
+        var usable = Eligibility.UsableHosts(s, v);
+        return Best(s, vm, host => usable.Contains(host) && isSuitable(host));
     }
 
     /// <summary>What a placement rule has against the first other host; null if no rule is in the way.</summary>

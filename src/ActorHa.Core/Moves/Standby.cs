@@ -39,7 +39,7 @@ internal static class StandbyRules
             (true, _) =>
                 Decision.Record(
                     "standby on",
-                    $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible",
+                    $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible{HostInventory.Note(s, c.Host)}",
                     [new StandbyBegan(c.Host, c.Operator), .. forced]),
             _ => Decision.Record("standby off", $"{c.Operator} ends standby of {c.Host}: it takes VMs again", new StandbyEnded(c.Host, c.Operator)),
         };
@@ -61,20 +61,33 @@ internal static class StandbyRules
             return no.Say(v.Self.Value, $"{v.Self} is in standby: the next VM leaves it when {busy.Key} runs");
         var mode = v.CanMigrate ? MoveMode.PreferLive : MoveMode.Offline;
         foreach (var (vm, _) in here)
-            if (WhyGroupLater(s, v, vm) is null && MoveTargets.Best(s, v, vm) is { } target)
+            if (WhyGroupLater(s, v, vm) is null && MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null) is { } target)
                 return Decision.Record(
                     "standby",
                     $"{v.Self} is in standby: {vm} moves to {target}{GroupMoves.Beside(MoveTargets.Along(s, vm))}",
                     GroupMoves.Order(s, vm, target, mode, $"{person} (standby)"));
-        var kept = here.Select(vm => $"{vm.Key} ({WhyGroupLater(s, v, vm.Key) ?? WhyNowhere(s, vm.Key)})");
+        var kept = here.Select(vm => $"{vm.Key} ({WhyGroupLater(s, v, vm.Key) ?? WhyNowhere(s, v, vm.Key)})");
         return no.Say(v.Self.Value, $"{v.Self} is in standby, and keeps {string.Join(", ", kept)}");
     }
 
-    private static string WhyNowhere(ClusterState s, VmName vm)
+    private static string WhyNowhere(ClusterState s, View v, VmName vm)
     {
         if (!s.Config.Vms[vm].Failover) return "not marked for failover";
+        if (MoveTargets.Best(s, v, vm) is { } host) return $"{WhyAvoided(s, v, vm, host)}; actorha vm move {vm} tries it all the same";
         return MoveTargets.WhyNone(s, vm) ?? "no other host can take it";
     }
+
+    /// <summary>
+    /// A live migration to a host that cannot start the VM only fails. Any other move would take a healthy guest out of service.
+    /// </summary>
+    private static string? WhyAvoided(ClusterState s, View v, VmName vm, MemberName host) => MoveTargets.Along(s, vm).Prepend(vm)
+        .Select(each => LeftHosts.Why(s, each, host) switch
+        {
+            LeaveCause.GuestFailed => $"the guest of {each} has failed on {host}",
+            LeaveCause.StartFailed when !v.CanMigrate || !OperationRecords.CanRecord(s) => $"{each} could not be started on {host}",
+            _ => null,
+        })
+        .FirstOrDefault(why => why is not null);
 
     /// <summary>It has arrived, and starts when other VMs answer.</summary>
     private static bool IsOnlyWaiting(ClusterState s, VmName vm) => s.Vm(vm).MoveTo is null && StartDependencies.IsWaiting(s, vm);
@@ -96,7 +109,7 @@ internal static class StandbyRules
         if (!vm.Wanted || vm.Waiting is not null) return false;
         if (vm.Operation is { IsMigration: true }) return true;
         // A backup may take hours.
-        if (vm.Operation is { IsOverridden: false }) return false;
+        if (vm.Operation is { IsOverridden: false } || VmEligibility.WhyMoveWaitsForDisks(vm) is not null) return false;
         if ((!config.Failover || vm.Pin is not null) && vm.Failures > 0) return false;
         return vm.Phase != VmPhase.Active || vm.MoveTo is not null;
     }

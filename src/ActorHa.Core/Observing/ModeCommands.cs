@@ -65,7 +65,7 @@ public static class ModeCommands
         if (s.IsObserving) return Decision.Already("the cluster is in observe mode already");
         foreach (var (host, h) in s.Hosts)
         {
-            if (h.IsClosed) return Decision.Refused($"{host} is being fenced: wait until that is over");
+            if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait until that is over");
             if (h.WatchdogDrill is not null) return Decision.Refused($"{host} is in a watchdog drill: wait until that is over");
             if (h.Drill is not null || h.PowerOn is not null)
                 return Decision.Refused($"{host} is being powered on: wait until that is over");

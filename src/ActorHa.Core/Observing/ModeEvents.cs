@@ -71,6 +71,9 @@ public sealed record ProtectionEnded(string Operator) : Event
         Unsettled = vm.Unsettled,
         Records = vm.Records,
         Pin = vm.Pin,
+        Identity = vm.Identity,
+        Destroyed = vm.Destroyed,
+        Outside = vm.Outside,
         Since = index,
     };
 }

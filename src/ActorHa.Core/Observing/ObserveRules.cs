@@ -11,7 +11,7 @@ internal static class ObserveRules
     /// <summary>A host says which VMs run there, when it knows that of all.</summary>
     public static Decision? Vms(ClusterState s, View v, Refusals no)
     {
-        if (!IsJoinedHost(s, v) || s.Observation!.IsGivingBack(v.Self)) return null;
+        if (!s.IsPresentBoot(v) || s.Observation!.IsGivingBack(v.Self)) return null;
         var known = ObservedHost.Of(s, v.Self);
         var (running, underHa) = (known.Running.Clear(), known.UnderOtherHa.Clear());
         foreach (var (vm, _) in s.Config.Vms)
@@ -32,7 +32,7 @@ internal static class ObserveRules
     }
 
     /// <summary>After a restore a host must report before it is admitted. It claims no VM: protection begins with a search.</summary>
-    public static Decision? Restored(ClusterState s, View v, Refusals no) => IsJoinedHost(s, v) && s.Host(v.Self).Reported < s.Restored
+    public static Decision? Restored(ClusterState s, View v, Refusals no) => s.IsPresentBoot(v) && s.Host(v.Self).Reported < s.Restored
         ? Decision.Record("report", $"{v.Self} owns no VM: the cluster only observes", new HostReported(v.Self, s.Host(v.Self).Joined, []))
         : null;
 
@@ -89,7 +89,7 @@ internal static class ObserveRules
     public static Decision? GiveBack(ClusterState s, View v, Refusals no)
     {
         var o = s.Observation!;
-        if (!IsJoinedHost(s, v) || !o.IsGivingBack(v.Self) || s.Host(v.Self).Watchdog is not null) return null;
+        if (!s.IsPresentBoot(v) || !o.IsGivingBack(v.Self) || s.Host(v.Self).Watchdog is not null) return null;
         if (v.GiveBack is not { } done || done.Observation != o.Index) return null;
         if (done.Waits.Length > 0) return no.Say(v.Self.Value, $"{v.Self} is giving its VMs back: {done.Waits}");
         var isNews = o.GivingBack.Contains(v.Self) || done.AutostartSet.Any(vm => o.Autostart.GetValueOrDefault(vm) == v.Self);
@@ -99,8 +99,6 @@ internal static class ObserveRules
             : $"has turned on the autostart of {string.Join(", ", done.AutostartSet)} again";
         return Decision.Record("give-back", $"{v.Self} {what}", new HostGaveBack(v.Self, done.HadAutostart, done.AutostartSet));
     }
-
-    private static bool IsJoinedHost(ClusterState s, View v) => v.IsHost && s.Host(v.Self).Boot == v.Boot;
 
     /// <summary>Tasks are read only with each scan, so the end of a process may be the first sign of one.</summary>
     private static bool IsBusy(View v, VmName vm)

@@ -40,6 +40,7 @@ public sealed record VmProcessAdopted(VmName Vm, Epoch Epoch, int Pid) : Event
         Active = true,
         Health = v.Health?.ForNewProcess(),
         Adopted = Pid,
+        RanByHand = false,
         Start = null,
         Waiting = null,
         SavedOn = null,

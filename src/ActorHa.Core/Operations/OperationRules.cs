@@ -80,10 +80,14 @@ internal static class OperationRules
         if (!OperationRecords.CanRecord(s)) return null;
         var search = isUnwatched || (by is null && seen.MayHaveMoved) ? Searches.Begin(s, v, vm) : [];
         if (by is null) return Decision.Record("exit", $"{vm} has ended on {v.Self} during {open} ({seen.Detail})", [exited, .. search]);
-        List<Event> events = open?.Task == by ? [exited, .. search] : [OperationRecords.Began(s, v, vm, by), exited, .. search];
-        if (!StaysStopped(s, v, by, config)) return Decision.Record("exit", $"{vm} was shut down on {v.Self} for {by}", events).On(by.Id);
-        events.Add(new VmWanted(vm, false, by.User));
-        if (by.Kind == OperationKind.Hibernate) events.Add(new VmHibernated(vm, v.Self));
+        // In maintenance nobody follows an operation.
+        var opens = open?.Task != by && s.Maintenance is null;
+        List<Event> events = opens ? [OperationRecords.Began(s, v, vm, by), exited, .. search] : [exited, .. search];
+        // A process that people have started since, here or elsewhere, is newer than this stop.
+        var isOvertaken = s.Config.Hosts.Keys.Any(host => Presence.IsReported(s, vm, host));
+        var stays = isOvertaken ? [] : OperationRecords.StaysStopped(s, v, vm, by, config);
+        if (stays.Length == 0) return Decision.Record("exit", $"{vm} was shut down on {v.Self} for {by}", events).On(by.Id);
+        events.AddRange(stays);
         var how = by.Kind switch
         {
             OperationKind.Stop => $"stopped by {by.User}",
@@ -100,13 +104,6 @@ internal static class OperationRules
         return own.State.Active && own.Seen.Epoch == own.State.Epoch && own.Seen.SearchedSince >= open.Index;
     }
 
-    private static bool StaysStopped(ClusterState s, View v, HypervisorTask by, VmConfig config)
-    {
-        if (s.IsGoingDown(v.Self)) return false;
-        if (by.Kind == OperationKind.Stop) return config.OnHypervisorStop == HypervisorStopPolicy.StayOff;
-        return by.Kind is OperationKind.Hibernate or OperationKind.Rollback;
-    }
-
     private static Decision? GuestPoweredOff(ClusterState s, View v, in SeenVm own, VmConfig config)
     {
         var (vm, state, seen, _) = own;
@@ -121,8 +118,8 @@ internal static class OperationRules
     private static Decision Adopt(View v, in SeenVm own, VmOperation operation)
     {
         var (vm, state, seen, _) = own;
-        // A rollback leaves the VM stopped, unless its snapshot has the guest's memory.
-        var isWanted = operation.Task.Kind == OperationKind.Rollback
+        // These leave the VM stopped, so a new process comes from a snapshot with memory, or from a person's start just afterwards.
+        var isWanted = operation.Task.Kind is OperationKind.Rollback or OperationKind.Stop or OperationKind.Hibernate
             || operation is { WasStopped: true, Task.Kind: not (OperationKind.Backup or OperationKind.Reboot) };
         Event[] wanted = isWanted && !state.Wanted ? [new VmWanted(vm, true, operation.Task.User)] : [];
         return Decision.Record(

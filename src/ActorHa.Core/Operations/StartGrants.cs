@@ -21,8 +21,11 @@ internal static class StartGrants
         if (!OperationRecords.CanRecord(s) && s.Maintenance is null)
             return Decision.Refused($"not all members run version 0.3.0 yet: use actorha vm start or move for {c.Vm}");
         var isMigration = c.Task.Kind == OperationKind.Migration;
-        var question = new Question(s, v, c.Vm, v.Self) { Request = c, Own = Array.Find(s.Own(v), own => own.Vm == c.Vm) };
-        if (Eligibility.Of(isMigration ? Purpose.Hook : Purpose.HookStart, question) is { } obstacle)
+        var own = Array.Find(s.Own(v), seen => seen.Vm == c.Vm);
+        var purpose = isMigration ? Purpose.Hook : Purpose.HookStart;
+        // Our own migration may have begun beside a search that waits for a third host.
+        if (isMigration && s.Maintenance is null && IsOursToHere(s, v, c.Vm)) purpose = Purpose.Receive;
+        if (Eligibility.Of(purpose, new Question(s, v, c.Vm, v.Self) { Request = c, Disks = c.Disks, Own = own }) is { } obstacle)
             return Decision.Refused(obstacle.Text, obstacle.IsTemporary);
         var decision = isMigration ? Migration(s, v, c) : Start(s, v, c);
         return decision.Acts && HostEligibility.WhyUnarmed(s, v) is { } unarmed ? Later(unarmed) : decision;
@@ -33,8 +36,7 @@ internal static class StartGrants
     {
         var (vm, state, open) = (c.Vm, s.Vm(c.Vm), s.OperationOf(c.Vm));
         var granted = new VmStartGranted(vm, v.Self, c.Task);
-        if (open is { IsEnding: false, Migration: { IsOurs: true, Phase: MigrationPhase.Sending } ours } && ours.Target == v.Self)
-            return Decision.Record("grant", $"{v.Self} starts the process that receives {vm}", granted);
+        if (IsOursToHere(s, v, vm)) return Decision.Record("grant", $"{v.Self} starts the process that receives {vm}", granted);
         if (open is { IsMigration: false } or { Migration: not null } or { IsEnding: true }) return Later($"{vm} is busy with {open}");
         if (!s.IsOwned(vm) || state.Owner!.Host == v.Self) return Decision.Refused($"{vm} does not run on another host");
         if (state.Stop is not null) return Decision.Refused($"{vm} is being stopped on {state.Owner.Host}");
@@ -60,6 +62,9 @@ internal static class StartGrants
             $"{vm} may start on {v.Self} for {task}",
             [.. assigned, OperationRecords.Began(s, v, vm, task), new VmStartGranted(vm, v.Self, task)]).On(task.Id);
     }
+
+    private static bool IsOursToHere(ClusterState s, View v, VmName vm) =>
+        s.OperationOf(vm) is { IsEnding: false, Migration: { IsOurs: true, Phase: MigrationPhase.Sending } ours } && ours.Target == v.Self;
 
     private static Decision Later(string because) => Decision.Refused(because, isTemporary: true);
 }

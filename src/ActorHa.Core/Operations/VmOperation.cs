@@ -110,4 +110,7 @@ public sealed record VmActivity
 
     /// <summary>It has no process, and a completed migration ended the last one, perhaps while no agent was running.</summary>
     public bool WasMigrated { get; init; }
+
+    /// <summary>Whether a backup is running. It may have started a process that is not meant to stay.</summary>
+    internal bool IsBackup => Task?.Kind == OperationKind.Backup;
 }

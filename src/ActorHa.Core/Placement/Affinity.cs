@@ -68,8 +68,8 @@ internal sealed class Affinity(ClusterState s)
     public bool Occupies(VmName vm, MemberName host)
     {
         if (_planned.TryGetValue(vm, out var plan) && plan.Host == host) return true;
-        if (s.OperationOf(vm)?.Involves(s, host) == true) return true;
-        return s.Owns(host, vm) || (s.IsOwned(vm) && s.Vm(vm).MoveTo == host);
+        return Presence.Of(s, vm, host).Reason is PresenceReason.Owner or PresenceReason.Migration
+            || (s.IsOwned(vm) && s.Vm(vm).MoveTo == host);
     }
 
     /// <summary>The VMs on this host that must run apart from this one.</summary>

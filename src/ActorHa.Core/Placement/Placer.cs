@@ -74,6 +74,7 @@ public static class Placer
         // What keeps it from starting passes. A VM that matters less would take its memory meanwhile, and keep it for good.
         bool KeepRoom(VmName name, VmConfig vm, VmState state)
         {
+            if (state.WaitsForAPerson) return false;
             // A migration has reserved its memory already.
             if (FreezePolicy.IsFrozen(s, vm, state) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
             foreach (var host in HostCapacity.Allowed(s, vm, state)
@@ -109,7 +110,7 @@ public static class Placer
     public static bool IsHeld(ClusterState s, VmName vm, MemberName host)
     {
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
-        var another = state.Stray?.Host == host && s.HasStray(vm);
+        var another = (state.Stray?.Host == host && s.HasStray(vm)) || (state.Wanted && Presence.IsReported(s, vm, host));
         if (state.Epoch == Epoch.None) another |= Array.Exists(s.Derived.Leaving, left => s.Owns(host, left));
         return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !HostCapacity.Allowed(s, config, state).Contains(host);
     }

@@ -27,6 +27,9 @@ internal static class InputSanitizer
         VmSaid m => Plain(m),
         VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
             new VmsDescribed([.. m.Vms.Select(Plain)]),
+        GuestsListed m when m.Guests.Any(
+            guest => IsOther(guest.Id, out _) || IsOther(guest.Name, out _) || IsOther(guest.Identity, out _)) =>
+            m with { Guests = [.. m.Guests.Select(Plain)] },
         LacksSaid m => new LacksSaid(m.Missing.ToImmutableSortedDictionary(l => l.Key, l => PlainText.Short(l.Value))),
         GiveBackSaid m when IsOther(m.Waits, out var text) => m with { Waits = text },
         WellSaid m when IsOther(m.Detail, out var text) => m with { Detail = text },
@@ -62,6 +65,9 @@ internal static class InputSanitizer
 
     private static VmDescription Plain(VmDescription vm) =>
         vm with { Trouble = PlainText.Short(vm.Trouble), LocalDisk = vm.LocalDisk is { } local ? PlainText.Short(local) : null };
+
+    private static HostGuest Plain(HostGuest guest) =>
+        guest with { Id = PlainText.Short(guest.Id), Name = PlainText.Short(guest.Name), Identity = PlainText.Short(guest.Identity) };
 
     private static FencerSaid Plain(FencerSaid m)
     {

@@ -24,6 +24,7 @@ public sealed record ClearHosts(ImmutableSortedDictionary<VmName, ImmutableSorte
             var was = before.Vm(vm);
             if (ReferenceEquals(was, now)) continue;
             if (now.Active || now.Search is not null) all = all.Remove(vm);
+            else if (was.Search is { Hosts.IsEmpty: false } some) all = all.SetItem(vm, some.Hosts);
             else if (was.Search is not null) all = all.SetItem(vm, [.. after.Hosts.Where(h => h.Value.IsLiving).Select(h => h.Key)]);
             else if (was.Owner is { } owner && now.Owner is null) all = all.SetItem(vm, Of(vm).Add(owner.Host));
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace ActorHa.Core;
@@ -9,6 +10,9 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class OlderDefinitions
 {
+    /// <summary>The rules ask at every turn, and a definition may be many kilobytes long.</summary>
+    private static readonly ConditionalWeakTable<string, string> Digests = [];
+
     /// <summary>Whether a new configuration makes it, or ends it, that a VM runs with an older definition.</summary>
     public static bool Change(ClusterState s, ClusterConfig next) =>
         s.Vms.Any(vm => StartedWith(s, vm.Key, vm.Value) is { } old && After(old, next, vm.Key) != vm.Value.StartedWith);
@@ -34,5 +38,6 @@ internal static class OlderDefinitions
         next.Vms.TryGetValue(vm, out var config) && DigestOf(config) != startedWith ? startedWith : null;
 
     /// <summary>Digest of a VM's definition.</summary>
-    public static string DigestOf(VmConfig config) => JournalCodec.Hash(Encoding.UTF8.GetBytes(config.Definition));
+    public static string DigestOf(VmConfig config) =>
+        Digests.GetValue(config.Definition, static definition => JournalCodec.Hash(Encoding.UTF8.GetBytes(definition)));
 }

@@ -31,19 +31,21 @@ internal static class ProcessRules
             var lost = state.Phase == VmPhase.Active && seen.IsGone;
             var ended = state.Start is { } start && start.Run == v.Run && seen.Order == start.Index
                 && seen.IsGone && seen.Condition != VmCondition.Absent;
+            if (s.Maintenance is not null && HasEnded(s, v, own))
+                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
             if (!lost && !ended) continue;
             if (MigrationRules.IsHandOverDue(s, vm)) continue;
-            if (s.Maintenance is not null)
-            {
-                no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
-                continue;
-            }
+            // Without a search at its end, as beside older members, the end of maintenance has to find the process missing.
+            if (s.Maintenance is not null && !(lost && Searches.CanSearch(s))) continue;
             if (seen.Blocked > 0)
             {
                 if (Retry(s, v, own) is { } retry) return retry;
                 continue;
             }
             if (OperationRules.Exit(s, v, own) is { } exit) return exit;
+            if (s.Maintenance is not null)
+                return Decision.Record(
+                    "exit", $"{vm} has ended on {v.Self} ({seen.Detail})", new VmExited(vm, state.Epoch, ByGuest: false));
             var failed = new VmFailed(vm, state.Epoch, seen.Detail);
             if (Vanished(s, v, own, failed) is { } search) return search;
             var after = s.Evolve([failed], s.Index + 1);
@@ -77,6 +79,10 @@ internal static class ProcessRules
             ? null
             : Decision.Record("search", $"{vm} is not started on {v.Self} yet ({seen.Detail}): all hosts search", search);
     }
+
+    private static bool HasEnded(ClusterState s, View v, in SeenVm own) =>
+        own is { State.Wanted: true, Seen.IsGone: true }
+        && !Copies.RunsElsewhere(s, v, own.Vm);
 
     /// <summary>A start that was blocked is no failure: its reason is recorded, and it is tried again for as long as that lasts.</summary>
     private static Decision? Retry(ClusterState s, View v, in SeenVm own)

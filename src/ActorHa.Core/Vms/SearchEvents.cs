@@ -6,7 +6,23 @@ namespace ActorHa.Core;
 /// <param name="Index">The entry that began it: only what a host saw after learning of it counts.</param>
 /// <param name="AfterMaintenance">People were free to start the VM: a copy of one that is stopped is left running.</param>
 /// <param name="Results">What each host has found so far.</param>
-public sealed record VmSearch(long Index, bool AfterMaintenance, ImmutableSortedDictionary<MemberName, SearchResult> Results);
+public sealed record VmSearch(long Index, bool AfterMaintenance, ImmutableSortedDictionary<MemberName, SearchResult> Results)
+{
+    /// <summary>The hosts that could have received the VM, and are waited for; empty = all.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<MemberName> Hosts { get; init; } = [];
+
+    /// <summary>Hosts that an earlier search was still waiting for. It goes on for them when this one is over.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<MemberName> Postponed { get; init; } = [];
+
+    /// <summary>Whether this host's answer is still missing.</summary>
+    public bool Awaits(MemberName host) => (Hosts.IsEmpty || Hosts.Contains(host)) && !Results.ContainsKey(host);
+
+    /// <summary>Whether this host has found a process without permission that may still run.</summary>
+    public bool HasCopyOn(ClusterState s, MemberName host) =>
+        Results.GetValueOrDefault(host) is { Pid: > 0 } result && s.Config.Hosts.ContainsKey(host) && !s.IsOver(host, result.Incarnation);
+}
 
 /// <summary>What one boot of a host has found.</summary>
 /// <param name="Incarnation">The boot.</param>
@@ -19,13 +35,25 @@ public sealed record SearchResult(Incarnation Incarnation, int Pid);
 [Since("0.3.0")]
 public sealed record VmSearchBegan(VmName Vm, bool AfterMaintenance) : Event
 {
+    /// <summary>See <see cref="VmSearch.Hosts"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<MemberName> Hosts { get; init; } = [];
+
+    /// <summary>See <see cref="VmSearch.Postponed"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<MemberName> Postponed { get; init; } = [];
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => !s.Vms.ContainsKey(Vm)
         ? s
         : s.With(Vm, v => v with
         {
             Search = new(
-                index, AfterMaintenance || v.Search?.AfterMaintenance == true, ImmutableSortedDictionary<MemberName, SearchResult>.Empty),
+                index, AfterMaintenance || v.Search?.AfterMaintenance == true, ImmutableSortedDictionary<MemberName, SearchResult>.Empty)
+            {
+                Hosts = Hosts,
+                Postponed = Postponed,
+            },
             Start = v.Active ? v.Start : null,
         });
 }

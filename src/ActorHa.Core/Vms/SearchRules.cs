@@ -24,7 +24,8 @@ internal static class SearchRules
         var after = s.Evolve(results, s.Index + 1);
         var complete = s.Derived.Searched.Where(vm => WhyOpen(after, v, vm) is null).ToList();
         if (results.Count + complete.Count == 0) return null;
-        return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. complete.Select(vm => new VmSearchEnded(vm))]);
+        var ends = complete.SelectMany(vm => Searches.Rest(s, vm).Prepend(new VmSearchEnded(vm)));
+        return Decision.Record("search", Sentence(s, v, results, complete), [.. results, .. ends]);
     }
 
     /// <summary>The only copy of a VM is adopted by the host that it runs on.</summary>
@@ -37,7 +38,7 @@ internal static class SearchRules
             var (vm, state, seen, owned) = found;
             if (seen.Condition != VmCondition.Running || !MayKeep(s, v, found) || MigrationRules.IsUnsettled(found)) continue;
             if (state.Search!.Results.GetValueOrDefault(v.Self) != new SearchResult(me.Joined, seen.Pid)) continue;
-            if (Searches.Unsearched(s, vm) is not null || Searches.Copies(s, vm).Count() > 1 || s.HasStray(vm)) continue;
+            if (Searches.Unsearched(s, vm) is not null || Searches.CopyHosts(s, vm).Count() > 1 || s.HasStray(vm)) continue;
             // Rule 3: its owner first makes sure that nothing of it is left there.
             if (s.IsOwned(vm) && !owned) continue;
             if (IsConfiguredElsewhere(v, vm)) continue;
@@ -45,7 +46,13 @@ internal static class SearchRules
             var how = state.Operation is { IsEnding: true } migration
                 ? $"was migrated live from {migration.Host} to {v.Self}"
                 : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
-            return Decision.Record("adopt", $"{vm} {how} ({epoch}, pid {seen.Pid})", new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid));
+            // A stop that was recorded since the search began is newer than the start.
+            var isWanted = state is { Wanted: false, Search: { AfterMaintenance: true } open } && state.Since <= open.Index;
+            Event[] wanted = isWanted && !seen.Activity.IsBackup ? [new VmWanted(vm, true, found.Config!.Driver)] : [];
+            return Decision.Record(
+                "adopt",
+                $"{vm} {how} ({epoch}, pid {seen.Pid})",
+                [new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid), .. wanted, .. Searches.Rest(s, vm)]);
         }
         return null;
     }
@@ -63,7 +70,7 @@ internal static class SearchRules
         if (IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin) return false;
         // Of several copies one goes on: that of its last host, or else the first by name.
         var self = v.Self;
-        return self == state.LastHost || Searches.Copies(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
+        return self == state.LastHost || Searches.CopyHosts(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
     }
 
     /// <summary>An owner reports only after it has recorded the end of its process: what is active then was seen running.</summary>
@@ -80,8 +87,8 @@ internal static class SearchRules
         if (due.Count == 0) return null;
         return Decision.Record(
             "search",
-            $"{string.Join(", ", due)} may have been migrated while no agent was watching: all hosts search",
-            due.Select(vm => new VmSearchBegan(vm, AfterMaintenance: false)));
+            $"{string.Join(", ", due)} may have been migrated unnoticed before the loss of its host: the others search",
+            due.SelectMany(vm => Searches.AfterLoss(s, v, vm)));
     }
 
     /// <summary>This host's result, where it is known and not in the journal yet.</summary>
@@ -102,8 +109,8 @@ internal static class SearchRules
         if (s.Vm(vm).Operation is { IsMigrating: true } migration) return $"waits for {migration}";
         if (s.PhaseOf(vm) == VmPhase.Active) return null;
         // A proof is about one boot. People may have switched the host on since, and used it without its agent.
-        foreach (var (host, h) in s.Derived.Others(v.Self))
-            if (!h.IsLiving && v.Peer(host).Power == Power.On && !s.Vm(vm).Search!.Results.ContainsKey(host))
+        foreach (var (host, _) in s.Derived.Others(v.Self))
+            if (HostReports.IsUpWithoutAgent(s, v, host, vm) && s.Vm(vm).Search!.Awaits(host))
                 return $"waits for the agent of {host}, which has power: it may run there (start that agent, or switch the host off)";
         return null;
     }
@@ -119,6 +126,7 @@ internal static class SearchRules
     private static string Sentence(ClusterState s, View v, List<VmSearched> results, List<VmName> complete)
     {
         var ended = complete.Count == 0 ? "" : $"no other copy of {string.Join(", ", complete)} runs on any host";
+        if (complete.Exists(vm => !s.Vm(vm).Search!.Hosts.IsEmpty)) ended += " that could have received it";
         if (results.Count == 0) return ended;
         var copies = results.Where(result => result.Pid > 0).Select(result => $"{result.Vm} (pid {result.Pid})").ToList();
         var found = copies.Count == 0 ? "no VM" : string.Join(", ", copies);

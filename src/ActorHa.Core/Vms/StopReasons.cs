@@ -19,6 +19,9 @@ internal static class StopReasons
         if (!state.Active && seen.Condition != VmCondition.Running && (seen.IsGone || state.Stop is not null))
         {
             if (Searches.CopyElsewhere(s, vm, v.Self) is { } host) return $"it runs on {host}";
+            // It would only hold memory here. During a search it may still be found on a member.
+            if (state.Search is null && state.Outside is not null) return "it may run outside the cluster";
+            if (state.Destroyed is not null) return "its hypervisor no longer has it";
             if (Eligibility.Of(Purpose.Keep, s, v, vm, v.Self) is { } disks) return disks.Text;
             // Its group may have gone elsewhere while it was being stopped.
             if (state.Stop is not null && new Affinity(s).WhyNotWith(vm, v.Self) is { } rule) return $"it {rule}";

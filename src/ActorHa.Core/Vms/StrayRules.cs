@@ -3,6 +3,28 @@ namespace ActorHa.Core;
 /// <summary>Finds VM processes that run without permission.</summary>
 internal static class StrayRules
 {
+    /// <summary>
+    /// The only copy of a VM is what its person wants, also if no hook asked for it: restores and rollbacks remove the hook. It comes
+    /// before <see cref="Stray"/>.
+    /// </summary>
+    public static Decision? Adopt(ClusterState s, View v, Refusals no)
+    {
+        if (!s.IsPresentBoot(v)) return null;
+        foreach (var found in s.Derived.Seen(v))
+        {
+            var (vm, state, seen, owned) = found;
+            if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned) || !IsOnlyCopy(s, v, found)) continue;
+            var epoch = s.LastEpoch.Next();
+            List<Event> events = [new VmAdopted(vm, v.Self, s.Host(v.Self).Joined, epoch, seen.Pid)];
+            var user = seen.Activity.Task?.User ?? found.Config!.Driver;
+            // A backup of a stopped VM ends the process that it has started.
+            if (seen.Activity.IsBackup) events.Add(OperationRecords.Began(s, v, vm, seen.Activity.Task!));
+            else if (!state.Wanted) events.Add(new VmWanted(vm, true, user));
+            return Decision.Record("adopt", $"{vm} was started on {v.Self} outside ActorHa: adopted ({epoch}, pid {seen.Pid})", events);
+        }
+        return null;
+    }
+
     /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
     public static Decision? Stray(ClusterState s, View v, Refusals no)
     {
@@ -44,4 +66,17 @@ internal static class StrayRules
 
     /// <summary>Permission to run: owned here, in this life, under this epoch.</summary>
     private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
+
+    private static bool IsOnlyCopy(ClusterState s, View v, in SeenVm found)
+    {
+        var (vm, state, seen, _) = found;
+        if (found.Config is not { HasOtherStarters: true } config || seen.Activity.IsInert != false || state.Stop is not null) return false;
+        // Other rules adopt these.
+        if (RestoreRules.IsToAdopt(s, vm, seen) || OperationRules.IsToAdopt(s, found)) return false;
+        if (state.Outside is not null && !OutsideRules.IsTheOneThatLeft(s, found)) return false;
+        if (s.Config.Hosts.Keys.Any(host => host != v.Self && Presence.Of(s, vm, host).IsThere != false)) return false;
+        var disks = seen.Disks is { } live ? v.DisksOf(vm, config with { Definition = live.Definition }) : null;
+        var question = new Question(s, v, vm, v.Self) { Disks = disks };
+        return Searches.CanSearch(s) && Eligibility.Of(Purpose.Adopt, question) is null;
+    }
 }

@@ -17,6 +17,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private VmObservation _seen = new(VmCondition.Unknown, null, 0, 0, "not checked yet", started);
     private bool _ordered;
     private bool _known;
+    private bool _hasLooked;
     private long _started;
     private long _stopped;
     private long _busy;
@@ -35,6 +36,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
 
     /// <summary>The last process ended unobserved, or in a way that a migration ends: true until another one is started or found.</summary>
     private bool _vanished;
+
+    /// <summary>See <see cref="VmObservation.MigratedUnder"/>.</summary>
+    private Epoch? _migratedUnder;
 
     /// <summary>A process was seen, and its end was not.</summary>
     private bool _mayRun;
@@ -82,6 +86,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
                 _activity = l.Activity;
                 if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
+                // Later it is old news: the VM may have had other owners since.
+                NoteMigration(l.Activity.WasMigrated && l.Pid is null && (_mayRun || !_hasLooked));
+                _hasLooked |= _ordered;
                 if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
                 if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
                 Look(l, now, todo);
@@ -103,6 +110,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmStopped s:
                 _vanished |= s.MayHaveMoved;
+                NoteMigration(s.WasMigrated && (_mayRun || !_hasLooked));
                 _mayRun &= !s.Drained;
                 _blocked = 0;
                 if (s.Drained) _stopped = _busy;
@@ -114,6 +122,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmEnded e when _seen.Condition == VmCondition.Running && e.Pid == _seen.Pid:
                 (_vanished, _mayRun, _endedBy) = (e.MayHaveMoved, false, e.By);
+                NoteMigration(e.WasMigrated);
                 See(new(e.ByGuest ? VmCondition.GuestShutdown : VmCondition.Ended, _seen.Epoch, _seen.Order, 0, e.Detail, now), todo);
                 break;
             case VmMigrated m:
@@ -143,10 +152,15 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private void Migrated(VmMigrated m, Instant now, List<VmEffect> todo)
     {
         _migration.Answer(m);
-        if (m.Step is MigrationStep.Check or MigrationStep.Close) return;
+        if (m.Step is MigrationStep.Check or MigrationStep.CheckStart or MigrationStep.Close) return;
         // Busy until the next search: the step may have created a process that none has seen yet.
         (_migratedAt, _activity) = (now, _activity with { IsBusy = true, IsInert = null });
         if (m.Answer.Pid > 0 && _busy == 0) Look(new VmLooked(m.Answer.Pid, m.Answer.Epoch, now), now, todo);
+    }
+
+    private void NoteMigration(bool hasEndedTheProcess)
+    {
+        if (hasEndedTheProcess && _ordered) _migratedUnder = _order.Epoch;
     }
 
     private void Work(Instant now, List<VmEffect> todo)
@@ -171,7 +185,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmMode.Start:
                 (_busy, _started) = (_order.Index, _order.Index);
-                (_process, _vanished, _endedBy) = (default, false, null);
+                (_process, _vanished, _endedBy, _migratedUnder) = (default, false, null, null);
                 See(new(VmCondition.Starting, _order.Epoch, _order.Index, 0, "being started", now), todo);
                 todo.Add(new StartVm(_order.Epoch, _order.Definition)
                 {
@@ -230,7 +244,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private void See(VmObservation seen, List<VmEffect> todo)
     {
         if (seen.Condition == VmCondition.Running)
-            (_process, _vanished, _mayRun, _endedBy) = ((seen.Pid, seen.Epoch), false, true, null);
+            (_process, _vanished, _mayRun, _endedBy, _migratedUnder) = ((seen.Pid, seen.Epoch), false, true, null, null);
         if (seen.Condition != VmCondition.Unknown) _goneBefore = null;
         var disks = _disks?.Pid == _process.Pid ? _disks : null;
         seen = seen with
@@ -238,6 +252,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             LookedSince = _lookedSince,
             SearchedSince = _searchedSince,
             MayHaveMoved = seen.MayHaveMoved || _vanished,
+            MigratedUnder = _migratedUnder,
             Disks = disks,
             DisksEpoch = disks is null ? null : _process.Epoch,
             Activity = _migration.IsWorking && !_activity.IsBusy ? _activity with { IsBusy = true } : _activity,

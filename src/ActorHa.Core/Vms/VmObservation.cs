@@ -21,6 +21,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>Its process may have ended by a migration, or its start was refused because it may run elsewhere.</summary>
     public bool MayHaveMoved { get; init; }
 
+    /// <summary>The VM's epoch when a completed migration ended its last process here; null = none did.</summary>
+    public Epoch? MigratedUnder { get; init; }
+
     /// <summary>Of a start that failed: how many in a row were blocked by something that passes; 0 = this one really failed.</summary>
     public int Blocked { get; init; }
 

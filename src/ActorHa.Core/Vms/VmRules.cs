@@ -46,8 +46,9 @@ internal static class VmRules
             var gaveUp = s.HasFailedTooOften(vm);
             // Given up is what failed; what was asked for has gone well.
             var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
+            var noted = gaveUp ? LeftHosts.Note(s, vm, v.Self, LeaveCause.StartFailed) : [];
             var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];
-            return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp)]);
+            return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp), .. noted]);
         }
         return null;
     }

@@ -153,6 +153,25 @@ public sealed record VmState
     [Since("0.4.0")]
     public VmIdentity? Identity { get; init; }
 
+    /// <summary>Why its hypervisor no longer has that guest; null = it has.</summary>
+    [Since("0.4.0")]
+    public string? Destroyed { get; init; }
+
+    /// <summary>It may run on a machine outside the cluster; null = it does not.</summary>
+    [Since("0.4.0")]
+    public Departure? Outside { get; init; }
+
+    /// <summary>People have run it in maintenance since its owner last got a process of it.</summary>
+    [Since("0.4.0")]
+    public bool RanByHand { get; init; }
+
+    /// <summary>The hosts that it has left because it did not work there. Read it with <see cref="LeftHosts.Why"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedDictionary<MemberName, LeftHost> Left { get; init; } = ImmutableSortedDictionary<MemberName, LeftHost>.Empty;
+
+    /// <summary>It is not started before a person acts, and has an alarm of its own for that.</summary>
+    internal bool WaitsForAPerson => Outside is not null || Destroyed is not null;
+
     /// <summary>Entry that last changed its state: "since" in the status.</summary>
     public long Since { get; init; }
 

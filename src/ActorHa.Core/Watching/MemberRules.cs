@@ -6,17 +6,6 @@ internal static class MemberRules
     /// <summary>A new boot joins; a new agent process on the same boot takes over.</summary>
     public static Decision? Join(ClusterState s, View v, Refusals no)
     {
-        var asHost = s.Config.Hosts.ContainsKey(v.Self);
-        if (!asHost && !s.Config.Witnesses.Contains(v.Self))
-            return no.Alarm(AlarmKind.NoConfiguration, v.Self.Value, $"{v.Self} is not in configuration {s.ConfigNumber}");
-        if (asHost != v.IsHost)
-        {
-            var own = v.IsHost ? "host" : "witness";
-            return no.Alarm(
-                AlarmKind.NoConfiguration,
-                v.Self.Value,
-                $"{v.Self} is {Role(asHost)} in configuration {s.ConfigNumber}, its own file says member.role = {own}: it does not join");
-        }
         var host = s.Host(v.Self);
         var joins = v.IsHost && host.Boot != v.Boot;
         if (!joins && s.Agents.GetValueOrDefault(v.Self) == v.Run) return null;
@@ -40,7 +29,7 @@ internal static class MemberRules
         var host = s.Host(v.Self);
         if (!v.IsHost || host.Boot == v.Boot || !host.IsLiving) return null;
         if (host.Macs.IsEmpty || v.Macs.IsEmpty || host.Macs.Intersect(v.Macs).Any()) return null;
-        var owned = s.Vms.Keys.Where(vm => s.Owns(v.Self, vm) || (s.HasStray(vm) && s.Vm(vm).Stray!.Host == v.Self)).ToList();
+        var owned = Presence.Vms(s, v.Self);
         if (owned.Count == 0) return null;
         return $"another machine is called {v.Self}, which has {string.Join(", ", owned)} and none of the network addresses here: "
             + "this one cannot join until the other is fenced";
@@ -58,7 +47,19 @@ internal static class MemberRules
         return null;
     }
 
-    private static string Role(bool host) => host ? "a host" : "a witness";
+    /// <summary>
+    /// Between <c>member add</c> and <c>join</c>, the VMs must fail over as before. A new cluster first waits for its hosts.
+    /// </summary>
+    public static Decision? NotJoined(ClusterState s, View v, Refusals no)
+    {
+        if (Array.TrueForAll(s.Derived.Configured, h => h.State.Joined > Incarnation.None || h.State.WasNotJoined)) return null;
+        if (s.ConfigNumber == 1 && v.Now - v.Started < s.Config.Timers.StartupGrace) return null;
+        if (s.Vms.Values.All(vm => vm.Epoch == Epoch.None)) return null;
+        var missing = new HostsNotJoined([.. s.Config.Hosts.Keys.Where(host => s.Host(host) is { Joined.Number: 0, WasNotJoined: false })]);
+        if (!s.AllRead(missing)) return null;
+        return Decision.Record(
+            "not-joined", $"{string.Join(", ", missing.Hosts)} has not joined yet: the VMs that have run do not wait for it", missing);
+    }
 
     /// <summary>Kernel rule 10, "joined is not admitted": only when no SET can take effect and others have seen the host.</summary>
     public static Decision? Admit(ClusterState s, View v, Refusals no)

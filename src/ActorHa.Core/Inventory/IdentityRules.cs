@@ -1,0 +1,39 @@
+namespace ActorHa.Core;
+
+/// <summary>Names and numbers are reused, so the journal knows a VM by what its hypervisor gave it at its creation.</summary>
+internal static class IdentityRules
+{
+    /// <summary>Keeps an entry well below the journal's limit.</summary>
+    private const int MostPerEntry = 100;
+
+    /// <summary>One host records which guest each VM is, and that it was destroyed. Every member raises the alarm.</summary>
+    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (vm, state) in s.Derived.Vms)
+            if (state.Destroyed is { } why && s.Config.Vms.ContainsKey(vm))
+                no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or remove it from the configuration");
+        List<VmIdentified>? identified = null;
+        foreach (var (vm, told) in v.Described)
+        {
+            if (Change(s, told) is not { } change || !DescribeRules.IsMine(s, v, vm) || !s.AllRead(change)) continue;
+            if (change is VmDestroyed destroyed) return Decision.Record("identity", $"{vm} was destroyed: {destroyed.Reason}", destroyed);
+            if ((identified ??= []).Count < MostPerEntry) identified.Add((VmIdentified)change);
+        }
+        if (identified is null) return null;
+        return Decision.Record(
+            "identity", string.Join(", ", identified.Select(e => $"{e.Vm} is the guest {e.Identity.Value}")), identified);
+    }
+
+    private static Event? Change(ClusterState s, VmDescription told)
+    {
+        var (vm, state) = (told.Vm, s.Vm(told.Vm));
+        if (told is { Identity: null, IsMissing: false } || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
+        var known = VmIdentity.Of(s, vm);
+        if (state.Destroyed is null && known == told.Identity) return null;
+        if (told.Identity is { } found && (known is null || known == found))
+            return new VmIdentified(vm, new(found, OlderDefinitions.DigestOf(config)));
+        if (known is null) return null;
+        var reason = told.IsMissing ? "its hypervisor no longer has it" : "another guest has its name or ID now, and is left alone";
+        return state.Destroyed == reason ? null : new VmDestroyed(vm, reason);
+    }
+}
