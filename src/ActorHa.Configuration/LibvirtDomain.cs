@@ -44,6 +44,9 @@ public sealed class LibvirtDomain
         return null;
     }
 
+    /// <summary>A domain that is part of another document, such as libvirt's status file.</summary>
+    public static LibvirtDomain Of(XElement domain) => new(domain);
+
     /// <summary>The domain's own element, for who starts it.</summary>
     public XElement Element => new(_domain);
 

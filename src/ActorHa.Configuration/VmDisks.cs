@@ -26,17 +26,20 @@ public static class VmDisks
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
         "proxmox" => [$"of VM {config.Definition}"],
-        "libvirt" => OfDomain(QemuWords.Filled(config.Definition, vm)),
+        "libvirt" => OfDomain(LibvirtDomain.Read(QemuWords.Filled(config.Definition, vm), out _)),
         _ => OfArguments(Arguments(config.Definition).Select(argument => QemuWords.Filled(argument, vm))),
     };
 
     private static IEnumerable<string> OfArguments(IEnumerable<string> arguments) =>
         QemuDisks.Of([.. arguments]).Where(disk => !disk.MayShare).Select(disk => disk.File);
 
+    /// <summary>The disks of any domain, managed or not.</summary>
+    public static DiskSet Of(LibvirtDomain domain) => new(OfDomain(domain));
+
     /// <summary>A domain may hand disks straight to QEMU, in its <c>qemu:commandline</c>.</summary>
-    private static IEnumerable<string> OfDomain(string xml)
+    private static IEnumerable<string> OfDomain(LibvirtDomain? domain)
     {
-        if (LibvirtDomain.Read(xml, out _) is not { } domain) return [];
+        if (domain is null) return [];
         var address = VmThing.Address("").What;
         var passed =
             domain.Element.Elements(Qemu + "commandline").Elements(Qemu + "arg").Select(arg => (string?)arg.Attribute("value") ?? "");

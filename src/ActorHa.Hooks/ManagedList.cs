@@ -6,11 +6,16 @@ namespace ActorHa.Hooks;
 /// <param name="Vm">Its name in the cluster.</param>
 /// <param name="Owner">Who runs it; empty = nobody.</param>
 /// <param name="Here">This host.</param>
-public sealed record ManagedVm(string Driver, string Id, string Vm, string Owner, string Here);
+public sealed record ManagedVm(string Driver, string Id, string Vm, string Owner, string Here)
+{
+    /// <summary>Which guest of its hypervisor it is; null = any under <see cref="Id"/>.</summary>
+    public string? Identity { get; init; }
+}
 
 /// <summary>
 /// The VMs that the cluster manages, on a host's own disk: a hook finds them there while no agent runs, and after a boot before one does. A
-/// file for each, DRIVER/ID; that it is there says that the VM is managed, its three lines say whose it is.
+/// file for each, DRIVER/ID; that it is there says that the VM is managed, its three lines say whose it is. A fourth has its
+/// identity, where that is known.
 /// </summary>
 /// <param name="folder">Where it lies.</param>
 public sealed class ManagedList(string folder)
@@ -29,7 +34,12 @@ public sealed class ManagedList(string folder)
     {
         Directory.CreateDirectory(folder);
         var wanted = new Dictionary<string, string>();
-        foreach (var vm in vms) wanted[Path.Combine(folder, vm.Driver, vm.Id)] = $"{vm.Vm}\n{vm.Owner}\n{vm.Here}\n";
+        foreach (var vm in vms)
+        {
+            var identity = vm.Identity is null ? "" : $"{vm.Identity}\n";
+            wanted[Path.Combine(folder, vm.Driver, vm.Id)] = $"{vm.Vm}\n{vm.Owner}\n{vm.Here}\n{identity}";
+        }
+
         foreach (var (file, text) in wanted)
         {
             if (WholeFile.Read(file) == text) continue;
@@ -49,6 +59,10 @@ public sealed class ManagedList(string folder)
 
     /// <summary>What a hypervisor calls the VMs that are managed.</summary>
     public IReadOnlyList<string> Ids(string driver) => [.. Files(driver).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal)];
+
+    /// <summary>See <see cref="ManagedVm.Identity"/>.</summary>
+    public string? IdentityOf(string driver, string id) =>
+        WholeFile.Read(Path.Combine(folder, driver, id))?.Split('\n') is [_, _, _, { Length: > 0 } identity, ..] ? identity : null;
 
     /// <summary>How many VMs of a hypervisor are managed, by a list: one may stand there by its name and by its UUID.</summary>
     public static int Count(string? list, string driver) =>

@@ -111,7 +111,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (before is not null && !IsOurs(before))
         {
             if (PathOf(before) is not { } path) return $"its hookscript {before} is on an unknown storage";
-            if (Keep(vm, $"{before}\n{path}\n") is { } why) return why;
+            if (Keep(vm, $"{before}\n{path}\n{IdentityOf(vm)}\n") is { } why) return why;
         }
         else if (before is null && Keep(vm, null) is { } why)
         {
@@ -123,7 +123,9 @@ public sealed class ProxmoxHook(Host host) : IHook
 
     private string? GiveBack(string vm)
     {
-        var before = WholeFile.Read(Path.Combine(_earlier, vm))?.Split('\n')[0];
+        var note = WholeFile.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];
+        // The note may be about a destroyed VM that had this ID.
+        var before = ProxmoxIdentity.Differ(note.ElementAtOrDefault(2), IdentityOf(vm)) ? null : note.FirstOrDefault();
         var why = string.IsNullOrEmpty(before)
             ? host.Run("qm", ["set", vm, "--delete", "hookscript"])
             : host.Run("qm", ["set", vm, "--hookscript", before]);
@@ -193,15 +195,21 @@ public sealed class ProxmoxHook(Host host) : IHook
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
     {
         // A list that is missing is not an empty one.
-        if (!new ManagedList(list).Exists) return ([], []);
-        var managed = new ManagedList(list).Ids(Driver).ToHashSet();
+        var listed = new ManagedList(list);
+        if (!listed.Exists) return ([], []);
+        var managed = listed.Ids(Driver).ToHashSet();
         var naming = VmsHere().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
-        return ([.. naming[false].Where(managed.Contains)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
+        return ([.. naming[false].Where(IsManaged)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
+
+        bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
     }
 
-    /// <summary>The hookscript that a VM of this host names; null = none.</summary>
-    private string? ScriptOf(string vm) => ScriptIn(Path.Combine(_configurations, $"{vm}.conf"));
+    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(SettingOf(vm, "smbios1"), SettingOf(vm, "meta"));
 
-    private static string? ScriptIn(string configuration) => ProxmoxVmLine.Read(WholeFile.Read(configuration) ?? "")
-        .FirstOrDefault(line => line is { Section: ProxmoxVmSection.Current, Key: "hookscript" })?.Value;
+    /// <summary>The hookscript that a VM of this host names; null = none.</summary>
+    private string? ScriptOf(string vm) => SettingOf(vm, "hookscript");
+
+    private string? SettingOf(string vm, string key) =>
+        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(_configurations, $"{vm}.conf")) ?? "")
+            .FirstOrDefault(line => line.Section == ProxmoxVmSection.Current && line.Key == key)?.Value;
 }

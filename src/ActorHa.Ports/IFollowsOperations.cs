@@ -17,6 +17,9 @@ public interface IFollowsOperations
     /// </summary>
     RequestStart Identify(VmName vm, HookCall hook);
 
+    /// <summary>Whether a hook asks about another guest that has the VM's name or number. It only reads files.</summary>
+    bool IsOtherGuest(VmName vm, HookCall hook) => false;
+
     /// <summary>Where each managed VM belongs, with each change.</summary>
     void Know(IReadOnlyDictionary<VmName, VmPlace> places);
 }
@@ -24,7 +27,11 @@ public interface IFollowsOperations
 /// <summary>What one search of a host has found.</summary>
 /// <param name="Vms">All VM processes.</param>
 /// <param name="Activities">What the hypervisor is doing; a VM to which it does nothing may be missing.</param>
-public sealed record HostSearch(IReadOnlyList<FoundVm> Vms, IReadOnlyDictionary<VmName, VmActivity> Activities);
+public sealed record HostSearch(IReadOnlyList<FoundVm> Vms, IReadOnlyDictionary<VmName, VmActivity> Activities)
+{
+    /// <summary>All guests of this host, managed or not, running or not; null = not known.</summary>
+    public IReadOnlyList<HostGuest>? Guests { get; init; }
+}
 
 /// <summary>What a hook knows of a start.</summary>
 /// <param name="Driver">The hypervisor that has called it.</param>

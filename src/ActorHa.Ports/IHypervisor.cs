@@ -78,7 +78,14 @@ public interface IDescribesVms
 /// <summary>How a VM is made.</summary>
 /// <param name="Driver">Which hypervisor makes it.</param>
 /// <param name="Text">The driver's own text.</param>
-public sealed record VmDefinition(string Driver, string Text);
+public sealed record VmDefinition(string Driver, string Text)
+{
+    /// <summary>
+    /// Which guest the VM is (<see cref="VmIdentity.Of"/>); null = any under its name or number. A guest with another identity is never
+    /// reported as the VM, started, stopped or changed.
+    /// </summary>
+    public string? Identity { get; init; }
+}
 
 /// <summary>A running VM process.</summary>
 /// <param name="Vm">Its name.</param>
@@ -126,6 +133,9 @@ public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
 {
     /// <summary>Its process may have ended by a migration: all hosts search for it before it is started again.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>See <see cref="VmNotice.WasMigrated"/>.</summary>
+    public bool WasMigrated { get; init; }
 }
 
 /// <summary>Something happened to a VM process.</summary>
@@ -133,6 +143,9 @@ public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kin
 {
     /// <summary>Of an end: it may be that of a migration. All hosts search for the VM before it is started again.</summary>
     public bool MayHaveMoved { get; init; }
+
+    /// <summary>Of an end: the hypervisor says that a completed migration caused it, and it is not known to be ActorHa's own.</summary>
+    public bool WasMigrated { get; init; }
 
     /// <summary>Of an end: the task of a person or a tool that caused it; null = none did.</summary>
     public HypervisorTask? EndedBy { get; init; }

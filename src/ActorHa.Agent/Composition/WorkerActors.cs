@@ -78,7 +78,8 @@ public sealed class WorkerActors(
         if (hypervisor is null || _host is not { } searcher) return;
         (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(h => h, h => IsOver(state.Host(h))));
         // Before any supervisor asks for a search.
-        var defined = state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition));
+        var defined = state.Config.Vms.ToDictionary(
+            vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition) { Identity = VmIdentity.Of(state, vm.Key) });
         (hypervisor as IKnowsVms)?.Know(defined);
         (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))

@@ -26,6 +26,8 @@ public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, T
         if (hypervisor is null) return new(false, "this member is not a host");
         if (request.Call is not { Driver: "libvirt" or "proxmox", Purpose: "start" or "restore" or "migrate" })
             throw new BadCommandException("call: expected the driver libvirt or proxmox, and the purpose start, restore or migrate");
+        if (hypervisor.IsOtherGuest(new VmName(request.Vm), request.Call))
+            return new(true, $"this guest is not {request.Vm}, and ActorHa does not manage it");
         var command = hypervisor.Identify(new VmName(request.Vm), request.Call);
         for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time))
         {

@@ -181,7 +181,7 @@ public sealed class ManagedListWriter(
             _config = state.Config;
         }
 
-        return _known.Select(vm => vm with { Owner = OwnerOf(state, new VmName(vm.Vm)) });
+        return _known.Select(vm => vm with { Owner = OwnerOf(state, new(vm.Vm)), Identity = VmIdentity.Of(state, new(vm.Vm)) });
     }
 
     private IEnumerable<ManagedVm> Known(VmName name, VmConfig vm) =>

@@ -76,9 +76,17 @@ internal sealed class GatedHypervisor
 
     public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => _inner.FindAsync(cancel);
 
-    public async Task<HostSearch> SearchAsync(CancellationToken cancel) => _inner is IFollowsOperations follows
-        ? await follows.SearchAsync(cancel)
-        : new(await _inner.FindAsync(cancel), ImmutableDictionary<VmName, VmActivity>.Empty);
+    public async Task<HostSearch> SearchAsync(CancellationToken cancel)
+    {
+        if (_inner is not IFollowsOperations follows)
+            return new(await _inner.FindAsync(cancel), ImmutableDictionary<VmName, VmActivity>.Empty);
+        var wasGivingBack = _gate.State == GateState.GivingBack;
+        var search = await follows.SearchAsync(cancel);
+        // Meanwhile the driver is told that no VM is managed, and would list the configured ones as unmanaged.
+        return wasGivingBack || _gate.State == GateState.GivingBack ? search with { Guests = null } : search;
+    }
+
+    public bool IsOtherGuest(VmName vm, HookCall hook) => _inner is IFollowsOperations follows && follows.IsOtherGuest(vm, hook);
 
     public RequestStart Identify(VmName vm, HookCall hook) => ((IFollowsOperations)_inner).Identify(vm, hook);
 

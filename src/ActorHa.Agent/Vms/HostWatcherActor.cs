@@ -24,6 +24,9 @@ public sealed record Found(IReadOnlyList<FoundVm> Vms, Instant Asked) : HostWatc
 {
     /// <summary>What the hypervisor was doing to them just before.</summary>
     public IReadOnlyDictionary<VmName, VmActivity> Activities { get; init; } = ImmutableDictionary<VmName, VmActivity>.Empty;
+
+    /// <summary>All guests of this host; null = not known.</summary>
+    public IReadOnlyList<HostGuest>? Guests { get; init; }
 }
 
 /// <summary>The search has failed.</summary>
@@ -101,6 +104,7 @@ public sealed class HostWatcherActor(
             case Found f:
                 Looked();
                 quorum.Tell(new WellSaid(true, ""));
+                if (f.Guests is { } guests) quorum.Tell(new GuestsListed([.. guests], f.Asked));
                 troubles?.Found(f.Vms);
                 DescribeArrivals(f);
                 // What could not be killed at first is tried again with each search, for ever.
@@ -150,7 +154,7 @@ public sealed class HostWatcherActor(
         troubles?.Hear(notice);
         if (notice.Kind is not (VmNoticeKind.Exited or VmNoticeKind.GuestShutdown)) return;
         var ended = new VmEnded(notice.Pid, notice.Kind == VmNoticeKind.GuestShutdown, notice.Detail);
-        supervisor?.Tell(ended with { MayHaveMoved = notice.MayHaveMoved, By = notice.EndedBy });
+        supervisor?.Tell(ended with { MayHaveMoved = notice.MayHaveMoved, WasMigrated = notice.WasMigrated, By = notice.EndedBy });
     }
 
     private void Kill(IEnumerable<VmName> vms)
@@ -175,7 +179,7 @@ public sealed class HostWatcherActor(
     {
         if (hypervisor is not IFollowsOperations follows) return new Found(await hypervisor.FindAsync(cancel), asked);
         var search = await follows.SearchAsync(cancel);
-        return new Found(search.Vms, asked) { Activities = search.Activities };
+        return new Found(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
     }
 
     /// <summary>Beside the search, which waits for no configuration: what it lies on may stand still for seconds.</summary>

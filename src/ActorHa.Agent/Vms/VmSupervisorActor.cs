@@ -90,7 +90,7 @@ public sealed class VmSupervisorActor(
     private async Task<VmMessage> StopAsync(StopVm s)
     {
         var answer = await hypervisor.StopAsync(vm, s.Grace, CancellationToken.None);
-        return new VmStopped(answer.Drained, answer.Detail) { MayHaveMoved = answer.MayHaveMoved };
+        return new VmStopped(answer.Drained, answer.Detail) { MayHaveMoved = answer.MayHaveMoved, WasMigrated = answer.WasMigrated };
     }
 }
 

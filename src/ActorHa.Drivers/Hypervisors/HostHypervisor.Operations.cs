@@ -16,8 +16,6 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     /// <summary>The processes whose end has not been told yet.</summary>
     private readonly ConcurrentDictionary<WatchedVm, bool> _untold = new();
 
-    private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = new Dictionary<VmName, VmDefinition>();
-
     /// <inheritdoc/>
     public IReadOnlyDictionary<VmName, int> Progress => _migrations.Progress;
 
@@ -26,6 +24,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     {
         // A VM that has left the configuration may still be in a migration.
         var backend = Of(order.Driver) ?? Alive(vm).FirstOrDefault()?.Backend;
+        if (order.Step == MigrationStep.CheckStart) return _inspector.CheckStartAsync(backend, vm, order);
         return _migrations.RunAsync(vm, order, backend?.Migration, QueueOf(vm));
     }
 
@@ -42,9 +41,13 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     /// <inheritdoc/>
     async Task<HostSearch> IFollowsOperations.SearchAsync(CancellationToken cancel)
     {
+        var managed = _managed;
         var activities = (await Task.WhenAll(_backends.Select(TasksAsync))).SelectMany(all => all).DistinctBy(a => a.Key).ToDictionary();
         var found = await FindAsync(cancel);
-        var running = found.Select(vm => _watched.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
+        var listing = managed == NotTold ? Task.FromResult<IReadOnlyList<HostGuest>?>(null) : _inventory.ListAsync(_table.Qemus, managed);
+        // The question costs a file or a call for each, and nobody asks what is being done to an unmanaged guest.
+        var running = found.Where(vm => vm.Epoch is not null || managed.ContainsKey(vm.Vm))
+            .Select(vm => _watched.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
         var inert = await Task.WhenAll(running.Select(IsInertAsync));
         foreach (var (vm, isInert) in running.Zip(inert))
             activities[vm.Process.Vm] = activities.GetValueOrDefault(vm.Process.Vm, VmActivity.None) with
@@ -52,12 +55,18 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
                 CameByMigration = vm.Process.CameByMigration,
                 IsInert = isInert,
                 EndedBy = null,
+                WasMigrated = false,
             };
+        var guests = await listing;
         // The hypervisor says only a moment after an end who has caused it. Missing from a search before that, it would count as a crash.
         var ending = _untold.Keys.Where(vm => vm.Ended.IsCompleted && vm.Backend is not null).Select(vm => vm.Process).ToList();
         foreach (var process in ending)
             activities[process.Vm] = activities.GetValueOrDefault(process.Vm, Busy) with { IsBusy = true, IsInert = null };
-        return new HostSearch([.. ending.Select(p => new FoundVm(p.Vm, p.Epoch, p.Pid)).Union(found)], activities);
+        return new HostSearch([.. ending.Select(p => new FoundVm(p.Vm, p.Epoch, p.Pid)).Union(found)], activities)
+        {
+            // After a change of the managed VMs during the scan, it is not known which list each process was compared with.
+            Guests = managed == _managed ? guests : null,
+        };
     }
 
     /// <summary>After our own start or stop, an earlier process must not be reported as if it were still there.</summary>

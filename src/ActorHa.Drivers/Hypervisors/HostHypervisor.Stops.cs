@@ -28,7 +28,8 @@ public sealed partial class HostHypervisor
             }
 
             ForgetUntold(vm);
-            return answer with { MayHaveMoved = await queue.MayHaveMovedAsync() };
+            var departure = await queue.DepartureAsync();
+            return answer with { MayHaveMoved = departure >= Departure.Possible, WasMigrated = departure == Departure.Migrated };
         }, cancel);
     }
 
@@ -74,7 +75,8 @@ public sealed partial class HostHypervisor
         return new StopAnswer(vm, true, story.Count == 0 ? "it does not run" : $"{string.Join(", ", story)}; flushed");
     }
 
-    private List<WatchedVm> Alive(VmName vm) => [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted)];
+    private List<WatchedVm> Alive(VmName vm) =>
+        [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted && !IsOtherGuest(w.Process))];
 
     /// <summary>Ends one process; how, or null where it does not end.</summary>
     private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Threading.Channels;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Inventory;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
@@ -29,6 +30,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
     private readonly ConcurrentDictionary<VmName, VmOperationQueue> _queues = new();
     private readonly VmInspector _inspector;
+    private readonly GuestInventory _inventory;
     private readonly LiveMigrations _migrations;
     private readonly HashSet<VmName> _spawning = [];
     private readonly Lock _watching = new();
@@ -53,6 +55,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _search = new Search<VmProcess>(() => Adopt(_table.Scan), () => Adopt(() => _table.ScanLikely(IsWatched)), kernel.SearchPatience);
         _inspector = new VmInspector(_backends, kernel.SearchPatience);
+        _inventory = new GuestInventory(_backends);
         _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this);
         _closed = _closing.Token;
         Directory.CreateDirectory(options.Qemu.RuntimeDirectory);
@@ -61,14 +64,6 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     /// <inheritdoc/>
     public ChannelReader<VmNotice> Notices => _notices.Reader;
-
-    /// <inheritdoc/>
-    public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
-    {
-        _managed = managed;
-        foreach (var one in _backends)
-            one.Know(managed.Where(vm => vm.Value.Driver == one.Driver).ToDictionary(vm => vm.Key, vm => vm.Value.Text));
-    }
 
     /// <inheritdoc/>
     public void Confirm(bool isCurrent)
@@ -123,8 +118,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             throw new IOException($"the process table cannot be read: process {_table.At} has not answered within {_kernel.SearchPatience.TotalSeconds:0.#} s");
         }
 
+        // An identity may have been told during the scan.
+        ForgetOtherGuests();
         List<VmProcess> watched = [.. _watched.Values.Where(w => !w.Ended.IsCompleted).Select(w => w.Process)];
-        return [.. watched, .. found.Where(f => !watched.Exists(w => w.Pid == f.Pid && f.Is(w.Vm)))];
+        return [.. watched, .. found.Where(f => !watched.Exists(w => w.Pid == f.Pid && f.Is(w.Vm)) && !IsOtherGuest(f))];
     }
 
     private bool IsWatched(int pid) => _watched.TryGetValue(pid, out var known) && !known.Ended.IsCompleted;
@@ -291,7 +288,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _ends.Add(fd, reap: young, how =>
         {
             // First: a stop that no longer finds the process must find its end.
-            QueueOf(vm.Process.Vm).NoteEnd(vm.MayHaveMoved);
+            if (_watched.GetValueOrDefault(process.Pid) == vm) QueueOf(vm.Process.Vm).NoteEnd(vm.Departed);
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
             vm.End(how);
         });

@@ -36,6 +36,11 @@ internal interface IHypervisorBackend : IAsyncDisposable
     {
     }
 
+    /// <summary>The VMs of this driver whose <see cref="VmDefinition.Identity"/> is known. Comes just before <see cref="Know"/>.</summary>
+    void KnowIdentities(IReadOnlyDictionary<VmName, string> identities)
+    {
+    }
+
     /// <summary>See <see cref="IKnowsVms.Confirm"/>.</summary>
     void Confirm(bool isCurrent)
     {
@@ -76,6 +81,25 @@ internal interface IHypervisorBackend : IAsyncDisposable
     /// </summary>
     VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments);
 
+    /// <summary>
+    /// Whether a process that it has claimed is another guest, which only has the VM's name or number. That may turn out later, when the
+    /// VM's identity is told. Must not wait for anything.
+    /// </summary>
+    bool IsOtherGuest(VmProcess process) => false;
+
+    /// <summary>See <see cref="IFollowsOperations.IsOtherGuest"/>.</summary>
+    bool IsOtherGuest(VmName vm, HookCall hook) => false;
+
+    /// <summary>
+    /// The guests that the hypervisor has on this host, running or not, with <see cref="HostGuest.IsRunning"/> left to the caller. Called
+    /// on a thread of its own, one call at a time; it changes nothing, and reads again only what has changed.
+    /// </summary>
+    /// <exception cref="IOException">They are not known.</exception>
+    IReadOnlyList<HostGuest> ListGuests() => [];
+
+    /// <summary>The managed VM that a guest of <see cref="ListGuests"/> is while it has no process; null = none.</summary>
+    VmName? VmOf(HostGuest guest) => null;
+
     /// <summary>The VM of a process that shows no arguments any more because its main thread is dead: known by a pid file.</summary>
     VmName? OwnerOf(int pid) => null;
 
@@ -90,10 +114,10 @@ internal interface IHypervisorBackend : IAsyncDisposable
     Task<string?> WhyEndedAsync(VmProcess process) => Task.FromResult<string?>(null);
 
     /// <summary>
-    /// Whether a process that has just ended may have done so because its VM was migrated; true where that cannot be told. A restart
-    /// waits for the answer: it comes within milliseconds.
+    /// Whether a process that has just ended did so because its VM was migrated. A restart waits for the answer: it comes within
+    /// milliseconds.
     /// </summary>
-    Task<bool> MayHaveMovedAsync(VmProcess process) => Task.FromResult(false);
+    Task<Departure> DepartureAsync(VmProcess process) => Task.FromResult(Departure.None);
 
     /// <summary>
     /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most before
@@ -129,6 +153,12 @@ internal interface IHypervisorBackend : IAsyncDisposable
     /// What a VM lacks on this host to be started, by looking alone; empty where nothing can be seen. May be stuck: nothing waits for it.
     /// </summary>
     string Lacks(VmName vm, string definition) => "";
+
+    /// <summary>
+    /// What is against a start here at this moment, besides <see cref="Lacks"/>; null = nothing. It may ask the hypervisor, and be stuck.
+    /// </summary>
+    /// <exception cref="IOException">The hypervisor does not answer.</exception>
+    string? WhyNoStart(VmName vm, string definition) => null;
 
     /// <summary>See <see cref="IChecksGuests.PingGuestAgentAsync"/>.</summary>
     Task<ProbeAnswer> PingGuestAgentAsync(WatchedVm vm, TimeSpan timeout, CancellationToken cancel) =>

@@ -10,6 +10,10 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <param name="patience">With one look at what a start would lack: storage may hang.</param>
 internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, TimeSpan patience)
 {
+    /// <summary>libvirt's first look at a QEMU takes seconds.</summary>
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<VmName, Task<string?>> _checks = new();
     private readonly ConcurrentDictionary<IHypervisorBackend, IReadOnlyList<VmDescription>> _described = new();
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string>> _looks = new();
     private readonly ConcurrentDictionary<VmName, Func<string>> _wanted = new();
@@ -31,6 +35,31 @@ internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, Ti
         {
             return _described.GetValueOrDefault(one, []);
         }
+    }
+
+    /// <summary>See <see cref="MigrationStep.CheckStart"/>.</summary>
+    internal async Task<MigrationAnswer> CheckStartAsync(IHypervisorBackend? one, VmName vm, MigrationOrder order)
+    {
+        if (one is null) return new(MigrationOutcome.Failed, $"this version has no driver \"{order.Driver}\"");
+        // A check may be stuck in storage for ever, so each has a thread of its own, and no second one is begun.
+        if (_checks.GetValueOrDefault(vm) is { IsCompleted: false }) return new(MigrationOutcome.Failed, "an earlier check still hangs");
+        var check = _checks[vm] = Task.Factory.StartNew(
+            Check, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        try
+        {
+            return await check.WaitAsync(CheckTimeout) is { } why ? new(MigrationOutcome.Failed, why) : MigrationAnswer.Done;
+        }
+        catch (TimeoutException)
+        {
+            return new(MigrationOutcome.Failed, "its storage or its hypervisor does not answer");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
+        {
+            return new(MigrationOutcome.Failed, e.Message);
+        }
+
+        string? Check() =>
+            one.Lacks(vm, order.Definition) is { Length: > 0 } lacks ? $"the target lacks {lacks}" : one.WhyNoStart(vm, order.Definition);
     }
 
     internal async Task<string> LacksAsync(IHypervisorBackend one, VmName vm, string definition, CancellationToken cancel)

@@ -60,6 +60,8 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         QemuConfig = Path.Combine(Dir, "etc", "qemu.conf"),
         HookFile = Path.Combine(Dir, "etc", "hooks", "qemu.d", "actorha"),
         SaveDirectory = Path.Combine(Dir, "lib", "qemu", "save"),
+        DefinitionDirectory = Path.Combine(Dir, "etc", "qemu"),
+        LogDirectory = Path.Combine(Dir, "log", "qemu"),
         DaemonRuns = () => Runs,
     };
 

@@ -9,7 +9,8 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// host, while it runs elsewhere. libvirt gets it back when the VM leaves the cluster. For the time between, see
 /// <see cref="DefinitionKeeper"/>.
 /// </summary>
-internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName host, DomainIds ids, DomainFollower follower)
+internal sealed class DomainDefinitionManager(
+    LibvirtOptions options, MemberName host, DomainIds ids, NamesakeDomains namesakes, DomainFollower follower)
 {
     private readonly TakenDefinitions? _taken = options.StateDirectory is { } folder ? new(folder) : null;
     private readonly DefinitionKeeper _keeper = new(options, host, follower);
@@ -20,6 +21,9 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
 
     /// <summary>The VMs that the cluster manages now, with their definitions.</summary>
     internal IReadOnlyDictionary<VmName, string> Vms => _managed.Vms;
+
+    /// <summary>See <see cref="Confirm"/>.</summary>
+    internal bool IsCurrent => _managed.IsCurrent;
 
     /// <summary>Whether there is anything to ask libvirt about.</summary>
     internal bool IsIdle => Vms.Count == 0 && _taken?.All() is null or { Count: 0 };
@@ -49,7 +53,7 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         {
             using var domain = connection.Find(vm.Value);
             if (!IsSurelyManaged(vm, false)) return false;
-            if (domain is { IsPersistent: true, StartsWithHost: false }) domain.StartsWithHost = true;
+            if (domain is { IsPersistent: true, StartsWithHost: false } && !namesakes.Exists(vm)) domain.StartsWithHost = true;
         }
 
         return true;
@@ -78,6 +82,12 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
         var said = new List<VmDescription>();
         foreach (var (vm, definition) in Vms)
         {
+            if (namesakes.Exists(vm))
+            {
+                said.Add(Describe(vm, CannotStart(_obstacles[vm] = NamesakeDomains.Obstacle(vm))));
+                continue;
+            }
+
             var ofDefinition = Look(connection, vm, definition, ids.DefinedAs(vm, defined));
             string[] troubles = [ofDefinition, WhyNoStart(connection, vm, definition), follower.TroubleOf(vm)];
             said.Add(Describe(vm, string.Join("; ", troubles.Where(trouble => trouble.Length > 0))));
@@ -178,6 +188,13 @@ internal sealed class DomainDefinitionManager(LibvirtOptions options, MemberName
     private void GiveBack(LibvirtConnection connection, VmName vm)
     {
         if (_taken!.Of(vm) is not { } kept) return;
+        if (namesakes.Exists(vm))
+        {
+            // libvirt can keep only one definition of this name.
+            _taken.Forget(vm);
+            return;
+        }
+
         var taken = Newest(vm, kept);
         try
         {

@@ -6,8 +6,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Which VM a domain is. People may call it otherwise than the cluster calls its VM: its identity (UUID) tells. Whatever carries the name
-/// of a VM is that VM all the same: a copy that was defined anew has another identity, and the same disks.
+/// Which VM a domain is. People may call it otherwise than the cluster calls its VM: its identity (UUID) tells. What carries the name of
+/// a VM counts as that VM too, since a copy that was defined anew has another identity; <see cref="NamesakeDomains"/> has the exception.
 /// </summary>
 internal sealed class DomainIds
 {
@@ -22,11 +22,26 @@ internal sealed class DomainIds
                 _known[vm] = (definition, LibvirtDomain.Read(definition, out _)?.Uuid);
     }
 
+    /// <summary>Whether the VM's definition has a UUID.</summary>
+    internal bool HasUuid(VmName vm) => _known.GetValueOrDefault(vm).Id is not null;
+
+    /// <summary>The VM's disks if its definition has another UUID, and no VM has this one; else null.</summary>
+    internal DiskSet? DisksIfOtherUuid(VmName vm, Guid uuid)
+    {
+        if (_known.GetValueOrDefault(vm) is not (var definition, { } own) || own == uuid || VmOf(uuid) is not null) return null;
+        var disks = VmDisks.Of(vm, new VmConfig(0, 0, false, [], 0, default, default, "libvirt", definition));
+        // A name with a placeholder cannot be compared.
+        return disks.IsEmpty || disks.Names.Any(disk => disk.Contains('{', StringComparison.Ordinal)) ? null : disks;
+    }
+
     /// <summary>A process of libvirt's, as its VM's.</summary>
     internal VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
+        var id = IdIn(arguments);
+        var isOurs = Arguments.ValuesOf(arguments, "-fw_cfg").Any(entry => entry.Contains(DomainText.OwnEntries, StringComparison.Ordinal));
+        if (!isOurs) process = process with { Identity = id?.ToString() };
         if (process.Epoch is not null || _known.ContainsKey(process.Vm)) return process;
-        if (VmOf(IdIn(arguments)) is not { } vm) return process;
+        if (VmOf(id) is not { } vm) return process;
         _calledOtherwise[process.Vm.Value] = vm;
         return process with { Vm = vm, Id = process.Vm.Value };
     }
@@ -52,7 +67,8 @@ internal sealed class DomainIds
         return null;
     }
 
-    private VmName? VmOf(Guid? id)
+    /// <summary>The VM whose definition has this UUID; null = none.</summary>
+    internal VmName? VmOf(Guid? id)
     {
         if (id is null) return null;
         foreach (var (vm, known) in _known)
@@ -61,10 +77,6 @@ internal sealed class DomainIds
     }
 
     /// <summary>libvirt tells QEMU the guest's identity: <c>-uuid</c>.</summary>
-    private static Guid? IdIn(IReadOnlyList<string> arguments)
-    {
-        for (var i = 1; i + 1 < arguments.Count; i++)
-            if (arguments[i] == "-uuid") return Guid.TryParse(arguments[i + 1], out var id) ? id : null;
-        return null;
-    }
+    private static Guid? IdIn(IReadOnlyList<string> arguments) =>
+        Guid.TryParse(Arguments.ValuesOf(arguments, "-uuid").FirstOrDefault(), out var id) ? id : null;
 }

@@ -24,6 +24,9 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
     /// <summary>The power button was pressed for <c>virsh reboot</c>: libvirt resets the guest when it has shut down.</summary>
     internal bool IsRebooting { get; init; }
 
+    /// <summary>A block commit, copy or pull is running. It is no <see cref="Job"/>.</summary>
+    internal bool HasBlockJob { get; init; }
+
     /// <summary>Whether another host may have the guest, or be about to get it.</summary>
     internal bool MayBeMoving => Job == Sending || (State == "paused" && Reason is not ("shutdown" or "starting up"));
 
@@ -60,6 +63,7 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
             return new DomainStatus((int?)root.Attribute("pid") ?? 0, state, reason, job, running)
             {
                 Phase = (string?)root.Element("job")?.Attribute("phase") ?? "",
+                HasBlockJob = root.Elements("blockjobs").Elements("blockjob").Any(),
                 IsRebooting = root.Element("fakereboot") is not null,
             };
         }

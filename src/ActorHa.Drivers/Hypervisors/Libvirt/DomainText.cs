@@ -13,10 +13,13 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal static class DomainText
 {
-    private const string EpochEntry = "opt/actorha/epoch";
+    /// <summary>How the firmware entries begin that ActorHa adds.</summary>
+    internal const string OwnEntries = "opt/actorha/";
+
+    private const string EpochEntry = OwnEntries + "epoch";
 
     /// <summary>Stands where the epoch would: libvirt lets an entry of saved memory be replaced, but not added.</summary>
-    private const string KeptEntry = "opt/actorha/kept";
+    private const string KeptEntry = OwnEntries + "kept";
 
     /// <summary>For a start: the process will carry the epoch as those of other hypervisors do.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
@@ -35,6 +38,10 @@ internal static class DomainText
     /// <summary>Whether two definitions differ only in white space and in what ActorHa adds.</summary>
     internal static bool IsSame(string one, string other, VmName vm, MemberName host) =>
         XNode.DeepEquals(XElement.Parse(ForOwner(one, vm, host)), XElement.Parse(ForOwner(other, vm, host)));
+
+    /// <summary>Whether ActorHa has started or defined this domain.</summary>
+    internal static bool IsOurs(XElement domain) =>
+        domain.Elements("sysinfo").Elements("entry").Any(entry => (string?)entry.Attribute("name") is EpochEntry or KeptEntry);
 
     /// <summary>Whether a domain's XML has this UUID.</summary>
     internal static bool HasIdentity(string xml, string uuid) => LibvirtDomain.Read(xml, out _)?.Uuid == Guid.Parse(uuid);

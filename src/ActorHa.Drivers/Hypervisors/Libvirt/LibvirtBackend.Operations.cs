@@ -12,12 +12,15 @@ internal sealed partial class LibvirtBackend
     /// <summary>A search waits no longer for the daemon's word on a start.</summary>
     private static readonly TimeSpan StartQuestion = TimeSpan.FromMilliseconds(200);
 
+    private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
+
     /// <inheritdoc/>
     public IMigrationBackend Migration => _migration;
 
     /// <inheritdoc/>
     public void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
     {
+        _places = places;
         if (_keeper.Know(places)) _ = DescribeAsync(CancellationToken.None);
     }
 
@@ -31,13 +34,22 @@ internal sealed partial class LibvirtBackend
 
     private VmActivity ActivityOf(VmName vm, bool isStarting)
     {
+        if (NameOf(vm) == vm.Value && _namesakes.Exists(vm)) return VmActivity.None;
         var status = DomainStatus.Read(_options.RuntimeDirectory, NameOf(vm));
         // A daemon that is not running leaves the file of a process that has ended.
         if (status is null || !Directory.Exists($"/proc/{status.Pid}"))
-            return new VmActivity { IsBusy = isStarting, EndedBy = status is null ? Hibernation(vm) : null };
+            return new VmActivity { IsBusy = isStarting, EndedBy = status is null ? Hibernation(vm) : null, WasMigrated = HasLeft(vm) };
         var task = _migration.IsSending(vm) ? null : LibvirtTasks.OfJob(status.Job);
         if (_ends.IsShuttingDown(vm)) task ??= LibvirtTasks.Of(OperationKind.Stop);
         return new VmActivity { Task = task, IsBusy = isStarting || task is not null || status.Job.Length > 0 };
+    }
+
+    /// <summary>Once the journal has the VM on another host, a later failover to this one must not hear of the old migration.</summary>
+    private bool HasLeft(VmName vm)
+    {
+        var hasLeft = _migrated.HasLeft(vm);
+        if (_keeper.IsCurrent && _places.GetValueOrDefault(vm) is { IsHere: false, IsSettled: true }) _migrated.Forget(vm);
+        return hasLeft;
     }
 
     /// <summary>Every start removes a managed save, so one that exists has ended the last process.</summary>

@@ -29,6 +29,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     private readonly Permits _permits;
     private readonly LibvirtClient _line;
     private readonly DomainIds _ids = new();
+    private readonly NamesakeDomains _namesakes;
+    private readonly DomainFiles _files;
+    private readonly MigratedDomains _migrated;
     private readonly DomainDefinitionManager _keeper;
     private readonly DomainFollower _follower;
     private readonly DomainEnds _ends;
@@ -53,10 +56,13 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         _line = new LibvirtClient(options.Uri, Hear);
         _follower = new DomainFollower(
             new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, news) => _processes.Tell(vm, news)));
-        _keeper = new DomainDefinitionManager(options, host, _ids, _follower);
+        _namesakes = new NamesakeDomains(options, _ids);
+        _files = new DomainFiles(options, Driver);
+        _migrated = new MigratedDomains(options.LogDirectory, Path.Combine(runtimeDirectory, Permits.Folder, Driver));
+        _keeper = new DomainDefinitionManager(options, host, _ids, _namesakes, _follower);
         _starter = new DomainStarter(options, host, _permits, _follower);
         _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _line, _ids);
-        _migration = new LibvirtMigration(options, _line, _follower);
+        _migration = new LibvirtMigration(options, _line, _follower, _namesakes);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
     }
 
@@ -87,10 +93,23 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     public LiveDisks? DisksOf(VmName vm) => _follower.Of(vm)?.Disks;
 
     /// <inheritdoc/>
-    public Task RefreshAsync(VmProcess process) => _follower.RefreshAsync(process);
+    public Task RefreshAsync(VmProcess process)
+    {
+        NoteRun(process);
+        return _follower.RefreshAsync(process);
+    }
 
     /// <inheritdoc/>
-    public void KeepHouse(VmProcess process) => _follower.Poll(process);
+    public void KeepHouse(VmProcess process)
+    {
+        NoteRun(process);
+        _follower.Poll(process);
+    }
+
+    private void NoteRun(VmProcess process)
+    {
+        if (_ours.ContainsKey(process.Vm)) _migrated.NoteRun(process.Vm, process.Id ?? process.Vm.Value);
+    }
 
     /// <inheritdoc/>
     public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
@@ -109,7 +128,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         var number = pid.ToString(CultureInfo.InvariantCulture);
         foreach (var file in Directory.EnumerateFiles(_options.RuntimeDirectory, "*.pid"))
             if (ProcessTable.ReadFile(file) is { } text && System.Text.Encoding.UTF8.GetString(text).Trim() == number)
-                return _ids.VmOf(Path.GetFileNameWithoutExtension(file));
+                return _ids.VmOf(Path.GetFileNameWithoutExtension(file)) is var vm && !_namesakes.Exists(vm) ? vm : null;
         return null;
     }
 
@@ -125,7 +144,10 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
             // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
             if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
             if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
+            // A failure, and not a wait: another host can run the VM.
+            if (_namesakes.Exists(order.Vm)) return NamesakeDomains.Obstacle(order.Vm);
             _ends.Begin(order.Vm);
+            _migrated.Forget(order.Vm);
             return blocked = _starter.Start(connection, order, xml, mayGoOn);
         }
 
@@ -190,13 +212,20 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     }
 
     /// <inheritdoc/>
-    public Task<bool> MayHaveMovedAsync(VmProcess process)
+    public async Task<Departure> DepartureAsync(VmProcess process)
     {
         // libvirt notes a migration there before it begins one, and removes the file only when it has dealt with the end.
         var (status, isFinal) = _follower.End(process);
-        if (status is { MayBeMoving: true }) return Task.FromResult(true);
-        if (isFinal) return Task.FromResult(false);
-        return _line.Hears ? _ends.MayHaveMovedAsync(process.Vm) : Task.FromResult(true);
+        if (_migration.HasSent(process))
+        {
+            _migrated.Forget(process.Vm);
+            return Departure.Possible;
+        }
+
+        if (_migration.IsConfirmed(process) || _migrated.LogSaysMigrated(process.Id ?? process.Vm.Value)) return Departure.Migrated;
+        if (status is { MayBeMoving: true }) return Departure.Possible;
+        if (isFinal) return Departure.None;
+        return !_line.Hears || await _ends.MayHaveMovedAsync(process.Vm) ? Departure.Possible : Departure.None;
     }
 
     /// <inheritdoc/>
@@ -225,6 +254,8 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <summary>Why libvirt may still have a process for the VM; null where it has none and will make none.</summary>
     private string? WhyHeld(VmName vm)
     {
+        // libvirt makes no second domain of one name.
+        if (_namesakes.Exists(vm)) return null;
         try
         {
             return _line.Ask(connection => WhyHeld(connection, vm));
@@ -299,7 +330,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     private void Hear(DomainEvent told)
     {
         var vm = _ids.VmOf(told.Domain);
-        if (!_ours.ContainsKey(vm)) return;
+        if (!_ours.ContainsKey(vm) || (told.Domain == vm.Value && _namesakes.Exists(vm))) return;
         if (told.Kind == DomainEventKind.Reset && _follower.Of(vm)?.Resets.IsNews() == true)
             _processes.Tell(vm, GuestNews.Reset(byGuest: told.Detail == 1));
         if (told.Kind == DomainEventKind.PowerButton && DomainStatus.Read(_options.RuntimeDirectory, told.Domain) is { IsRebooting: true })

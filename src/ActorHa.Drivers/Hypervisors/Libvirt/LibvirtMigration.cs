@@ -11,7 +11,8 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// Live migration by libvirt. The source's daemon reaches the target's through the agents' tunnel, and sends the guest over that
 /// connection. The target's guest stays paused until the source's daemon has confirmed the migration, and so can only end its process.
 /// </summary>
-internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient line, DomainFollower follower) : IMigrationBackend
+internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient line, DomainFollower follower, NamesakeDomains namesakes)
+    : IMigrationBackend
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
@@ -21,16 +22,20 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     /// <summary>If the target's daemon takes longer to resume the guest, the hand-over goes ahead, and the target does it.</summary>
     private static readonly TimeSpan ResumeWithin = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>virterror.h: operation invalid, config unsupported, migration unsafe, operation unsupported, CPU incompatible.</summary>
-    private static readonly int[] Refusals = [LibvirtCalls.OperationInvalid, 67, 81, 84, 91];
+    /// <summary>virterror.h: config unsupported, migration unsafe, operation unsupported, CPU incompatible.</summary>
+    private static readonly int[] Refusals = [67, 81, 84, 91];
 
-    private readonly ConcurrentDictionary<VmName, Task> _calls = new();
+    private readonly ConcurrentDictionary<VmName, (int Pid, Task Call)> _calls = new();
 
     /// <inheritdoc/>
     public bool UsesTunnel => true;
 
     /// <summary>Whether the VM's migration job is ours.</summary>
-    internal bool IsSending(VmName vm) => _calls.TryGetValue(vm, out var call) && !call.IsCompleted;
+    internal bool IsSending(VmName vm) => _calls.TryGetValue(vm, out var last) && !last.Call.IsCompleted;
+
+    /// <summary>Whether this agent has migrated that process's guest, or is doing so.</summary>
+    internal bool HasSent(VmProcess process) =>
+        _calls.TryGetValue(process.Vm, out var last) && last.Pid == process.Pid && last.Call is { IsFaulted: false, IsCanceled: false };
 
     /// <summary>See <see cref="IHypervisorBackend.IsInertAsync"/>.</summary>
     /// <exception cref="IOException">It is not known.</exception>
@@ -48,6 +53,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     public async Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order)
     {
         var status = StatusOf(vm) ?? throw new IOException("libvirt's status file of it cannot be read");
+        if (WhyBusy(status) is { } busy) throw new IOException(busy);
         if (status.State != "running") return new("its guest is paused");
         var devices = status.Domain.Elements("devices").Elements();
         if (devices.Any(device => device.Name == "hostdev" || (string?)device.Attribute("type") == "hostdev"))
@@ -64,6 +70,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
     public Task<MigrationAnswer> ReceiveAsync(VmName vm, MigrationOrder order, string machine, CancellationToken cancel) =>
         LibvirtClient.OnThread(() => line.Ask(connection =>
         {
+            if (namesakes.Exists(vm)) return new MigrationAnswer(MigrationOutcome.Failed, NamesakeDomains.Obstacle(vm));
             using var domain = connection.Find(vm.Value);
             if (domain is { HasSavedMemory: true } && !cancel.IsCancellationRequested) domain.RemoveSavedMemory();
             return new MigrationAnswer(MigrationOutcome.Done, options.Socket);
@@ -80,7 +87,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
             domain.Migrate(options.UriVia(socket));
             return true;
         });
-        _calls[vm.Process.Vm] = call;
+        _calls[vm.Process.Vm] = (vm.Process.Pid, call);
         var hasCopied = false;
         _ = LibvirtClient.OnThread(() => Supervise(vm, call, percent =>
         {
@@ -102,7 +109,8 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
         }
         catch (LibvirtException e)
         {
-            var isRefused = Refusals.Contains(e.Code) && !hasCopied && !abort.IsCancellationRequested && !vm.Ended.IsCompleted;
+            var isUndisturbed = !abort.IsCancellationRequested && StatusOf(vm) is { } status && WhyBusy(status) is null;
+            var isRefused = IsLasting(e) && !hasCopied && isUndisturbed && !vm.Ended.IsCompleted;
             return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, e.Message);
         }
 
@@ -132,6 +140,24 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
 
         // libvirt resumes the guest by itself, unless it was restarted and cannot tell whether the target has it.
         if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPause.ForMigration));
+    }
+
+    /// <summary>What libvirt is doing to the domain that passes by itself; null = nothing.</summary>
+    private static string? WhyBusy(DomainStatus status)
+    {
+        if (status.HasBlockJob) return "a block job is running on it";
+        return status.Job.Length > 0 ? $"libvirt is busy with it ({status.Job})" : null;
+    }
+
+    /// <summary>
+    /// "Operation invalid" also stands for a block job, and for a network that is not active on the target. What libvirt refuses to migrate
+    /// at all, it names in these words (qemuMigrationSrcIsAllowed).
+    /// </summary>
+    private static bool IsLasting(LibvirtException refusal)
+    {
+        if (refusal.Code != LibvirtCalls.OperationInvalid) return Refusals.Contains(refusal.Code);
+        return refusal.Message.Contains("cannot migrate", StringComparison.OrdinalIgnoreCase)
+            || refusal.Message.Contains("not supported", StringComparison.Ordinal);
     }
 
     /// <summary>Rule 22: after the confirmation the guest can never run here again, so it need not wait for the journal.</summary>

@@ -28,6 +28,20 @@ public sealed record LibvirtOptions
         init;
     }
 
+    /// <summary>Where libvirt keeps its persistent definitions.</summary>
+    internal string DefinitionDirectory
+    {
+        get => field ?? (IsSession ? $"{XdgDirectory("CONFIG")}/libvirt/qemu" : "/etc/libvirt/qemu");
+        init;
+    }
+
+    /// <summary>Where libvirt keeps a log for each domain.</summary>
+    internal string LogDirectory
+    {
+        get => field ?? (IsSession ? $"{XdgDirectory("CACHE")}/libvirt/qemu/log" : "/var/log/libvirt/qemu");
+        init;
+    }
+
     /// <summary>A guest that powers off within this time after <c>virsh shutdown</c> has done so for that reason.</summary>
     internal TimeSpan ShutdownTimeout { get; init; } = TimeSpan.FromMinutes(3);
 
@@ -59,10 +73,11 @@ public sealed record LibvirtOptions
     internal string QemuConfig { get; init; } = "/etc/libvirt/qemu.conf";
 
     /// <summary>Where a user's own daemon keeps what it needs at run time.</summary>
-    private static string UserDirectory =>
-        Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR")
-        ?? Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
-        ?? $"{Environment.GetEnvironmentVariable("HOME")}/.cache";
+    private static string UserDirectory => Environment.GetEnvironmentVariable("XDG_RUNTIME_DIR") ?? XdgDirectory("CACHE");
+
+    private static string XdgDirectory(string kind) =>
+        Environment.GetEnvironmentVariable($"XDG_{kind}_HOME")
+        ?? $"{Environment.GetEnvironmentVariable("HOME")}/.{kind.ToLowerInvariant()}";
 
     /// <summary>Whether libvirt's daemon has a process.</summary>
     internal Func<bool> DaemonRuns { get; init; } = LibvirtDaemon.Runs;

@@ -56,6 +56,13 @@ internal static class Arguments
         return socket is null ? null : ValueOf(socket, "path");
     }
 
+    /// <summary>The values of an option, each time that it is given.</summary>
+    internal static IEnumerable<string> ValuesOf(IReadOnlyList<string> arguments, string option)
+    {
+        for (var i = 1; i + 1 < arguments.Count; i++)
+            if (arguments[i] == option) yield return arguments[i + 1];
+    }
+
     /// <summary>Whether a program, or a process by its name, is QEMU.</summary>
     internal static bool IsQemu(string program)
     {

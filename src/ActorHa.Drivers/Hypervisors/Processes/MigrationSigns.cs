@@ -14,6 +14,9 @@ internal sealed class MigrationSigns
     private bool _isStopped;
     private bool _isMigrating;
     private bool _hasShutDown;
+    private bool _isSentByOthers;
+    private bool _wasStopHeard;
+    private bool _isOwn;
     private volatile int _resumes;
 
     /// <summary>How many RESUME events have been heard.</summary>
@@ -31,6 +34,21 @@ internal sealed class MigrationSigns
                 return _isStopped || _isMigrating;
             }
         }
+    }
+
+    /// <summary>Somebody else has completed a migration, by a monitor of their own, and the guest has not resumed since.</summary>
+    internal bool WasMigrated
+    {
+        get
+        {
+            lock (_gate) return _isSentByOthers;
+        }
+    }
+
+    /// <summary>ActorHa begins a migration, or has aborted it.</summary>
+    internal void NoteOwn(bool isUnderWay)
+    {
+        lock (_gate) _isOwn = isUnderWay;
     }
 
     /// <summary>The line was opened before the guest's first instruction: no event is missing.</summary>
@@ -54,6 +72,8 @@ internal sealed class MigrationSigns
         {
             // The answer may be handled after events that followed it. So it never undoes a STOP, and after a RESUME the events decide.
             if (resumes == _resumes && status is not ("running" or "prelaunch" or "suspended")) _isStopped = true;
+            // A guest that was found in this state may have been sent by an earlier agent.
+            if (resumes == _resumes && status == "postmigrate" && _wasStopHeard && !_isOwn) _isSentByOthers = true;
             _isKnown = true;
         }
     }
@@ -66,10 +86,10 @@ internal sealed class MigrationSigns
             switch (name)
             {
                 case "STOP":
-                    _isStopped = true;
+                    (_isStopped, _wasStopHeard) = (true, true);
                     break;
                 case "RESUME":
-                    (_isStopped, _hasShutDown) = (false, false);
+                    (_isStopped, _hasShutDown, _isSentByOthers) = (false, false, false);
                     _resumes++;
                     break;
                 case "MIGRATION":

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorHa.Core;
@@ -17,7 +18,11 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     private const int NameLength = 15;
 
     private const ulong KernelThread = 0x00200000;
+    private readonly ConcurrentDictionary<int, QemuProcess> _qemus = new();
     private volatile int _at;
+
+    /// <summary>All QEMU processes as of the last scan, also those that are no VM of the cluster; the lowest pid first.</summary>
+    internal List<QemuProcess> Qemus => [.. _qemus.Values.OrderBy(process => process.Pid)];
 
     /// <summary>The process that is being looked at. Its arguments lie in its memory: where that is locked by a stuck thread, the look hangs.</summary>
     internal int At => _at;
@@ -36,8 +41,15 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     private List<VmProcess> Scan(Func<int, bool> isAsked)
     {
         var found = new List<VmProcess>();
+        var gone = _qemus.Keys.ToHashSet();
         foreach (var path in Directory.EnumerateDirectories("/proc"))
-            if (int.TryParse(Path.GetFileName(path.AsSpan()), out var pid) && isAsked(pid) && Look(pid) is { } vm) found.Add(vm);
+        {
+            if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid)) continue;
+            gone.Remove(pid);
+            if (isAsked(pid) && Look(pid) is { } vm) found.Add(vm);
+        }
+
+        foreach (var pid in gone) _qemus.TryRemove(pid, out _);
         return found;
     }
 
@@ -61,12 +73,13 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         {
             if (arguments.Length > 0) return Parse(pid, arguments);
             if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return vm;
-            if (!isBeingExecuted) return null;
+            if (!isBeingExecuted) break;
             if (tries == 1000) throw new IOException($"process {pid} is being executed and shows no arguments");
             // On the search's own thread, which nobody else waits on: an execution takes microseconds, and the kernel tells nobody of its end.
             Thread.Sleep(1);
         }
 
+        _qemus.TryRemove(pid, out _);
         return null;
     }
 
@@ -131,16 +144,28 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         ? Directory.EnumerateDirectories(runtimeDirectory).Select(d => new VmName(Path.GetFileName(d))).Where(process.Is)
         : [];
 
-    private VmProcess? Parse(int pid, byte[] arguments) => arguments.AsSpan().IndexOf("-name"u8) < 0
-        ? null
-        : Parse(pid, Encoding.UTF8.GetString(arguments).TrimEnd('\0').Split('\0'));
+    private VmProcess? Parse(int pid, byte[] arguments)
+    {
+        if (QemuProcess.Read(pid, arguments, _qemus.GetValueOrDefault(pid)) is not { } qemu)
+        {
+            _qemus.TryRemove(pid, out _);
+            return null;
+        }
+
+        var claimed = qemu.Claimed = qemu.Named is { } named ? Claim(named, qemu.Words) : null;
+        _qemus[pid] = qemu;
+        return claimed is { IsNobodys: false } ? claimed : null;
+    }
 
     /// <summary>A process by its arguments, and by what the hypervisor that made it knows of it.</summary>
-    internal VmProcess? Parse(int pid, IReadOnlyList<string> arguments)
+    internal VmProcess? Parse(int pid, IReadOnlyList<string> arguments) =>
+        Arguments.Read(pid, arguments) is { } process && Claim(process, arguments) is { IsNobodys: false } claimed ? claimed : null;
+
+    private VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
-        if (Arguments.Read(pid, arguments) is not { } process) return null;
         foreach (var one in backend)
-            if (one.Claim(process, arguments) is { } claimed) return claimed.IsNobodys ? null : claimed;
+            if (one.Claim(process, arguments) is { } claimed)
+                return one.IsOtherGuest(claimed) ? claimed with { IsNobodys = true } : claimed;
         return process;
     }
 

@@ -23,7 +23,7 @@ internal sealed class VmOperationQueue
     private CancellationTokenSource? _starting;
     private CancellationTokenSource? _waiting;
     private int _kills;
-    private Task<bool>[] _ends = [];
+    private Task<Departure>[] _ends = [];
 
     internal VmOperationQueue(Func<IEnumerable<string>, string?> flush) => _flush = new SingleFlightWorker<string?>(() => flush(Images));
 
@@ -42,13 +42,14 @@ internal sealed class VmOperationQueue
         lock (_learning) Images = new HashSet<string>([.. Images, .. images]);
     }
 
-    /// <summary>A process of the VM has ended; <paramref name="mayHaveMoved"/> says whether by a migration.</summary>
-    internal void NoteEnd(Task<bool> mayHaveMoved)
+    /// <summary>A process of the VM has ended; <paramref name="departure"/> says whether by a migration.</summary>
+    internal void NoteEnd(Task<Departure> departure)
     {
         lock (_learning)
         {
-            if (Array.Exists(_ends, end => end is { IsCompletedSuccessfully: true, Result: true })) return;
-            _ends = [.. _ends.Where(end => !end.IsCompleted), mayHaveMoved];
+            var highest = _ends.Where(end => end.IsCompletedSuccessfully).OrderBy(end => end.Result).TakeLast(1);
+            // The open ones first: one that completes in between is then kept twice, and not lost.
+            _ends = [.. _ends.Where(end => !end.IsCompleted), .. highest, departure];
         }
     }
 
@@ -58,12 +59,12 @@ internal sealed class VmOperationQueue
         lock (_learning) _ends = [];
     }
 
-    /// <summary>Whether a process has ended by a possible migration since the last start. Every stop repeats it.</summary>
-    internal async Task<bool> MayHaveMovedAsync()
+    /// <summary>Whether a process has ended by a migration since the last start. Every stop repeats it.</summary>
+    internal async Task<Departure> DepartureAsync()
     {
         var all = Task.WhenAll(Volatile.Read(ref _ends));
         await Task.WhenAny(all, Task.Delay(EndTimeout));
-        return !all.IsCompletedSuccessfully || all.Result.Contains(true);
+        return all.IsCompletedSuccessfully ? all.Result.DefaultIfEmpty().Max() : Departure.Possible;
     }
 
     /// <summary>Flushes all images, beginning after this call. A flush may be stuck for ever, and stops are given again each second.</summary>

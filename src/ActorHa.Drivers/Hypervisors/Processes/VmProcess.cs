@@ -16,6 +16,12 @@ internal sealed record VmProcess(VmName Vm, Epoch? Epoch, int Pid, string? QmpSo
     /// <summary>Its hypervisor made it, and the cluster does not know it: it is no VM of ours, whatever it is called.</summary>
     internal bool IsNobodys { get; init; }
 
+    /// <summary>It only waits for its child, which becomes the guest's process (<c>-daemonize</c>).</summary>
+    internal bool IsLauncher { get; init; }
+
+    /// <summary>Which guest it is, by its arguments; null where they do not say, or say that ActorHa has defined it.</summary>
+    internal string? Identity { get; init; }
+
     /// <summary>It was created to receive a guest (<c>-incoming</c>), however long ago.</summary>
     internal bool CameByMigration { get; init; }
 

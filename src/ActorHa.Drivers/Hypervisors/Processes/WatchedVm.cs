@@ -23,7 +23,7 @@ internal sealed class WatchedVm : IDisposable
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Qmp?> _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<bool> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Departure> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _over = new();
     private readonly MigrationSigns _signs = new();
     private readonly ResetLimit _resets = new();
@@ -60,8 +60,11 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>Done when the process has ended and its files are given up; how it ended, where that could be learnt.</summary>
     internal Task<string?> Ended => _ended.Task;
 
-    /// <summary>Done soon after the end: whether the VM may have been migrated. True where that cannot be told.</summary>
-    internal Task<bool> MayHaveMoved => _moved.Task;
+    /// <summary>Done soon after the end: whether the VM was migrated.</summary>
+    internal Task<Departure> Departed => _moved.Task;
+
+    /// <summary>See <see cref="MigrationSigns.NoteOwn"/>.</summary>
+    internal void NoteOwnMigration(bool isUnderWay) => _signs.NoteOwn(isUnderWay);
 
     /// <summary>Whether its QMP line shows a guest that runs: not paused, and not being migrated.</summary>
     internal bool IsKnownToRun => !_signs.MayHaveMoved;
@@ -119,17 +122,19 @@ internal sealed class WatchedVm : IDisposable
         };
         await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why)
         {
-            MayHaveMoved = moved,
+            MayHaveMoved = moved >= Departure.Possible,
+            WasMigrated = moved == Departure.Migrated,
             EndedBy = task is null ? null : await task,
         });
     }
 
-    private Task<bool> AskWhetherMovedAsync(bool young)
+    private async Task<Departure> AskWhetherMovedAsync(bool young)
     {
         // Our own child that never answered had no guest to migrate.
-        if (young && Greeted.Result is null) return Task.FromResult(false);
-        if (Process.QmpSocket is not null) return Task.FromResult(_signs.MayHaveMoved);
-        return Backend is null ? Task.FromResult(true) : AskAsync(() => Backend.MayHaveMovedAsync(Process), true);
+        if (young && Greeted.Result is null) return Departure.None;
+        if (_signs.WasMigrated) return Departure.Migrated;
+        if (Process.QmpSocket is not null) return _signs.MayHaveMoved ? Departure.Possible : Departure.None;
+        return Backend is null ? Departure.Possible : await AskAsync(() => Backend.DepartureAsync(Process), Departure.Possible);
     }
 
     /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs or fails.</summary>
@@ -194,6 +199,8 @@ internal sealed class WatchedVm : IDisposable
         var (before, resumes) = (_resumed, _signs.Resumes);
         if (await qmp.AskAsync("query-status", _over.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
         _signs.HearStatus(status.GetString(), resumes);
+        // No event tells the end of a migration that somebody else has begun.
+        if (status.GetString() == "finish-migrate") _ = AskAgainAsync(qmp, LastWords / 20);
         switch (status.GetString())
         {
             case "guest-panicked":
@@ -217,10 +224,11 @@ internal sealed class WatchedVm : IDisposable
         }
     }
 
-    private async Task AskAgainAsync(Qmp qmp)
+    private async Task AskAgainAsync(Qmp qmp, TimeSpan after = default)
     {
         try
         {
+            await Task.Delay(after, _over.Token);
             await AskStateAsync(qmp);
         }
         catch (OperationCanceledException)

@@ -16,13 +16,18 @@ internal sealed class ClusterFiles(string root, MemberName self)
 
     /// <summary>Which node has which VM, by the VM's number.</summary>
     /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
-    internal IReadOnlyDictionary<string, MemberName> Nodes()
+    internal IReadOnlyDictionary<string, MemberName> Nodes() => Listed().ToDictionary(vm => vm.Key, vm => vm.Value.Node);
+
+    /// <summary>The same with the version of each configuration, which changes whenever that is written.</summary>
+    /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
+    internal IReadOnlyDictionary<string, (MemberName Node, string Version)> Listed()
     {
         try
         {
             using var list = JsonDocument.Parse(File.ReadAllText(Path.Combine(root, ".vmlist")));
-            if (!list.RootElement.TryGetProperty("ids", out var ids)) return new Dictionary<string, MemberName>();
-            return ids.EnumerateObject().Where(vm => IsVm(vm.Value)).ToDictionary(vm => vm.Name, vm => NodeOf(vm.Value));
+            if (!list.RootElement.TryGetProperty("ids", out var ids)) return new Dictionary<string, (MemberName, string)>();
+            return ids.EnumerateObject().Where(vm => IsVm(vm.Value))
+                .ToDictionary(vm => vm.Name, vm => (NodeOf(vm.Value), VersionOf(vm.Value)));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -71,6 +76,9 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// </summary>
     /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
     internal bool HasQuorum => OperatingSystem.IsWindows() || File.GetUnixFileMode(Own).HasFlag(UnixFileMode.UserWrite);
+
+    /// <summary>Whether this host has Proxmox VE at all.</summary>
+    internal bool IsInstalled => Directory.Exists(root);
 
     /// <summary>Whether Proxmox knows this host by its name.</summary>
     internal bool KnowsUs => Directory.Exists(Own);
@@ -140,6 +148,8 @@ internal sealed class ClusterFiles(string root, MemberName self)
     internal string Restores => Path.Combine(root, "actorha", "restores");
 
     private MemberName NodeOf(JsonElement entry) => _names.MemberOf(entry.GetProperty("node").GetString()!);
+
+    private static string VersionOf(JsonElement entry) => entry.TryGetProperty("version", out var version) ? version.GetRawText() : "";
 
     private static bool IsVm(JsonElement entry) => entry.GetProperty("type").GetString() == "qemu";
 

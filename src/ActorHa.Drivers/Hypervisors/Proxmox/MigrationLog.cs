@@ -10,6 +10,9 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>Whether the target's process was started, and the copy began.</summary>
     internal bool HasBegunCopy => text.Contains("starting online/live migration", StringComparison.Ordinal);
 
+    /// <summary>Proxmox refuses to migrate this VM live, or to this node, for a reason that a boot there would avoid.</summary>
+    internal bool HasLastingObstacle => LastingObstacle().IsMatch(text);
+
     /// <summary>How much is copied; null before the first report. Pages that are sent again count again, so it stops at 99.</summary>
     internal int? Percent
     {
@@ -44,6 +47,10 @@ internal sealed partial class MigrationLog(string text)
 
     [GeneratedRegex(@"transferred ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) of ([0-9]+(?:\.[0-9]+)?) (B|[KMGT]iB) VM-state")]
     private static partial Regex Transferred();
+
+    /// <summary>The words of qemu-server's QemuMigrate.pm, and of a target whose QEMU is older than the VM's machine type.</summary>
+    [GeneratedRegex("can't (live )?migrate (running )?VM|not live migratable|Can't connect to destination address using|too old")]
+    private static partial Regex LastingObstacle();
 
     [GeneratedRegex(@"\] (ActorHa .*)")]
     private static partial Regex Refusal();

@@ -12,7 +12,6 @@ internal static class MigrationObstacles
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
     internal static string? Of(string id, VmFile file, ClusterFiles files)
     {
-        if (file.Lock is { } held) return $"Proxmox has locked it ({held})";
         if (file.Now("hostpci", "usb", "serial", "parallel", "virtiofs").FirstOrDefault(s => IsHostDevice(s, files)) is { } device)
             return $"it uses a host device ({device.Key})";
         if (file.Value("ivshmem") is not null) return "it shares memory with its host (ivshmem)";

@@ -1,10 +1,12 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
 /// A VM with <c>onboot: 1</c> is started by its node at boot, whoever runs it by then. It is 0 while the VM is in the cluster, and given
-/// back when it leaves. The note of it lies where all hosts read it: the VM may leave from another one.
+/// back when it leaves. The note of it lies where all hosts read it: the VM may leave from another one. Its second line
+/// is the VM's identity, because a later VM may have the same ID.
 /// </summary>
 /// <param name="files">Where the notes lie.</param>
 /// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
@@ -15,11 +17,18 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
     /// <summary>Of a VM in the cluster whose configuration stands here; null, or what a person must do.</summary>
     internal string? Take(string id, VmName vm, VmFile file)
     {
-        if (!file.StartsAtBoot || numbers.IsManaged(id) != true) return null;
-        var note = Path.Combine(files.Notes, id);
+        if (numbers.IsManaged(id) != true) return null;
+        var (note, text) = (Path.Combine(files.Notes, id), $"onboot of {vm}\n{file.Identity}\n");
+        if (!file.StartsAtBoot)
+        {
+            // Earlier versions noted no identity.
+            if (file.Identity is not null && File.Exists(note) && IdentityIn(note) is null or "") File.WriteAllText(note, text);
+            return null;
+        }
+
         // First: what is noted and not taken is taken the next time.
         Directory.CreateDirectory(files.Notes);
-        File.WriteAllText(note, $"onboot of {vm}\n");
+        File.WriteAllText(note, text);
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
         say($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
         return null;
@@ -37,6 +46,14 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         {
             var id = Path.GetFileName(note);
             if (numbers.IsManaged(id) != false || !standsHere(id)) continue;
+            // Without an identity, a locked configuration may be that of a VM that is being created.
+            if (files.Find(id) is not { } file || file is { Identity: null, Lock: not null }) continue;
+            if (ProxmoxIdentity.Differ(IdentityIn(note), file.Identity))
+            {
+                File.Delete(note);
+                continue;
+            }
+
             if (set(id, true) is { } why)
             {
                 say($"VM {id} has left ActorHa, and its onboot could not be set to 1 again: {why}");
@@ -46,4 +63,6 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
             say($"VM {id} has left ActorHa: its onboot is 1 again");
         }
     }
+
+    private static string? IdentityIn(string note) => File.ReadAllLines(note).ElementAtOrDefault(1);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -20,15 +21,20 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     internal VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
         if (NumberOf(arguments) is not { } id) return null;
+        var smbios = Arguments.ValuesOf(arguments, "-smbios").FirstOrDefault(t => t.StartsWith("type=1,", StringComparison.Ordinal));
+        process = process with { Id = id, Driver = ProxmoxBackend.Name, Identity = ProxmoxIdentity.Of(smbios, null) };
         var nobodys = process with { IsNobodys = true };
-        if (arguments.Contains("-daemonize") && IsOnItsWay(process.Pid)) return nobodys;
+        if (arguments.Contains("-daemonize") && IsOnItsWay(process.Pid)) return nobodys with { IsLauncher = true };
         var ours = OurOwn(process.Pid);
         // The number says which disks those are, whatever the VM is called now. One that an agent before us started, and that was taken
         // out since, tells its name itself.
         if ((numbers.VmOf(id, process.Pid) ?? ours?.Vm) is not { } vm) return nobodys;
         numbers.Learn(id, vm, process.Pid);
-        return process with { Vm = vm, Id = id, Epoch = ours?.Epoch, Driver = ProxmoxBackend.Name, QmpSocket = null };
+        return process with { Vm = vm, Epoch = ours?.Epoch, QmpSocket = null };
     }
+
+    /// <summary>Whether ActorHa has started a process.</summary>
+    internal static bool IsOurs(int pid) => OurOwn(pid) is not null;
 
     /// <summary>Whether a process is that number's VM, whoever started it.</summary>
     internal static bool IsVm(int pid, string id) =>

@@ -13,6 +13,9 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
     private const int MostUnlocks = 5;
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A restart waits no longer to learn that its VM was not migrated.</summary>
+    private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(0.5);
+
     /// <inheritdoc/>
     public IMigrationBackend Migration => this;
 
@@ -29,6 +32,26 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
     }
 
     /// <inheritdoc/>
+    public async Task<Departure> DepartureAsync(VmProcess process)
+    {
+        if (process.Id is not { } id) return Departure.Possible;
+        try
+        {
+            // Tasks first: a migration that ends between the two looks has moved the file by then.
+            var work = await WorkAsync(CancellationToken.None).WaitAsync(MovedTimeout);
+            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { } file) return Departure.Possible;
+            // The move of the file is the commit. Between hosts of the cluster, ActorHa moves files too.
+            if (!_hosts.Has(file.Node)) return Departure.Migrated;
+            if (file.IsMigrating || work.Exists(w => w.IsMigrationOf(id))) return Departure.Possible;
+            return file.Node == _self || _hosts.IsOver(file.Node) ? Departure.None : Departure.Possible;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return Departure.Possible;
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order)
     {
         var id = IdOf(vm);
@@ -40,7 +63,9 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         }
 
         var file = await ReadAsync(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
-        if (file.Node != _self) return new($"Proxmox still has its configuration on {file.Node}");
+        if (file.Node != _self) throw new IOException($"Proxmox still has its configuration on {file.Node}");
+        if (_ways.WhyOther(id, file) is { } other) throw new IOException(other.Why);
+        if (file.Lock is { } held) throw new IOException($"Proxmox has locked it ({held}): if no task is running, run qm unlock {id}");
         if (MigrationObstacles.Of(id, file, _files) is { } obstacle) return new(obstacle);
         // Proxmox's own daemons use the monitor too, and one missed answer should not cost a reboot.
         if ((await _guests.StatusAsync(id) ?? await StatusAsync(id)) != "running") return new("its guest is paused");
@@ -71,8 +96,8 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         if (end.Done || (await TryReadAsync(id, CancellationToken.None))?.Node == order.Peer) return MigrationAnswer.Done;
         var log = Log();
         var why = log.Error ?? end.Said;
-        var mayWorkLater = log.HasBegunCopy || abort.IsCancellationRequested || Locks.SaysLocked(why);
-        return new(mayWorkLater ? MigrationOutcome.Failed : MigrationOutcome.Impossible, $"qm migrate: {why}");
+        var isRefused = log.HasLastingObstacle && !log.HasBegunCopy && !abort.IsCancellationRequested;
+        return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, $"qm migrate: {why}");
     }
 
     /// <inheritdoc/>

@@ -36,6 +36,9 @@ internal sealed partial class ProxmoxBackend
     private async Task<VmActivity> ActivityAsync(string id, List<PveTask> work, bool hasRebootRequest)
     {
         var workers = work.FindAll(w => w.IsAbout(id, null));
+        // The task may have just created another guest under this number.
+        if (workers.Count > 0) await TryReadAsync(id, ConfigTimeout, CancellationToken.None);
+        if (_numbers.IsOther(id) && !RunsByOurStart(id)) return VmActivity.None;
         var tasks = OperationsOf(id, workers);
         if (tasks.Find(task => task.Kind == OperationKind.Hibernate) is { } hibernation) _hibernations[id] = hibernation;
         else if (IsRunning(id)) _hibernations.TryRemove(id, out _);

@@ -21,9 +21,6 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
     private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
 
-    /// <summary>A restart waits no longer to learn that its VM was not migrated.</summary>
-    private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(0.5);
-
     /// <summary>A VM that was found so lately runs: searches come every few seconds.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
 
@@ -71,9 +68,14 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         PveTask? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
         _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
         _memory = new SavedMemory(_files, id => Call("set", id, "--delete", "vmstate"), options.Say);
-        _ways = new VmStarter(_files, _hosts, _self, _relocator, _quorum, _locks, _memory, new VmNetwork(_files, _options), options.Say);
+        var network = new VmNetwork(_files, _options);
+        _ways = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, network, options.Say);
         var boots = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
-        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory);
+        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory)
+        {
+            RunsByOurStart = RunsByOurStart,
+        };
+        _inventory = new NodeGuests(_files, _self);
         _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
     }
 
@@ -101,14 +103,6 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => _claims.Claim(process, arguments);
 
     /// <inheritdoc/>
-    public VmName? OwnerOf(int pid)
-    {
-        foreach (var (id, vm) in _numbers.Managed)
-            if (PidFileOf(id) == pid) return vm;
-        return null;
-    }
-
-    /// <inheritdoc/>
     public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
     {
         StartRefusal? refusal = null;
@@ -121,6 +115,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     {
         var id = order.Definition;
         if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
+        if (_ways.WhyOther(id, _files.Find(id)) is { } other) return other;
         using var permit = _permits.Lay(Name, id, order.Epoch);
         // A start that is called off while it hangs is refused by the hook, should it ever go on.
         using var revoked = mayGoOn.Register(permit.Dispose);
@@ -178,24 +173,6 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     private Task<ProgramEnd> ShutDownAsync(string id) => QmAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <inheritdoc/>
-    public async Task<bool> MayHaveMovedAsync(VmProcess process)
-    {
-        if (process.Id is not { } id) return true;
-        try
-        {
-            // Tasks first: a migration that ends between the two looks has moved the file by then.
-            var work = await WorkAsync(CancellationToken.None).WaitAsync(MovedTimeout);
-            if (work.Exists(w => w.IsMigrationOf(id))) return true;
-            if (await ReadAsync(id).WaitAsync(MovedTimeout) is not { IsMigrating: false } file) return true;
-            return file.Node != _self && !_hosts.IsOver(file.Node);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
-        {
-            return true;
-        }
-    }
-
-    /// <inheritdoc/>
     public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
         foreach (var id in _numbers.IdsOf(vm))
@@ -208,14 +185,14 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         _here.TryRemove(id, out _);
         _relocator.Forget(id);
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
-        // People have started it for themselves since it was taken out of the cluster.
-        if (IsOthers(id) && await _processes.FindAsync(vm, cancel) is null)
+        var file = IsOthers(id) ? null : await TryReadAsync(id, cancel);
+        // People have started it for themselves since it was taken out of the cluster, or another guest has its number.
+        if ((IsOthers(id) || _numbers.IsOther(id)) && await _processes.FindAsync(vm, cancel) is null)
         {
             _numbers.Settled(id);
             return null;
         }
 
-        var file = await TryReadAsync(id, cancel);
         if (file?.Node == _self) await AwaitCleanupAsync(id, cancel);
         if (await WhyBusyAsync(id, file, cancel) is { } busy) return busy;
         // The last act of a start may have been the VM's process.
@@ -283,7 +260,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     private bool IsOthers(string id) => PidFileOf(id) is { } pid && ProcessClaimer.IsVm(pid, id) && _numbers.VmOf(id, pid) is null;
 
     /// <summary>On a thread of its own: the cluster's file system may hang.</summary>
-    private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => _files.Find(id))).Ask();
+    private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).Ask();
 
     /// <summary>A stop must finish without the cluster's file system, too.</summary>
     private Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);

@@ -10,6 +10,10 @@ internal static class ProxmoxDisks
     internal static DiskSet Exclusive(VmFile file) =>
         new(file.AllDrives.Where(d => d.IsWritable && !d.Value.Is("shared")).Select(NameOf));
 
+    /// <summary>See <see cref="HostGuest.SharedDisks"/>.</summary>
+    internal static DiskSet MarkedShared(VmFile file) =>
+        new(file.AllDrives.Where(d => d.IsWritable && d.Value.Is("shared")).Select(NameOf));
+
     /// <summary>Why the VM cannot leave its node; empty where all disks that it writes to are shared.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
     internal static string WhyLocal(string id, VmFile file, ClusterFiles files)

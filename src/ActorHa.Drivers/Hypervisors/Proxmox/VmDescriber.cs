@@ -26,6 +26,7 @@ internal sealed class VmDescriber
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _inspection;
     private readonly SingleFlightWorker<List<string>> _taken;
+    private volatile bool _hadQuorum;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -47,6 +48,9 @@ internal sealed class VmDescriber
         _taken = new SingleFlightWorker<List<string>>(() => [.. _boots.Taken.Where(id => _files.Find(id)?.Node == _self)]);
     }
 
+    /// <summary>Whether the process under a number is one that ActorHa has started.</summary>
+    internal required Func<string, bool> RunsByOurStart { get; init; }
+
     /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
     /// <exception cref="TimeoutException">It does at this moment.</exception>
     /// <exception cref="IOException">Nothing can be read.</exception>
@@ -64,19 +68,49 @@ internal sealed class VmDescriber
         return await _taken.Ask().WaitAsync(patience, cancel);
     }
 
-    private List<VmDescription> Inspect() => [.. _numbers.Managed.Select(vm => Inspect(vm.Key, vm.Value))];
-
-    private VmDescription Inspect(string id, VmName vm)
+    private List<VmDescription> Inspect()
     {
+        var isCurrent = IsCurrent();
+        return [.. _numbers.Managed.Select(vm => Inspect(vm.Key, vm.Value, isCurrent))];
+    }
+
+    private VmDescription Inspect(string id, VmName vm, bool isCurrent)
+    {
+        var file = _files.Find(id);
+        if (file is null || IsOther(id, file)) return Absent(id, vm, file, isCurrent) with { IsUnderOtherHa = false };
         var isUnderHa = _files.IsUnderOwnHa(id);
-        if (_files.Find(id) is not { } file)
-            return new VmDescription(vm, 0, null, $"Proxmox has no configuration of VM {id}") { IsUnderOtherHa = isUnderHa };
         // While the cluster observes, Proxmox's HA is expected.
-        var trouble = isUnderHa ? null : _starts.WhyNever(id, file);
+        return Present(id, vm, file, isUnderHa ? null : _starts.WhyNever(id, file), isCurrent) with { IsUnderOtherHa = isUnderHa };
+    }
+
+    /// <summary>A node that comes back shows old files for a moment after it has quorum, so the last look must have had it too.</summary>
+    private bool IsCurrent()
+    {
+        var (had, has) = (_hadQuorum, _files.KnowsUs && _files.HasQuorum);
+        _hadQuorum = has;
+        return had && has;
+    }
+
+    /// <summary>A guest that ActorHa has started is not given up while it runs.</summary>
+    private bool IsOther(string id, VmFile file) => _numbers.IsOther(id, file) && !RunsByOurStart(id);
+
+    /// <summary>Of a VM that has no configuration, or whose number another guest has. Nothing of that guest is the VM's.</summary>
+    private static VmDescription Absent(string id, VmName vm, VmFile? other, bool isCurrent) =>
+        new(vm, 0, null, other is null ? $"Proxmox has no configuration of VM {id}" : "")
+        {
+            Identity = isCurrent ? other?.Identity : null,
+            IsMissing = isCurrent && other is null,
+        };
+
+    private VmDescription Present(string id, VmName vm, VmFile file, string? trouble, bool isCurrent)
+    {
+        var isChanged = _numbers.IsOther(id, file);
+        if (isChanged) trouble = $"the SMBIOS UUID of VM {id} was changed, so ActorHa will not start it again: change it back";
         return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
         {
-            IsUnderOtherHa = isUnderHa,
+            Identity = isCurrent && !isChanged ? file.Identity : null,
             Disks = ProxmoxDisks.Exclusive(file),
+            SharedDisks = ProxmoxDisks.MarkedShared(file),
             LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
         };
     }
@@ -86,18 +120,19 @@ internal sealed class VmDescriber
         var managed = _numbers.Managed;
         // On a host without Proxmox there is nothing to look at, and nothing to say.
         if (managed.Count == 0 && !Directory.Exists(_files.Notes)) return [];
+        var isCurrent = IsCurrent();
         var nodes = _files.Nodes();
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
-        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes) with { NeedsOthersOff = needsOthersOff }).ToList();
+        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
         _boots.GiveBack(id => nodes.TryGetValue(id, out var node) && node == _self);
         return told;
     }
 
-    private VmDescription Describe(string id, VmName vm, IReadOnlyDictionary<string, MemberName> nodes)
+    private VmDescription Describe(string id, VmName vm, IReadOnlyDictionary<string, MemberName> nodes, bool isCurrent)
     {
-        if (!nodes.TryGetValue(id, out var node) || _files.Find(id, node) is not { } file)
-            return new VmDescription(vm, 0, null, $"Proxmox has no configuration of VM {id}");
+        var file = nodes.TryGetValue(id, out var node) ? _files.Find(id, node) : null;
+        if (file is null || IsOther(id, file)) return Absent(id, vm, file, isCurrent);
         var misplaced = Follow(id, file);
         var trouble = _starts.WhyNever(id, file) ?? misplaced;
         // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.
@@ -106,12 +141,7 @@ internal sealed class VmDescriber
         if (file.Node == _self && _files.HasQuorum) _memory.Review(id, file, _isRunning(id));
         if (file.Node != _self) _wereElsewhere.Add(id);
         else if (_isRunning(id)) _wereElsewhere.Remove(id);
-        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
-        {
-            WasDefinedHere = file.Node == _self && _wereElsewhere.Contains(id),
-            Disks = ProxmoxDisks.Exclusive(file),
-            LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
-        };
+        return Present(id, vm, file, trouble, isCurrent) with { WasDefinedHere = file.Node == _self && _wereElsewhere.Contains(id) };
     }
 
     /// <summary>Has the configuration follow a VM that runs here; null, or why it does not.</summary>

@@ -45,6 +45,9 @@ internal sealed class VmFile
     /// <summary>Who works on it, or did when its node died; null = nobody.</summary>
     internal string? Lock => _now.GetValueOrDefault("lock");
 
+    /// <summary>See <see cref="ProxmoxIdentity.Of"/>.</summary>
+    internal string? Identity => ProxmoxIdentity.Of(Value("smbios1"), Value("meta"));
+
     /// <summary>A migration is running, or was broken off.</summary>
     internal bool IsMigrating => Lock == "migrate";
 

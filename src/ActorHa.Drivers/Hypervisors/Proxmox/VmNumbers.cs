@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -11,6 +12,14 @@ internal sealed class VmNumbers(Func<string, int?> runs)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (VmName Vm, int Pid)> _leaving = [];
+
+    /// <summary>The identity of each VM that is managed or leaving, where it was told.</summary>
+    private readonly Dictionary<string, string> _expected = [];
+
+    /// <summary>The identity in each configuration when it was last read.</summary>
+    private readonly Dictionary<string, string?> _configured = [];
+
+    private IReadOnlyDictionary<VmName, string> _identities = new Dictionary<VmName, string>();
     private Dictionary<string, VmName> _managed = [];
     private bool _isCurrent;
 
@@ -23,6 +32,12 @@ internal sealed class VmNumbers(Func<string, int?> runs)
         }
     }
 
+    /// <summary>Takes effect with the next <see cref="Know"/>.</summary>
+    internal void KnowIdentities(IReadOnlyDictionary<VmName, string> identities)
+    {
+        lock (_gate) _identities = identities;
+    }
+
     internal void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
         lock (_gate)
@@ -31,7 +46,29 @@ internal sealed class VmNumbers(Func<string, int?> runs)
             _managed = definitions.ToDictionary(d => d.Value, d => d.Key);
             foreach (var (id, vm) in before)
                 if (!_managed.ContainsKey(id) && runs(id) is { } pid) _leaving[id] = (vm, pid);
+            foreach (var id in _expected.Keys.Where(id => _managed.ContainsKey(id) || !_leaving.ContainsKey(id)).ToList())
+                _expected.Remove(id);
+            foreach (var (id, vm) in _managed)
+                if (_identities.TryGetValue(vm, out var identity)) _expected[id] = identity;
         }
+    }
+
+    /// <summary>Takes in a configuration that was just read, and returns whether it is that of another guest than the VM.</summary>
+    internal bool IsOther(string id, VmFile? file)
+    {
+        lock (_gate)
+        {
+            _configured[id] = file?.Identity;
+            return IsOther(id);
+        }
+    }
+
+    /// <summary>Whether the guest under this number is another than the VM.</summary>
+    /// <param name="id">The number.</param>
+    /// <param name="identity">The guest's; null = that of the configuration when it was last read.</param>
+    internal bool IsOther(string id, string? identity = null)
+    {
+        lock (_gate) return ProxmoxIdentity.Differ(_expected.GetValueOrDefault(id), identity ?? _configured.GetValueOrDefault(id));
     }
 
     /// <summary>See <see cref="Ports.IKnowsVms.Confirm"/>.</summary>

@@ -21,6 +21,7 @@ internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHo
 /// <remarks>Blocks: <see cref="DelegatedStart"/> gives it a thread.</remarks>
 internal sealed class VmStarter(
     ClusterFiles files,
+    VmNumbers numbers,
     ClusterHosts hosts,
     MemberName self,
     VmConfigRelocator relocator,
@@ -51,6 +52,11 @@ internal sealed class VmStarter(
         return StartAtHome(start, file.Node);
     }
 
+    /// <summary>Refuses a configuration that is another guest's; null where it is the VM's, or that is not known.</summary>
+    internal StartRefusal? WhyOther(string id, VmFile? file) => numbers.IsOther(id, file)
+        ? new StartRefusal($"Proxmox's VM {id} is now another guest: its SMBIOS UUID or its creation time differs") { IsBlocked = true }
+        : null;
+
     /// <summary>What only a person can change; null where nothing is against a start.</summary>
     internal string? WhyNever(string id, VmFile file)
     {
@@ -65,6 +71,7 @@ internal sealed class VmStarter(
     private StartRefusal? WhyNotFetch(StartRequest start, VmFile file)
     {
         var (id, from) = (start.Id, file.Node);
+        if (WhyOther(id, file) is { } other) return other;
         if (WhyNever(id, file) is { } never) return new StartRefusal(never);
         if (!hosts.IsOver(from) && start.ClearHosts?.Contains(from) == false)
             return new StartRefusal($"Proxmox has VM {id} on {from}, where it may be running") { MayHaveMoved = true };
@@ -110,6 +117,8 @@ internal sealed class VmStarter(
         if (from != self) network.Fetched(id);
         if (files.Find(id) is not { } file || file.Node != self)
             return new StartRefusal($"the configuration of VM {id} has just left {self}") { MayHaveMoved = true };
+        // The start may have waited for the task that has created it.
+        if (WhyOther(id, file) is { } other) return other;
         // qm start itself removes the lock of a hibernated VM.
         if (file is { Lock: { } held, IsHibernated: false } && Unlock(start, file, held, from) is { } locked) return locked;
         if (memory.Prepare(id, file, start.RestoresMemory) is { } outdated) return outdated;

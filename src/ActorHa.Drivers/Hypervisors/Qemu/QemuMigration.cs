@@ -40,6 +40,7 @@ internal sealed class QemuMigration(
     {
         var qmp = await LineAsync(vm);
         if (await StatusAsync(qmp, default) != "running") return new("its guest is paused");
+        if ((await qmp.ExecuteAsync("query-block-jobs")).GetArrayLength() > 0) throw new IOException("a block job is running on it");
         var arguments = JsonSerializer.Deserialize<string[]>(order.Definition) ?? [];
         if (Array.Find(arguments, IsHostDevice) is { } device) return new($"it uses a host device ({device})");
         if ((await qmp.ExecuteAsync("query-migrate")).TryGetProperty("blocked-reasons", out var blocked) && blocked.GetArrayLength() > 0)
@@ -63,7 +64,15 @@ internal sealed class QemuMigration(
         // The last machine type counts. An alias such as q35 may mean a newer one here.
         string[] more = ["-machine", machine, "-S", "-incoming", "defer"];
         var started = await start(new StartOrder(vm, order.Epoch, order.Definition), more, cancel);
-        if (!started.Started) return new(MigrationOutcome.Impossible, $"its process did not start on the target: {started.Detail}");
+        if (!started.Started)
+        {
+            // Only a boot can choose another machine type. Whatever else keeps this process from starting would keep a boot from it too.
+            var isTooNew = started.Detail.Contains("unsupported machine type", StringComparison.Ordinal)
+                && !order.Definition.Contains(machine, StringComparison.Ordinal);
+            var outcome = isTooNew ? MigrationOutcome.Impossible : MigrationOutcome.Failed;
+            return new(outcome, $"its process did not start on the target: {started.Detail}");
+        }
+
         var qmp = await LineAsync(watched(vm) ?? throw new IOException("its process on the target has ended"));
         // Without the image locks until it runs: a source that goes on takes them back.
         await EnableAsync(qmp, "late-block-activate");
@@ -76,6 +85,7 @@ internal sealed class QemuMigration(
         WatchedVm vm, MigrationOrder order, string socket, Action<int> progress, CancellationToken abort)
     {
         var qmp = await LineAsync(vm);
+        vm.NoteOwnMigration(isUnderWay: true);
         await EnableAsync(qmp, "events", "auto-converge", "pause-before-switchover");
         // QEMU's own limit is 128 MiB/s, and it throttles a busy guest in small steps.
         await qmp.ExecuteAsync("migrate-set-parameters", new { MaxBandwidth = 1L << 34, CpuThrottleIncrement = 20 });
@@ -110,6 +120,7 @@ internal sealed class QemuMigration(
         string? status;
         while ((status = await StatusAsync(qmp, default)) == "finish-migrate") await Task.Delay(Poll / 25);
         if (mayResume && status == "postmigrate") await qmp.ExecuteAsync("cont");
+        vm.NoteOwnMigration(isUnderWay: false);
         // A person's own migration must not wait at the switch-over.
         await qmp.ExecuteAsync("migrate-set-capabilities", Capabilities(false, "pause-before-switchover"));
     }

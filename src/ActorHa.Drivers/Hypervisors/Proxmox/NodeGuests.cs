@@ -1,0 +1,38 @@
+using System.Diagnostics;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>Lists the VMs whose configuration is on this node. One file tells which have changed, and only those are read again.</summary>
+internal sealed class NodeGuests(ClusterFiles files, MemberName self)
+{
+    /// <summary>Versions are counted anew when pve-cluster restarts, so an old one may come again.</summary>
+    private static readonly TimeSpan ReadAllAfter = TimeSpan.FromMinutes(1);
+
+    private Dictionary<string, (string Version, HostGuest? Guest)> _known = [];
+    private long _readAllAt;
+
+    /// <summary>See <see cref="IHypervisorBackend.ListGuests"/>.</summary>
+    internal IReadOnlyList<HostGuest> List()
+    {
+        if (!files.IsInstalled) return [];
+        if (Stopwatch.GetElapsedTime(_readAllAt) > ReadAllAfter) (_known, _readAllAt) = ([], Stopwatch.GetTimestamp());
+        _known = files.Listed().Where(vm => vm.Value.Node == self).ToDictionary(vm => vm.Key, vm => Current(vm.Key, vm.Value.Version));
+        return [.. _known.Values.Select(vm => vm.Guest).OfType<HostGuest>()];
+    }
+
+    private (string Version, HostGuest? Guest) Current(string id, string version) =>
+        _known.TryGetValue(id, out var known) && known.Version == version ? known : (version, Read(id));
+
+    private HostGuest? Read(string id)
+    {
+        if (files.Find(id, self) is not { IsTemplate: false } file || file.Node != self) return null;
+        return new HostGuest(ProxmoxBackend.Name, id, file.Value("name") ?? "")
+        {
+            Identity = file.Identity ?? "",
+            Disks = ProxmoxDisks.Exclusive(file),
+            SharedDisks = ProxmoxDisks.MarkedShared(file),
+            HasSavedMemory = file.HasSavedMemory,
+        };
+    }
+}
