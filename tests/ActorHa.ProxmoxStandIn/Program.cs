@@ -6,13 +6,14 @@ using ActorHa.ProxmoxStandIn.Machines;
 // proxmox-stand-in NODE.json PROGRAM WORDS…: one of Proxmox VE's programs, as far as ActorHa calls it.
 var node = StandInNode.Read(args[0]);
 string[] words = args[2..];
-if (args[1] is "qm" or "vzdump") Thread.Sleep(node.LoadMs);
+if (args[1] is "qm" or "vzdump" or "qmrestore") Thread.Sleep(node.LoadMs);
 try
 {
     return args[1] switch
     {
         "qm" => new Qm(node, new Tasks(node)).Run(words),
         "vzdump" => new Backups(node).Begin(words, new Tasks(node)),
+        "qmrestore" => new Creating(node, new Tasks(node)).BeginRestore(words),
         // api USER COMMAND …: pvedaemon, which the web interface calls. It is loaded already, and no qm is above its tasks.
         "api" => new Qm(node, new Tasks(node, words[0])).Run(words[1..]),
         // For tests: the guest powers itself off, without a task.

@@ -52,13 +52,16 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>The file that says on which node a guest last booted, and the number of that boot.</summary>
     public string LastBootOf(string id) => Path.Combine(Store, $"{id}.boot");
 
+    /// <summary>The archive of a VM's newest backup, for <c>qmrestore</c>.</summary>
+    public string BackupOf(string id) => Path.Combine(Store, $"vzdump-qemu-{id}.vma");
+
     /// <summary>The numbers of the VMs that a node has.</summary>
     internal IEnumerable<string> VmsOf(string node) =>
         Directory.GetFiles(Path.GetDirectoryName(ConfigurationOf("0", node))!, "*.conf").Select(f => Path.GetFileNameWithoutExtension(f));
 
     /// <summary>
-    /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>api</c>, <c>pvecm</c>, <c>ha-manager</c> and
-    /// <c>node</c> (which must run for as long as the node does) into a folder.
+    /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>qmrestore</c>, <c>api</c>, <c>pvecm</c>,
+    /// <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
     /// </summary>
     /// <param name="folder">Takes them.</param>
     public void Install(string folder)
@@ -69,7 +72,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        foreach (var program in (string[])["qm", "vzdump", "api", "pvecm", "ha-manager", "node", "send-away"])
+        foreach (var program in (string[])["qm", "vzdump", "qmrestore", "api", "pvecm", "ha-manager", "node", "send-away"])
         {
             var script = Path.Combine(folder, program);
             File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");

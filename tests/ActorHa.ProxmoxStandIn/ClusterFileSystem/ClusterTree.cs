@@ -163,11 +163,15 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     private byte[] List()
     {
         var vms = node.Nodes.SelectMany(n => node.VmsOf(n).Select(id => $$"""
-            "{{id}}": { "node": "{{n}}", "type": "qemu", "version": 1 }
+            "{{id}}": { "node": "{{n}}", "type": "qemu", "version": {{VersionOf(id, n)}} }
             """)).ToList();
         var ids = vms.Count == 0 ? "" : $",\n\"ids\": {{\n{string.Join(",\n", vms)}}}\n";
         return Encoding.UTF8.GetBytes($"{{\n\"version\": 1{ids}\n}}\n");
     }
+
+    /// <summary>Another number after each write. Its width is fixed, so that a write does not change the size of the list.</summary>
+    private long VersionOf(string id, string of) =>
+        1_000_000_000 + System.IO.File.GetLastWriteTimeUtc(node.ConfigurationOf(id, of)).Ticks % 1_000_000_000;
 
     private string OnDisk(string path) => node.Tree + path;
 

@@ -4,7 +4,7 @@ namespace ActorHa.ProxmoxStandIn.Machines;
 
 /// <summary>
 /// <c>vzdump ID… --mode snapshot|suspend|stop</c>: what it does to each VM, in the order of pve-manager's <c>exec_backup_task</c> and
-/// qemu-server's <c>VZDump::QemuServer</c>. It copies no data.
+/// qemu-server's <c>VZDump::QemuServer</c>. It saves the configuration, and copies no data.
 /// </summary>
 internal sealed class Backups(StandInNode node)
 {
@@ -46,6 +46,7 @@ internal sealed class Backups(StandInNode node)
                 using (_tasks.Lock(id)) new Starting(node, id) { IsPaused = true }.Start(new Options(["--skiplock"]));
             if (wasRunning && !wasPaused) vm.Ask("cont");
             Copy(vm);
+            File.WriteAllLines(node.BackupOf(id), Configuration.Read(node, id).Current);
             if (!wasRunning && vm.State == "prelaunch")
                 using (_tasks.Lock(id)) new Stopping(node, id).Stop(new Options(["--skiplock"]));
         }

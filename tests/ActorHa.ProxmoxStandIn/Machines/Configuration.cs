@@ -9,6 +9,10 @@ internal sealed class Configuration
 
     private Configuration(StandInNode node, string where, string[] lines) => (_node, _where, _lines) = (node, where, [.. lines]);
 
+    /// <summary>One for this node's folder that is not written yet.</summary>
+    internal static Configuration New(StandInNode node, string id, string[] lines) =>
+        new(node, $"nodes/{node.Name}/qemu-server/{id}.conf", lines);
+
     /// <summary>Reads it where it stands.</summary>
     /// <param name="node">Who reads.</param>
     /// <param name="id">The VM's number.</param>

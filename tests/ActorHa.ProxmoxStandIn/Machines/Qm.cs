@@ -12,7 +12,7 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
         if (words is ["list"]) return List();
         if (words is not [var command, var id, .. var rest] || !id.All(char.IsAsciiDigit)) throw Unknown(words);
         if (command == "cleanup" && rest is [var clean, _]) return CleanUp(id, clean == "1");
-        var options = new Options(command is "migrate" or "snapshot" or "rollback" ? [.. rest.Skip(1)] : rest);
+        var options = new Options(command is "migrate" or "snapshot" or "rollback" or "clone" ? [.. rest.Skip(1)] : rest);
         var vm = new Machine(node, id);
         switch (command)
         {
@@ -50,6 +50,14 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 Configuration.Read(node, id).MustBeUnlocked();
                 if (vm.Pid is not null && options["--online"] is null) throw new PveException("can't migrate running VM without --online");
                 return tasks.Run("qmigrate", id, rest);
+            case "create":
+                return new Creating(node, tasks).BeginCreate(id, rest);
+            case "clone":
+                options.MustBe(node, command, "--name");
+                return tasks.Run("qmclone", id, rest);
+            case "destroy":
+                options.MustBe(node, command);
+                return tasks.Run("qmdestroy", id);
             case "status":
                 options.MustBe(node, command);
                 Configuration.Read(node, id, code: 2);

@@ -102,6 +102,7 @@ internal sealed class Starting(StandInNode node, string id)
         "-machine", "q35,accel=tcg",
         "-nodefaults", "-display", "none",
         "-m", configuration["memory"] ?? "512",
+        .. configuration["smbios1"] is { } smbios ? ["-smbios", $"type=1,{smbios}"] : (string[])[],
         .. Split(configuration["args"] ?? ""),
     ];
 

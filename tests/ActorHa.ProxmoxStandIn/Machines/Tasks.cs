@@ -74,6 +74,18 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
             case "qmrollback":
                 new Snapshots(node, id).RollBack(words[0], new Options(words[1..]), own);
                 return;
+            case "qmcreate":
+                new Creating(node, own).Create(id, new Options(words));
+                return;
+            case "qmclone":
+                new Creating(node, own).Clone(id, words[0], new Options(words[1..]));
+                return;
+            case "qmrestore":
+                new Creating(node, own).Restore(id, words[0], new Options(words[1..]));
+                return;
+            case "qmdestroy":
+                new Creating(node, own).Destroy(id);
+                return;
             case "qmsuspend":
                 new Snapshots(node, id).Hibernate();
                 return;

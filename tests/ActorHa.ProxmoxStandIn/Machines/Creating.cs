@@ -1,0 +1,107 @@
+namespace ActorHa.ProxmoxStandIn.Machines;
+
+/// <summary>
+/// Creates, clones, restores and destroys VMs, as qemu-server's API2::Qemu does with their configurations. No disk is made or copied.
+/// </summary>
+/// <param name="node">Where.</param>
+/// <param name="tasks">Runs the tasks, for the user who has asked.</param>
+internal sealed class Creating(StandInNode node, Tasks tasks)
+{
+    /// <summary>The settings that <c>qm create</c> takes here.</summary>
+    private static readonly string[] Settings = ["name", "memory", "args", "onboot", "hookscript", "smbios1", "scsi0", "virtio0"];
+
+    /// <summary><c>qm create</c>: the ID is taken by a configuration that has only a lock, and a task fills that in.</summary>
+    internal int BeginCreate(string id, string[] words)
+    {
+        new Options(words).MustBe(node, "create", ["--start", .. Settings.Select(key => $"--{key}")]);
+        Reserve(id, "create", $"unable to create VM {id} - ");
+        return tasks.Run("qmcreate", id, words);
+    }
+
+    internal void Create(string id, Options options)
+    {
+        Replace(id, [], c =>
+        {
+            c.Set("meta", $"creation-qemu=10.0.2,ctime={DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+            c.Set("smbios1", NewUuid());
+            foreach (var key in Settings.Where(key => options[$"--{key}"] is not null)) c.Set(key, options[$"--{key}"]);
+        });
+        StartIfAsked(id, options);
+    }
+
+    /// <summary><c>qm clone</c>: all settings but the UUID are copied, also <c>meta</c>, <c>onboot</c> and <c>hookscript</c>.</summary>
+    internal void Clone(string id, string newId, Options options)
+    {
+        using var held = tasks.Lock(id);
+        var source = Configuration.Read(node, id);
+        source.MustBeUnlocked();
+        Reserve(newId, "clone", $"unable to create VM {newId}: ");
+        Replace(newId, source.Current, c =>
+        {
+            c.Set("smbios1", NewUuid());
+            c.Set("name", options["--name"] ?? $"Copy-of-VM-{source["name"] ?? id}");
+        });
+    }
+
+    /// <summary><c>qmrestore ARCHIVE ID</c>. With <c>--force</c> it replaces a stopped VM of this node.</summary>
+    internal int BeginRestore(string[] words)
+    {
+        if (words is not [var archive, var id, .. var rest]) throw new PveException("400 not enough arguments");
+        var options = new Options(rest);
+        options.MustBe(node, "qmrestore", "--force", "--unique", "--start");
+        if (options["--force"] == "1" && File.Exists(node.ConfigurationOf(id, node.Name))) tasks.Change(id, c => c.Lock("create"));
+        else Reserve(id, "create", $"unable to restore VM {id} - ");
+        return tasks.Run("qmrestore", id, [archive, .. rest]);
+    }
+
+    /// <summary>The backup's settings replace all others. Its UUID stays, unless the VM is to be unique.</summary>
+    internal void Restore(string id, string archive, Options options)
+    {
+        if (new Machine(node, id).Pid is not null)
+        {
+            tasks.Change(id, c => c.Set("lock", null));
+            throw new PveException($"unable to restore VM {id} - vm is running");
+        }
+
+        Replace(id, File.ReadAllLines(archive), c =>
+        {
+            c.Set("lock", null);
+            if (options["--unique"] == "1" && c["smbios1"] is not null) c.Set("smbios1", NewUuid());
+        });
+        StartIfAsked(id, options);
+    }
+
+    /// <summary><c>qm destroy</c>: a configuration with only a lock keeps the ID until the end.</summary>
+    internal void Destroy(string id)
+    {
+        using var held = tasks.Lock(id);
+        var configuration = Configuration.Read(node, id);
+        if (new Machine(node, id).Pid is not null) throw new PveException($"VM {id} is running - destroy failed");
+        if (configuration["lock"] != "suspended") configuration.MustBeUnlocked();
+        Configuration.New(node, id, ["lock: destroyed"]).Write();
+        File.Delete(Path.Combine(node.Mount, "nodes", node.Name, "qemu-server", $"{id}.conf"));
+    }
+
+    private static string NewUuid() => $"uuid={Guid.NewGuid()}";
+
+    private void Reserve(string id, string held, string failure)
+    {
+        if (node.Nodes.FirstOrDefault(other => File.Exists(node.ConfigurationOf(id, other))) is { } owner)
+            throw new PveException($"{failure}VM {id} already exists on node '{owner}'");
+        Configuration.New(node, id, [$"lock: {held}"]).Write();
+    }
+
+    private void Replace(string id, IEnumerable<string> lines, Action<Configuration> change)
+    {
+        using var held = tasks.Lock(id);
+        var configuration = Configuration.New(node, id, [.. lines]);
+        change(configuration);
+        configuration.Write();
+    }
+
+    /// <summary>By a task of its own, whose failure is only a warning.</summary>
+    private void StartIfAsked(string id, Options options)
+    {
+        if (options["--start"] == "1") tasks.Run("qmstart", id);
+    }
+}
