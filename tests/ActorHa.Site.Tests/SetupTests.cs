@@ -109,6 +109,7 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
         // The old witness comes back, leaves, and joins under another name.
         await _lab.PowerOnAsync("witness");
         await _console.BootedAsync("witness");
+        await StaysOutAsync("witness", successor: "spare");
         await _console.RunAsync("witness", "member remove witness --yes");
         token = Tokens(await _console.RunAsync("applejack", "member add second 192.168.41.13 --witness"))[0];
         await _console.RunAsync("witness", $"join {token}");
@@ -126,6 +127,18 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
         }
 
         Assert.Equal(before, await VmProcessesAsync());
+    }
+
+    private async Task StaysOutAsync(string machine, string successor)
+    {
+        var before = (await _site.StatusAsync(successor))!.Index;
+        async Task<bool> KnowsAsync() => (await _site.StatusAsync(machine))?.QuorateDetail.Contains("was replaced") == true;
+        await _site.AwaitAsync($"{machine} to learn that it was replaced", KnowsAsync, Generous);
+        Assert.Equal(0, (await _site.StatusAsync(machine))!.Index);
+        Assert.DoesNotContain((await _site.HistoryAsync(successor, before)).SelectMany(entry => entry.Events), IsStartOfWitness);
+        await SeesAsync(successor, "applejack", "alive");
+
+        static bool IsStartOfWitness(string text) => Fact.Parse(0, text) is { Name: "AgentStarted", Host: "witness" };
     }
 
     /// <summary>As Prometheus would fetch them from another machine, trusting the cluster's CA.</summary>

@@ -29,6 +29,7 @@ public sealed class ApiModule : IAsyncDisposable
         var page = Status =
             new StatusPage(who, model, () => heartbeats.Thread.Counters, _ => agent.Alarms.For(AlarmTargets.Status), history.Status)
             {
+                WhyExcluded = agent.Parts.WhyExcluded,
                 WhyNobodyAnswers = () => monitors.Certificates.WhyNobodyAnswers,
                 Stores = () => agent.Parts.Figures.Members,
                 IsPaused = monitors.PeerAlarms.IsPaused,

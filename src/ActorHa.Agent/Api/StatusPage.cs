@@ -25,6 +25,9 @@ public sealed class StatusPage(
     /// <summary>What of this member's, or of others', keeps the journal from answering; null = that is not known.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
 
+    /// <summary>See <see cref="AgentParts.WhyExcluded"/>.</summary>
+    public Func<string?> WhyExcluded { get; init; } = () => null;
+
     /// <summary>How each member's part of the journal's store does.</summary>
     public Func<IReadOnlyDictionary<MemberName, StoreFigures>> Stores { get; init; } =
         () => ImmutableDictionary<MemberName, StoreFigures>.Empty;
@@ -71,12 +74,13 @@ public sealed class StatusPage(
     }
 
     private StatusDto Unread() =>
-        new(who.Cluster, who.Name.Value, Role, false, "the journal has not been read yet",
+        new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",
             0, 0, 0, new MaintenanceDto(false), [], [], [], []);
 
     private string WhyQuorate(View v)
     {
         if (v.Quorate) return "a majority accepts our writes";
+        if (WhyExcluded() is { } excluded) return excluded;
         if (v.NotQuorateSince is null) return "a majority accepts our writes, but our reads of the journal are stale";
         if (v.Full) return "etcd is full and rejects writes";
         var why = WhyNobodyAnswers() ?? v.VotersSay;

@@ -29,6 +29,12 @@ public sealed record AgentParts(
     /// <summary>Asks how many voting members the journal's store has; null = it does not say.</summary>
     public Func<CancellationToken, Task<int?>> CountVoters { get; init; } = _ => Task.FromResult<int?>(null);
 
+    /// <summary>Why this machine is no longer a member of the journal's store; null = it is one, or that is not known yet.</summary>
+    public Func<string?> WhyExcluded { get; init; } = () => null;
+
+    /// <summary>False until <see cref="WhyExcluded"/> is known.</summary>
+    public Func<bool> IsMembershipKnown { get; init; } = () => true;
+
     /// <summary>Wraps each background job, by its name.</summary>
     public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
 }

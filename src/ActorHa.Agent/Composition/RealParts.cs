@@ -1,3 +1,4 @@
+using System.Net;
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
@@ -10,7 +11,9 @@ using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Journal.Etcd;
+using ActorHa.Hooks;
 using ActorHa.Ports;
+using ActorHa.Setup;
 using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Composition;
@@ -26,13 +29,14 @@ public static class RealParts
         EtcdEndpoint[] others =
             [.. settings.Peers.Where(p => p.Value.Etcd is not null).Select(p => new EtcdEndpoint(p.Key, p.Value.Etcd!))];
         var figures = new EtcdMetrics(own, tls, others);
-        var members = new EtcdMembers(new EtcdOptions { Members = [own, .. others], Tls = tls });
+        var log = logs.CreateLogger("etcd");
+        var membership = MembershipOf(settings, log);
+        var members = new EtcdMembers(new EtcdOptions { Members = [own, .. others], Tls = tls }) { Membership = membership };
         var hypervisor = settings.Role == MemberRole.Host
             ? new HostHypervisor(HypervisorsOf(settings, logs.CreateLogger("hypervisors")))
             : null;
         var devices = new DeviceRegistry(settings, logs.CreateLogger("devices"));
         var isWitness = settings.Role == MemberRole.Witness;
-        var log = logs.CreateLogger("etcd");
         void Moved(MemberName from, MemberName to, string because) => StoreLog.Moved(log, from, to, because);
         var leader = new EtcdLeaderKeeper(new EtcdLeadership(members), figures, settings.Name, isWitness, Moved);
         var space = new EtcdSpaceKeeper(members, figures, done => StoreLog.MadeRoom(log, done));
@@ -54,7 +58,29 @@ public static class RealParts
             settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
         {
             CountVoters = new EtcdVoters(members).CountAsync,
+            WhyExcluded = () => membership?.WhyExcluded,
+            IsMembershipKnown = () => membership?.IsKnown ?? true,
         };
+    }
+
+    /// <summary>
+    /// Only where <c>actorha member</c> changes the members, and the machine has an etcd of its own. An etcd that was installed by hand may
+    /// run on other machines, or behind other addresses.
+    /// </summary>
+    private static EtcdMembership? MembershipOf(MemberSettings settings, ILogger log)
+    {
+        var files = new SetupFiles(Host.This);
+        if (settings.Etcd.Tls?.CaFile != files.AuthorityCertificate || !File.Exists(files.Peers)) return null;
+        bool IsOwn(IPAddress address) => address.Equals(settings.Heartbeat.Listen.Address) || NetworkAddresses.Has(address);
+        var etcd = settings.Etcd.Endpoint.Host;
+        var hasOwnEtcd = IPAddress.TryParse(etcd, out var at) ? IsOwn(at) : etcd == settings.Name.Value;
+        return hasOwnEtcd ? new EtcdMembership(settings.Name, IsOwn) { Changed = Say } : null;
+
+        void Say(string? whyExcluded)
+        {
+            if (whyExcluded is null) StoreLog.MemberAgain(log);
+            else StoreLog.Excluded(log, whyExcluded);
+        }
     }
 
     private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => new()
@@ -79,4 +105,10 @@ internal static partial class StoreLog
 
     [LoggerMessage(501, LogLevel.Warning, "etcd was full: {Done}")]
     public static partial void MadeRoom(ILogger log, string done);
+
+    [LoggerMessage(502, LogLevel.Error, "{Why}")]
+    public static partial void Excluded(ILogger log, string why);
+
+    [LoggerMessage(503, LogLevel.Information, "this machine is a member of etcd again")]
+    public static partial void MemberAgain(ILogger log);
 }

@@ -8,7 +8,14 @@ namespace ActorHa.Agent.Heartbeats;
 /// <summary>Sends and receives heartbeats. If its thread ends, the agent exits.</summary>
 public sealed class HeartbeatModule : IDisposable
 {
+    /// <summary>
+    /// The first beat waits no longer to learn whether this machine is still a member. Without a majority nobody can tell it, and its
+    /// peers must hear it all the same.
+    /// </summary>
+    private static readonly TimeSpan MembershipWithin = TimeSpan.FromSeconds(2);
+
     private readonly HeartbeatPeer[] _peers;
+    private Instant _started;
 
     /// <summary>Registers the module. Nothing is sent before <see cref="Start"/>.</summary>
     public HeartbeatModule(AgentContext agent)
@@ -18,7 +25,13 @@ public sealed class HeartbeatModule : IDisposable
             who.Name, who.Boot, who.Run, who.Cluster, own.Key.Reveal().ToArray(), own.Listen, new Timers().Beat);
         _peers = [.. agent.Settings.Peers.Select(peer => new HeartbeatPeer(peer.Key, peer.Value.Heartbeat))];
         Router = new HeartbeatRouter(who.Name, WireIds.Of(who.Boot), MonotonicClock.System, agent.ReadModel);
-        Thread = new HeartbeatThread(options, Router, Router, agent.Logs.CreateLogger("heartbeat"), MonotonicClock.System);
+        Thread = new HeartbeatThread(options, Router, Router, agent.Logs.CreateLogger("heartbeat"), MonotonicClock.System)
+        {
+            // Peers know a beat by its name alone, and would take those of a replaced machine for its successor's.
+            MaySend = () => agent.Parts.IsMembershipKnown()
+                ? agent.Parts.WhyExcluded() is null
+                : MonotonicClock.System.Now - _started > MembershipWithin,
+        };
         agent.OnTurn += Router.Turned;
         agent.Alarms.Add(() => HeartbeatAlarms.OfKeys(who.Name, Thread.OtherKeys), AlarmTargets.People | AlarmTargets.Log);
         agent.Alarms.Add(() => HeartbeatAlarms.OfLate(Thread.Counters));
@@ -31,7 +44,11 @@ public sealed class HeartbeatModule : IDisposable
     public HeartbeatThread Thread { get; }
 
     /// <summary>Opens the socket and starts the thread.</summary>
-    public void Start() => Thread.Start(_peers);
+    public void Start()
+    {
+        _started = MonotonicClock.System.Now;
+        Thread.Start(_peers);
+    }
 
     /// <inheritdoc/>
     public void Dispose() => Thread.Dispose();

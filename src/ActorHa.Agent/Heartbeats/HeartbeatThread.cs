@@ -53,6 +53,9 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Where we listen.</summary>
     public IPEndPoint Local => _socket.Local;
 
+    /// <summary>Asked before each beat, on the sending thread: it must neither wait nor allocate.</summary>
+    public Func<bool> MaySend { get; init; } = () => true;
+
     /// <summary>The priority that the sending thread got.</summary>
     public Task<HeartbeatPriority> Priority => _priority.Task;
 
@@ -143,8 +146,12 @@ public sealed class HeartbeatThread : IDisposable
         {
             Fill(ref beat, first);
             var datagram = buffer.AsSpan(0, _codec.Encode(beat, buffer));
-            for (var i = 0; i < addresses.Length; i++) Note(i, _socket.Send(datagram, addresses[i]), errors);
-            Interlocked.Increment(ref _sent);
+            if (MaySend())
+            {
+                for (var i = 0; i < addresses.Length; i++) Note(i, _socket.Send(datagram, addresses[i]), errors);
+                Interlocked.Increment(ref _sent);
+            }
+
             next = NextAfter(next);
             _stop.Wait(MillisecondsUntil(next));
         }

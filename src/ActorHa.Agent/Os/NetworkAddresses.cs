@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.NetworkInformation;
 
 namespace ActorHa.Agent.Os;
@@ -5,6 +6,10 @@ namespace ActorHa.Agent.Os;
 /// <summary>The host's own network addresses, to be held against those of its slot in the chassis.</summary>
 public static class NetworkAddresses
 {
+    /// <summary>Whether one of this machine's interfaces has an IP address.</summary>
+    public static bool Has(IPAddress address) => NetworkInterface.GetAllNetworkInterfaces()
+        .Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
+
     /// <summary>
     /// MAC addresses, lower case with colons, sorted, each once. Interfaces without one (loopback, tunnels) are left out.
     /// </summary>

@@ -34,6 +34,9 @@ public sealed class EtcdMembers : IAsyncDisposable
         _warming = [.. Channels.Select(KeepWarmAsync)];
     }
 
+    /// <summary>Checked before this machine reads or writes any key; null = it is not checked.</summary>
+    public EtcdMembership? Membership { get; init; }
+
     /// <summary>As given.</summary>
     public EtcdOptions Options { get; }
 
@@ -84,6 +87,18 @@ public sealed class EtcdMembers : IAsyncDisposable
 
     /// <summary>One call to one member; its answer counts only if it belongs to our cluster.</summary>
     internal async Task<T> CallAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
+        where T : class
+    {
+        if (Membership is not { } membership || question is not EtcdRequest<TxnResponse>)
+            return await SendAsync(member, question, patience, cancel);
+        await membership.RequireAsync(
+            read => SendAsync(member, read, patience, cancel), () => SendAsync(member, EtcdMethods.MemberList, patience, cancel));
+        var answer = await SendAsync(member, question, patience, cancel);
+        membership.Heard();
+        return answer;
+    }
+
+    private async Task<T> SendAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
         where T : class
     {
         T answer;

@@ -1,0 +1,46 @@
+using System.Net;
+using ActorHa.Core;
+using ActorHa.Drivers.Journal.Etcd;
+using ActorHa.Testing;
+using static System.Threading.CancellationToken;
+
+namespace ActorHa.Drivers.Tests.Journal;
+
+/// <summary>A machine that etcd does not list stays away from the journal. All members of this etcd are at the loopback address.</summary>
+public sealed class EtcdMembershipTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    [NeedsFact("etcd")]
+    public async Task A_replaced_or_removed_machine_writes_no_pulse_and_a_member_does()
+    {
+        await using var cluster = await EtcdCluster.StartAsync();
+        var (spike, stranger) = (EtcdCluster.Names[2], new MemberName("gone"));
+        foreach (var (name, reason) in new[] { (spike, "spike is now at 127.0.0.1"), (stranger, "was removed") })
+        {
+            var old = new EtcdMembership(name, _ => false);
+            await using var members = new EtcdMembers(cluster.Options()) { Membership = old };
+            await Eventually.TrueAsync(async () => !await PulsesAsync(members, name) && old.IsKnown, "a verdict");
+            Assert.Contains(reason, old.WhyExcluded);
+        }
+
+        var isMember = true;
+        var membership = new EtcdMembership(EtcdCluster.Names[0], at => isMember && IPAddress.IsLoopback(at)) { Validity = TimeSpan.Zero };
+        await using var own = new EtcdMembers(cluster.Options()) { Membership = membership };
+        IEnumerable<MemberName> pulsed = [];
+        await Eventually.TrueAsync(async () =>
+        {
+            var pulse = await new EtcdJournalStore(own, "test").PulseAsync(EtcdCluster.Names[0], "x"u8.ToArray(), Patience, None);
+            pulsed = pulse.Pulses.Keys;
+            return pulsed.Any();
+        }, "a member's pulse");
+        Assert.Equal([EtcdCluster.Names[0]], pulsed);
+
+        // It is replaced while it is cut off, and its agent runs on.
+        isMember = false;
+        await Eventually.TrueAsync(async () => !await PulsesAsync(own, spike) && membership.WhyExcluded is not null, "a new verdict");
+    }
+
+    private static async Task<bool> PulsesAsync(EtcdMembers members, MemberName name) =>
+        (await new EtcdJournalStore(members, "test").PulseAsync(name, "x"u8.ToArray(), Patience, None)).Accepted;
+}
