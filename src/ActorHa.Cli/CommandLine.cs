@@ -180,7 +180,7 @@ public sealed class CommandLine
         {
             var host = new Argument<string>("HOST") { Description = "Host name" };
             var yes = Yes("Do not ask for confirmation");
-            var force = new Option<bool>("--force") { Description = "Even if the host has VMs; their unwritten data is lost" };
+            var force = new Option<bool>("--force") { Description = "Even if guests run on the host; their unwritten data is lost" };
             var command = new Command(word, description) { host, yes };
             if (action == PowerAction.Off) command.Options.Add(force);
             Act(command, async (call, parsed) =>
@@ -214,8 +214,11 @@ public sealed class CommandLine
         var drilled = new Argument<string>("HOST") { Description = "Host name; it must have no VMs" };
         var yes = Yes("Do not ask for confirmation");
         var watchdog = new Option<bool>("--watchdog") { Description = "Test the host's watchdog instead: let it reset the host" };
-        var drill =
-            new Command("drill", "Test fencing: power an empty host off and on again, and time each step") { drilled, watchdog, yes };
+        var force = new Option<bool>("--force") { Description = "Even if unmanaged guests run on the host; their unwritten data is lost" };
+        var drill = new Command("drill", "Test fencing: power an empty host off and on again, and time each step")
+        {
+            drilled, watchdog, force, yes,
+        };
         Act(drill, async (call, parsed) =>
         {
             var name = parsed.GetRequiredValue(drilled);
@@ -223,7 +226,7 @@ public sealed class CommandLine
                 ? $"Let the watchdog of {name} reset it, without a shutdown?"
                 : $"Cut the power of {name} and switch it on again?";
             if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
-            return await FenceDrillCommands.RunAsync(call, name, parsed.GetValue(watchdog));
+            return await FenceDrillCommands.RunAsync(call, name, parsed.GetValue(watchdog), parsed.GetValue(force));
         });
         return new("fence", "Test fencing, or confirm a power-off manually") { confirm, drill };
     }

@@ -40,6 +40,14 @@ public sealed class FenceDrillTests
         Assert.Contains(agent.Heard, h => h.Request == "GET /history?after=21&limit=1000");
     }
 
+    [Fact]
+    public async Task Force_reaches_the_agent()
+    {
+        await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s");
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "fence", "drill", "rainbowdash", "--force", "--yes")).Code);
+        Assert.Equal("{\"host\":\"rainbowdash\",\"operator\":\"twilight\",\"force\":true}", agent.Heard.First().Body);
+    }
+
     [Theory]
     [InlineData("good", ExitCodes.Ok)]
     [InlineData("slow", ExitCodes.Ok)]

@@ -40,8 +40,8 @@ public sealed class CommandParser
         Add<ModeCommand>(ApiContract.ClusterStart, c => new StartCluster(c.Operator));
         Add<PowerCommand>(ApiContract.Power, c => new PowerHost(new(c.Host), c.Action == PowerAction.On, c.Force, c.Operator));
         Add<FenceConfirmCommand>(ApiContract.FenceConfirm, c => new ConfirmFence(new(c.Host), c.TypedName, c.Operator));
-        Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator));
-        Add<FenceDrillCommand>(ApiContract.WatchdogDrill, c => new DrillWatchdog(new(c.Host), c.Operator));
+        Add<FenceDrillCommand>(ApiContract.FenceDrill, c => new DrillHost(new(c.Host), c.Operator) { Force = c.Force });
+        Add<FenceDrillCommand>(ApiContract.WatchdogDrill, c => new DrillWatchdog(new(c.Host), c.Operator) { Force = c.Force });
         Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
         Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force });
         Add<ModeCommand>(ApiContract.Unprotect, c => new Unprotect(c.Operator));

@@ -51,8 +51,14 @@ internal sealed class MemberStatusMapper(
             Standby: h.Standby,
             SyncMs: stores.TryGetValue(name, out var store) ? Math.Round(store.Sync.TotalMilliseconds, 1) : null,
             Off: isHost && !h.IsLiving && h.Joined > Incarnation.None,
-            FenceRequest: FenceRequestStatusMapper.Of(h, readModel.When));
+            FenceRequest: FenceRequestStatusMapper.Of(h, readModel.When))
+        {
+            Unmanaged = Unmanaged(name) is { Count: > 0 } guests ? guests : null,
+        };
     }
+
+    private List<UnmanagedGuestDto> Unmanaged(MemberName host) =>
+        [.. HostInventory.Unmanaged(s, host).Select(g => new UnmanagedGuestDto(g.Driver, g.Id, g.Name, g.IsRunning))];
 
     private ProtectionDto Protection(MemberName host, HostState h)
     {

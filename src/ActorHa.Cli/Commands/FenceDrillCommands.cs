@@ -9,10 +9,10 @@ internal static class FenceDrillCommands
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(25);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public static async Task<int> RunAsync(Call call, string host, bool watchdog)
+    public static async Task<int> RunAsync(Call call, string host, bool watchdog, bool force)
     {
         var path = watchdog ? ApiContract.WatchdogDrill : ApiContract.FenceDrill;
-        var taken = await call.Agent.PostAsync(path, new FenceDrillCommand(host, call.Terminal.Operator), call.Cancel);
+        var taken = await call.Agent.PostAsync(path, new FenceDrillCommand(host, call.Terminal.Operator) { Force = force }, call.Cancel);
         if (!taken.Accepted || taken.Index is not { } index) return await call.RefuseAsync(taken);
         var began = call.Terminal.Clock.GetTimestamp();
         await TellAsync(call, began, taken.Because);

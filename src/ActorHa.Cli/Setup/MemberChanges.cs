@@ -64,7 +64,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         var member = AddressOf(settings, name, address);
         using var etcd = EtcdAdmin.Of(settings);
         var members = await etcd.ListAsync(call.Cancel);
-        await CheckAsync(name, etcd, members);
+        await CheckAsync(name, etcd, members, mayKeepVms: _ => false);
         if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?"))
             return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);
@@ -92,16 +92,17 @@ internal sealed class MemberChanges(Call call, Machine machine)
         var (current, config) = await ConfigAsync();
         var isConfigured = config.Witnesses.Contains(new(name)) || config.Hosts.ContainsKey(new(name));
         if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
-        var status = await CheckAsync(name, etcd, members);
-        if (isSelf) await CheckOwnMachineAsync();
         var text = ConfigEdits.Remove(current.Text, name);
         var invalid = ConfigEdits.WhyInvalid(text);
+        var status = await CheckAsync(name, etcd, members, now => Membership.MayKeepVms(name, now, staysConfigured: invalid is not null));
+        if (isSelf) await CheckOwnMachineAsync();
         // A cluster that only observes may be taken apart. actorha protect refuses while members are missing.
         if (invalid is not null && !status.Observing)
             throw new SetupException(
                 $"the cluster cannot protect its VMs without {name} ({invalid}): add another member first, or run actorha unprotect");
+        if (Membership.Unmanaged(name, status) is { } guests) machine.Say(guests);
         if (!yes && !call.Terminal.Confirm($"Remove {name} from {settings.Cluster}?")) return ExitCodes.Bad;
-        // The journal checks once more, and atomically, that it owns no VM.
+        // Before anything changes in etcd: the journal checks once more, and atomically, that no VM may run there, and may refuse.
         if (isConfigured && invalid is null) await ApplyAsync(current, text);
         new TokenStore(_files, call.Terminal.Clock).Revoke(name);
         if (members.Any(m => !m.IsLearner && m.Name != name)) await RemoveVoteAsync(etcd, name);
@@ -158,13 +159,15 @@ internal sealed class MemberChanges(Call call, Machine machine)
         machine.Say($"Applied configuration {current.Number + 1}. Make the same change in your own file: see actorha config show.");
     }
 
-    private async Task<StatusDto> CheckAsync(string name, EtcdAdmin etcd, IReadOnlyList<EtcdMember> members)
+    private async Task<StatusDto> CheckAsync(
+        string name, EtcdAdmin etcd, IReadOnlyList<EtcdMember> members, Func<StatusDto, bool> mayKeepVms)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         if (!status.Quorate) throw new SetupException($"this member is not quorate: {status.QuorateDetail}");
         var voters = await Task.WhenAll(
             members.Where(m => !m.IsLearner).Select(async m => KeyValuePair.Create(m.Name, await etcd.IsHealthyAsync(m, call.Cancel))));
-        Machine.Refuse([.. Membership.WhyStillNeeded(name, status), .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
+        Machine.Refuse(
+            [.. Membership.WhyStillNeeded(name, status, mayKeepVms(status)), .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
         return status;
     }
 

@@ -1,3 +1,4 @@
+using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 
@@ -30,7 +31,10 @@ internal static class Membership
     }
 
     /// <summary>What is against a member's leaving: it must own nothing, or be proven off.</summary>
-    public static IEnumerable<string> WhyStillNeeded(string name, StatusDto status)
+    /// <param name="name">The member.</param>
+    /// <param name="status">The cluster's.</param>
+    /// <param name="mayKeepVms">See <see cref="MayKeepVms"/>.</param>
+    public static IEnumerable<string> WhyStillNeeded(string name, StatusDto status, bool mayKeepVms = false)
     {
         if (status.Members.FirstOrDefault(m => m.Name == name) is not { } member) yield break;
         if (member.Closed) yield return $"{name} is being fenced: wait until that is over";
@@ -39,7 +43,25 @@ internal static class Membership
         if (name == status.Member && status.GivingBack?.Contains(name) == true)
             yield return $"{name} has not finished giving its VMs back: actorha unprotect waits for that";
         var owned = status.Vms.Where(vm => vm.Host == name).Select(vm => vm.Name).ToList();
-        if (status.Observing || member.Off || owned.Count == 0) yield break;
-        yield return $"{name} still owns {string.Join(", ", owned)}: run actorha standby on {name}, or have it proven off";
+        if (mayKeepVms || member.Off || owned.Count == 0) yield break;
+        yield return status.Observing
+            ? $"{name} still runs {string.Join(", ", owned)}: migrate them to another host, or remove them from the configuration"
+            : $"{name} still owns {string.Join(", ", owned)}: run actorha standby on {name}, or have it proven off";
+    }
+
+    /// <summary>
+    /// Whether a host may be removed with its VMs, which only observe mode allows. Either it stays in the configuration, and
+    /// <c>actorha protect</c> refuses while it is missing. Or it is silent, and the journal records its VMs as outside the cluster.
+    /// </summary>
+    public static bool MayKeepVms(string name, StatusDto status, bool staysConfigured) =>
+        status.Observing && (staysConfigured || name != status.Member);
+
+    /// <summary>A sentence about the guests that a host takes with it; null if it has none.</summary>
+    public static string? Unmanaged(string name, StatusDto status)
+    {
+        if (status.Members.FirstOrDefault(m => m.Name == name)?.Unmanaged is not { Count: > 0 } guests) return null;
+        var names = guests.OrderByDescending(guest => guest.Running).Select(guest =>
+            $"{new HostGuest(guest.Driver, guest.Id, guest.Name)} is {(guest.Running ? "running" : "stopped")}");
+        return $"{name} has guests that ActorHa does not manage, and will no longer know of: {string.Join(", ", names)}.";
     }
 }

@@ -99,7 +99,12 @@ public enum PowerAction
 /// <summary>Drills a host without VMs: off, proven, on, joined, admitted, measured.</summary>
 /// <param name="Host">Which.</param>
 /// <param name="Operator">Who.</param>
-public sealed record FenceDrillCommand(string Host, string Operator);
+public sealed record FenceDrillCommand(string Host, string Operator)
+{
+    /// <summary>Also when unmanaged guests run on the host, which lose their power with it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}
 
 /// <summary>States that a host's power is physically removed.</summary>
 /// <param name="Host">Which.</param>

@@ -150,6 +150,10 @@ public sealed record MemberDto(
     bool Off = false,
     FenceRequestDto? FenceRequest = null)
 {
+    /// <summary>The guests on this host that the cluster does not manage. Left out of the JSON where none is recorded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<UnmanagedGuestDto>? Unmanaged { get; init; }
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public MemberDto(
         string Name, string Role, string Verdict, long Incarnation, bool Admitted, bool Closed, bool Leaving,

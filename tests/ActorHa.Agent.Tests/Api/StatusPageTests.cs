@@ -30,6 +30,18 @@ public sealed class StatusPageTests
         Assert.Equal(because, ConfirmationStatusMapper.Of(Host.Value, readModel)!.Because);
     }
 
+    [Fact]
+    public void A_hosts_unmanaged_guests_are_in_its_status()
+    {
+        var (boot, web) = (new Incarnation(1), new HostGuest("proxmox", "105", "web") { IsRunning = true });
+        var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = boot });
+        state = new InventoryChanged(Host, boot, [web], []).Apply(state, 3);
+        var readModel = new ClusterReadModel();
+        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        var host = PageOf(readModel).Page().Members.Single(member => member.Name == Host.Value);
+        Assert.Equal([new Ports.Api.UnmanagedGuestDto("proxmox", "105", "web", Running: true)], host.Unmanaged);
+    }
+
     /// <summary>The host that may still run a copy was lost: it owns nothing, and yet a VM waits for it.</summary>
     [Fact]
     public async Task Who_confirms_reads_which_vms_start_elsewhere_also_where_only_a_copy_holds_them()

@@ -62,8 +62,27 @@ public sealed class MembershipTests
     public void A_host_does_not_leave_before_it_has_given_its_VMs_back()
     {
         var observing = Samples.Well with { Observing = true };
-        Assert.Empty(Membership.WhyStillNeeded("applejack", observing));
-        Assert.NotEmpty(Membership.WhyStillNeeded("applejack", observing with { GivingBack = ["applejack"] }));
+        Assert.Empty(Membership.WhyStillNeeded("applejack", observing, mayKeepVms: true));
+        Assert.NotEmpty(Membership.WhyStillNeeded("applejack", observing with { GivingBack = ["applejack"] }, mayKeepVms: true));
+    }
+
+    [Fact]
+    public void In_observe_mode_a_host_that_runs_VMs_leaves_only_if_it_stays_in_the_configuration()
+    {
+        var observing = Samples.Well with { Observing = true };
+        bool May(bool staysConfigured) =>
+            !Membership.WhyStillNeeded("applejack", observing, Membership.MayKeepVms("applejack", observing, staysConfigured)).Any();
+        Assert.False(May(staysConfigured: false));
+        Assert.True(May(staysConfigured: true));
+        Assert.False(Membership.MayKeepVms("applejack", Samples.Well, staysConfigured: true));
+    }
+
+    [Fact]
+    public void The_unmanaged_guests_of_a_host_are_named_and_the_running_ones_first()
+    {
+        Assert.Null(Membership.Unmanaged("applejack", Samples.Well));
+        var host = Samples.Well.Members[0] with { Unmanaged = [new("proxmox", "105", "old", false), new("libvirt", "web", "web", true)] };
+        Assert.EndsWith(": web is running, old (105) is stopped.", Membership.Unmanaged(host.Name, Samples.Well with { Members = [host] }));
     }
 
     [Theory]
