@@ -114,6 +114,7 @@ public class ProxmoxSite : SiteUnderTest
         name: {vm}
         memory: {(vm == "tickets" ? 160 : 96)}
         onboot: 1
+        smbios1: uuid=5ab0c2e4-1111-4222-8333-444455556{IdOf(vm)}
         args: {string.Join(' ', Arguments(vm))}
         {MoreSettings}
         """;

@@ -79,6 +79,23 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Another_vm_under_a_managed_id_gets_neither_the_hook_nor_the_script_of_the_destroyed_one()
+    {
+        Proxmox();
+        other = new HookDto("proxmox", true, false, 1, "");
+        host.Manage(Mail.Proxmox() with { Identity = Mail.Uuid });
+        host.Write("etc/pve/qemu-server/101.conf", $"smbios1: uuid={Mail.OtherUuid}\n");
+        Assert.Equal(0, (await RunAsync("hook", "on")).Code);
+        Assert.Empty(programs);
+
+        // A clone of a managed VM names the hook.
+        host.Write("etc/pve/qemu-server/101.conf", $"smbios1: uuid={Mail.OtherUuid}\nhookscript: local:snippets/actorha-hook\n");
+        host.Write("etc/pve/actorha/hookscripts/101", $"local:snippets/old\n/var/lib/vz/snippets/old\n{Mail.Uuid}\n");
+        Assert.Equal(0, (await RunAsync("hook", "off")).Code);
+        Assert.Equal(["qm set 101 --delete hookscript"], programs);
+    }
+
+    [Fact]
     public async Task Proxmox_is_told_once_every_host_has_the_file()
     {
         Proxmox();

@@ -27,6 +27,7 @@ public sealed class LibvirtMigrationTests
 
         Assert.Equal(MigrationAnswer.Done, await source.Backend.Migration.SendAsync(vm, Order, socket, _ => { }, None));
         await Bench.UntilAsync(() => vm.Ended.IsCompleted);
+        Assert.Equal(Departure.Possible, await vm.Departed);
         var copy = CopyOn(target, source.Vm);
         await Bench.UntilAsync(() => target.Backend.Migration.IsCompleteAsync(copy).Result);
         await Bench.UntilAsync(() => target.Daemon.VirshAsync("domstate", source.Vm.Value).Result == "running");
@@ -99,6 +100,32 @@ public sealed class LibvirtMigrationTests
         Assert.True((await source.Backend.Migration.CheckAsync(vm, modelled)).NeedsSameProcessor);
         await source.VirshAsync("checkpoint-create-as", "monday");
         Assert.Contains("checkpoint monday", (await source.Backend.Migration.CheckAsync(vm, Order)).Obstacle);
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_block_job_or_a_daemon_that_is_away_only_fails_the_move_and_such_a_target_could_not_boot_the_vm()
+    {
+        await using var bench = new LibvirtBench();
+        await using var target = new OwnLibvirtd();
+        var definition = Domain.Empty(Domain.Qcow2(bench.Image("disk.qcow2")));
+        var agent = bench.Agent(definition: definition);
+        await bench.StartAsync(agent, 7, definition);
+        var order = Order with { Driver = "libvirt", Definition = definition };
+        async Task<MigrationOutcome> StepAsync(MigrationStep step) =>
+            (await agent.MigrateAsync(bench.Vm, order with { Step = step })).Outcome;
+
+        await bench.VirshAsync("blockcopy", "vda", Path.Combine(bench.Daemon.Dir, "copy.qcow2"), "--wait");
+        Assert.Equal(MigrationOutcome.Failed, await StepAsync(MigrationStep.Check));
+        var vm = ((IVmProcessMonitor)agent).Watched(bench.Vm)!;
+        var sent = await bench.Backend.Migration.SendAsync(vm, order, target.Options.Socket, _ => { }, None);
+        Assert.Equal(MigrationOutcome.Failed, sent.Outcome);
+        await bench.VirshAsync("blockjob", "vda", "--abort");
+        await Bench.UntilAsync(() => StepAsync(MigrationStep.Check).Result == MigrationOutcome.Done);
+        Assert.Equal(MigrationOutcome.Done, await StepAsync(MigrationStep.CheckStart));
+
+        await bench.Daemon.KillAsync();
+        Assert.Equal(MigrationOutcome.Failed, await StepAsync(MigrationStep.Check));
+        Assert.Equal(MigrationOutcome.Failed, await StepAsync(MigrationStep.CheckStart));
     }
 
     private static async Task<WatchedVm> StartAsync(LibvirtBench bench, string definition)

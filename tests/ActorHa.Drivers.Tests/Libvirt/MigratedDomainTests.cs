@@ -25,9 +25,31 @@ public sealed class MigratedDomainTests
         await bench.Daemon.VirshAsync(
             "migrate", "--live", "--p2p", "--tunnelled", "--dname", $"moved-{bench.Vm}", bench.Vm.Value, target.Options.Uri);
         var ended = await bench.NoticeAsync(agent, VmNoticeKind.Exited);
-        Assert.Equal((pid, true), (ended.Pid, ended.MayHaveMoved));
+        Assert.Equal((pid, true, true), (ended.Pid, ended.MayHaveMoved, ended.WasMigrated));
         // A stop that comes just too late must not hand the VM over as if it had ended here.
-        Assert.True((await agent.StopAsync(bench.Vm, TimeSpan.Zero, None)).MayHaveMoved);
+        Assert.True(await agent.StopAsync(bench.Vm, TimeSpan.Zero, None) is { MayHaveMoved: true, WasMigrated: true });
+
+        await bench.StartAsync(agent, 9);
+        await bench.VirshAsync("suspend");
+        Assert.True(await agent.StopAsync(bench.Vm, TimeSpan.Zero, None) is { MayHaveMoved: true, WasMigrated: false });
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    public async Task A_migration_while_no_agent_ran_is_reported_until_the_journal_has_the_vm_elsewhere()
+    {
+        await using var bench = new LibvirtBench();
+        await using var target = new OwnLibvirtd();
+        var first = bench.Agent();
+        await bench.StartAsync(first, 7);
+        await first.DisposeAsync();
+        await bench.VirshAsync("migrate", "--live", "--p2p", "--tunnelled", "--dname", $"moved-{bench.Vm}", target.Options.Uri);
+
+        var second = bench.Agent();
+        bench.Place(second, isHere: true);
+        await bench.ActivityAsync(second, activity => activity.WasMigrated);
+        await bench.ActivityAsync(second, activity => activity.WasMigrated);
+        bench.Place(second, isHere: false);
+        await bench.ActivityAsync(second, activity => activity is { WasMigrated: false, IsBusy: false });
     }
 
     [NeedsFact(Virsh.Programs, root: true)]

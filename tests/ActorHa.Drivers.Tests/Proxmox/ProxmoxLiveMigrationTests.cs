@@ -26,7 +26,7 @@ public sealed class ProxmoxLiveMigrationTests
             ("hostpci0: 03:00", "host device (hostpci0)"), ("hostpci1: mapping=nic", "host device (hostpci1)"),
             ("hostpci0: mapping=gpu", null),
             ("usb0: host=1-2", "host device (usb0)"), ("usb0: host=spice", null), ("serial0: socket", null),
-            ("serial0: /dev/ttyS0", "host device (serial0)"), ("lock: clone", "locked it (clone)"),
+            ("serial0: /dev/ttyS0", "host device (serial0)"),
             ("scsi0: thin:vm-1-disk-0", "not shared"), ("scsi0: nas:1/vm-1-disk-0.raw", null),
             ("scsi0: nas:1/vm-1-disk-0.raw,cache=writeback", "scsi0 uses this host's page cache"),
             ("scsi0: ceph:vm-1-disk-0,cache=writeback", null), ("[PENDING]\nusb0: host=1-2", null),
@@ -46,10 +46,12 @@ public sealed class ProxmoxLiveMigrationTests
         cluster.Do("hosta", "qm", "suspend", vm.Id);
         var paused = await StepAsync(agent, vm, MigrationStep.Check);
         Assert.Equal(new MigrationAnswer(MigrationOutcome.Impossible, "its guest is paused"), paused);
+        cluster.Lock("hosta", vm.Id, "clone");
+        Assert.Equal(MigrationOutcome.Failed, (await StepAsync(agent, vm, MigrationStep.Check)).Outcome);
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_failure_before_the_copy_means_that_it_is_impossible_and_names_the_hooks_reason()
+    public async Task A_target_that_does_not_start_the_vm_fails_the_move_and_the_hooks_reason_is_named()
     {
         await using var cluster = new StandInCluster();
         var vm = cluster.Add("hosta", Running, "hookscript: local:snippets/actorha-hook");
@@ -57,7 +59,7 @@ public sealed class ProxmoxLiveMigrationTests
         var agent = cluster.Agent("hosta", [vm]);
         await StartAsync(agent, vm, 7);
         var answer = await StepAsync(agent, vm, MigrationStep.Send);
-        Assert.Equal(MigrationOutcome.Impossible, answer.Outcome);
+        Assert.Equal(MigrationOutcome.Failed, answer.Outcome);
         Assert.EndsWith("hostb is full", answer.Text, StringComparison.Ordinal);
         Assert.Equal("status: running", cluster.Call("hosta", "qm", "status", vm.Id).Said);
     }
@@ -122,6 +124,14 @@ public sealed class ProxmoxLiveMigrationTests
     [InlineData(25, "transferred 1.0 MiB of 4.0 GiB VM-state, 1 B/s\ntransferred 1024.0 MiB of 4.0 GiB VM-state, 9.0 MiB/s")]
     [InlineData(99, "migration active, transferred 5.1 GiB of 4.0 GiB VM-state, 112.0 MiB/s, VM dirties lots of memory: 200.0 MiB/s")]
     public void Progress_is_read_from_the_last_report(int? percent, string log) => Assert.Equal(percent, new MigrationLog(log).Percent);
+
+    [Theory]
+    [InlineData(true, "ERROR: migration aborted (duration 00:00:00): can't migrate VM which uses local devices: ivshmem")]
+    [InlineData(true, "ERROR: migration aborted (duration 00:00:00): Can't connect to destination address using public key")]
+    [InlineData(false, "ERROR: migration aborted (duration 00:00:00): can't migrate to 'b': missing mapped devices gpu")]
+    [InlineData(false, "cluster not ready - no quorum?")]
+    public void Only_what_a_boot_would_avoid_is_a_lasting_obstacle(bool isLasting, string log) =>
+        Assert.Equal(isLasting, new MigrationLog(log).HasLastingObstacle);
 
     private static Task<MigrationAnswer> StepAsync(HostHypervisor agent, (VmName Vm, string Id) vm, MigrationStep step) =>
         agent.MigrateAsync(vm.Vm, new MigrationOrder(1, step, new MemberName("hostb")) { Driver = "proxmox", Definition = vm.Id });

@@ -59,6 +59,19 @@ public sealed class MigrationTests
     }
 
     [NeedsFact(Qemu)]
+    public async Task A_migration_that_a_person_has_completed_is_reported_as_one()
+    {
+        await using var bench = new Bench();
+        var driver = bench.Driver();
+        await StartAsync(bench, driver);
+        await MigrateAsync(bench);
+        await Bench.UntilAsync(() => ((IVmProcessMonitor)driver).Watched(bench.Vm)!.WasMigrated);
+        await CommandAsync(bench, "quit");
+        Assert.True((await EndAsync(bench, driver)).WasMigrated);
+        Assert.True((await driver.StopAsync(bench.Vm, TimeSpan.Zero, None)).WasMigrated);
+    }
+
+    [NeedsFact(Qemu)]
     public async Task A_migration_that_finished_while_the_agent_was_away_is_in_the_answer_to_a_stop()
     {
         await using var bench = new Bench();

@@ -22,6 +22,9 @@ internal sealed class DomainIds
                 _known[vm] = (definition, LibvirtDomain.Read(definition, out _)?.Uuid);
     }
 
+    /// <summary>Whether the cluster manages the VM, or did during this agent's run.</summary>
+    internal bool Knows(VmName vm) => _known.ContainsKey(vm);
+
     /// <summary>Whether the VM's definition has a UUID.</summary>
     internal bool HasUuid(VmName vm) => _known.GetValueOrDefault(vm).Id is not null;
 

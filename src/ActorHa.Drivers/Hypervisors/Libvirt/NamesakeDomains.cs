@@ -14,7 +14,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <param name="ids">The VMs' UUIDs and disks.</param>
 internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
 {
-    /// <summary>The process that was last found to be a copy. It stays one when a snapshot or a block copy changes its disks.</summary>
+    /// <summary>The process that was last found to be the VM's. It stays so when its disks or the VM's definition change.</summary>
     private readonly ConcurrentDictionary<VmName, int> _copies = new();
 
     /// <summary>Why a VM cannot be started on a host that has such a domain.</summary>
@@ -26,7 +26,12 @@ internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
     {
         var vm = process.Vm;
         if (process.Id is not null || _copies.GetValueOrDefault(vm) == process.Pid) return false;
-        if (!Guid.TryParse(process.Identity, out var uuid) || ids.DisksIfOtherUuid(vm, uuid) is not { } disks) return false;
+        if (!Guid.TryParse(process.Identity, out var uuid) || ids.DisksIfOtherUuid(vm, uuid) is not { } disks)
+        {
+            if (ids.Knows(vm)) _copies[vm] = process.Pid;
+            return false;
+        }
+
         var status = DomainStatus.Read(options.RuntimeDirectory, vm.Value) is { } read && read.Pid == process.Pid ? read : null;
         // Only the status file names a pool's volume or a network disk as the definition does, and it is written after the process starts.
         if (status is null && !disks.Names.All(disk => disk.StartsWith('/'))) return false;

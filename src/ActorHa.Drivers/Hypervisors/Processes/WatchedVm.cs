@@ -63,6 +63,9 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>Done soon after the end: whether the VM was migrated.</summary>
     internal Task<Departure> Departed => _moved.Task;
 
+    /// <summary>See <see cref="MigrationSigns.WasMigrated"/>.</summary>
+    internal bool WasMigrated => _signs.WasMigrated;
+
     /// <summary>See <see cref="MigrationSigns.NoteOwn"/>.</summary>
     internal void NoteOwnMigration(bool isUnderWay) => _signs.NoteOwn(isUnderWay);
 
@@ -132,7 +135,7 @@ internal sealed class WatchedVm : IDisposable
     {
         // Our own child that never answered had no guest to migrate.
         if (young && Greeted.Result is null) return Departure.None;
-        if (_signs.WasMigrated) return Departure.Migrated;
+        if (WasMigrated) return Departure.Migrated;
         if (Process.QmpSocket is not null) return _signs.MayHaveMoved ? Departure.Possible : Departure.None;
         return Backend is null ? Departure.Possible : await AskAsync(() => Backend.DepartureAsync(Process), Departure.Possible);
     }
