@@ -5,7 +5,8 @@ namespace ActorHa.Site.Tests;
 /// <summary>The agent of a released version, built once from the repository's history.</summary>
 internal static class ReleasedVersion
 {
-    private static readonly Dictionary<string, string> Commits = new() { ["0.1.0"] = "ec627ae", ["0.2.0"] = "6682365" };
+    private static readonly Dictionary<string, string> Commits =
+        new() { ["0.1.0"] = "ec627ae", ["0.2.0"] = "6682365", ["0.3.0"] = "23b8adf4" };
 
     private const string Build = """
         set -e

@@ -11,9 +11,10 @@ public static class Bench
     public static readonly string Usage = $"""
         usage: bench failover [--runs N] [--fault {string.Join('|', FailoverBench.Faults)}] [--three-hosts] [--probes N] [--json]
                               [--driver {string.Join('|', SiteDescription.Drivers)}] [--device {string.Join('|', Devices.LabDevices.Kinds)}]
+                              [--unmanaged N]
                bench move [--runs N] [--driver {string.Join('|', SiteDescription.Drivers)}] [--json]
                bench first-failover [--settle 30s] [--json]
-               bench rest [--for 60s] [--settle 3m] [--json]
+               bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--json]
                bench busy [--for 10m] [--json]
                each also takes [--agent FILE] [--light-witness] [--viewers N]
         """;
@@ -44,6 +45,7 @@ public static class Bench
             if (options.Viewers > 0) await viewers.StartAsync(options.Viewers);
             using var probes = new ProbeLoad(site);
             if (options.Probes > ProbeLoad.Own) await probes.StartAsync(running, paths, options.Probes);
+            if (options.Unmanaged > 0) await UnmanagedGuests.StartAsync(running, options.Unmanaged);
             var result = await MeasureAsync(options, running, paths);
             if (options.Probes > ProbeLoad.Own) Progress(await probes.SummaryAsync(running));
             if (options.Viewers > 0) Progress(viewers.Summary);
@@ -110,6 +112,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>How many probes the VMs have: at least those of <see cref="SiteDescription.Services"/>, or 0 for none.</summary>
     public int Probes { get; init; }
 
+    /// <summary>How many unmanaged guests run on the host that takes over.</summary>
+    public int Unmanaged { get; init; }
+
     /// <summary>How long the agents run before the measurement; null = the bench's own default.</summary>
     public TimeSpan? Settle { get; init; }
 
@@ -134,6 +139,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
                     (options with { Runs = runs }, 2),
                 ("failover", ["--probes", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var probes) && probes > 0 =>
                     (options with { Probes = probes }, 2),
+                ("failover" or "rest", ["--unmanaged", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var guests)
+                    && guests > 0 =>
+                    (options with { Unmanaged = guests }, 2),
                 ("failover", ["--three-hosts", ..]) => (options with { ThreeHosts = true }, 1),
                 ("failover", ["--fault", var fault, ..]) when FailoverBench.Faults.Contains(fault) => (options with { Fault = fault }, 2),
                 ("failover" or "move", ["--driver", var driver, ..]) when SiteDescription.Drivers.Contains(driver) =>

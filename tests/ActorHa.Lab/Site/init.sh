@@ -43,6 +43,8 @@ boot() {
   mount --bind "$LAB_HOME/etc/hosts" /etc/hosts || die "cannot cover /etc/hosts"
   # What the kernel offers for sleeping, where the lab says so (a host that can hibernate, on a machine that cannot).
   [ ! -e "$LAB_HOME/etc/power-state" ] || mount --bind "$LAB_HOME/etc/power-state" /sys/power/state || die "cannot cover /sys/power/state"
+  # The machine's own domains are no guests of this host. A host with libvirt mounts its own folder over this.
+  [ ! -d /etc/libvirt/qemu ] || mount -t tmpfs -o mode=755 domains /etc/libvirt/qemu || die "cannot cover /etc/libvirt/qemu"
   cover_etcdctl || die "cannot cover etcdctl"
   hostname "$LAB_HOST" || die "cannot set the host name"
   echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6 2>/dev/null
