@@ -111,7 +111,8 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (before is not null && !IsOurs(before))
         {
             if (PathOf(before) is not { } path) return $"its hookscript {before} is on an unknown storage";
-            if (Keep(vm, $"{before}\n{path}\n{IdentityOf(vm)}\n") is { } why) return why;
+            var identity = IdentityOf(vm) is { } known ? $"{known}\n" : "";
+            if (Keep(vm, $"{before}\n{path}\n{identity}") is { } why) return why;
         }
         else if (before is null && Keep(vm, null) is { } why)
         {
