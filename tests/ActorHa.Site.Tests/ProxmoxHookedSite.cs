@@ -13,6 +13,9 @@ public sealed class ProxmoxHookedSite : ProxmoxSite
     /// <summary>The command <c>actorha</c>.</summary>
     public static string[] Actorha => ["/usr/bin/env", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll")];
 
+    /// <summary>The cluster's <c>storage.cfg</c>.</summary>
+    public string StorageConfiguration => Path.Combine(Home, "store", "tree", "storage.cfg");
+
     /// <summary>Sets <c>bwlimit</c> for migrations in KiB/s, or removes it.</summary>
     public void LimitMigrations(int? limit) =>
         File.WriteAllText(Path.Combine(Home, "store", "tree", "datacenter.cfg"), limit is null ? "" : $"bwlimit: migration={limit}\n");
