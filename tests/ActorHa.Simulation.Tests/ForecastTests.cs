@@ -52,7 +52,7 @@ public sealed class ForecastTests
         world.Run(30);
         first.Machine.PowerOn();
         world.Run(300);
-        var times = new FailoverTimes(variant.Config(), [Last(world)]).Of(ForecastOf(world, first, second.Name));
+        var times = new FailoverTimes(variant.Config(), [Last(world)]).Of(AftermathRun.ForecastOf(world, first, second.Name));
 
         second.Machine.PowerOff(fence: false);
         var died = world.Wall;
@@ -76,7 +76,7 @@ public sealed class ForecastTests
     private static HostForecast Play(int seed, SiteSize size, int? rules = null)
     {
         var random = new Random(seed);
-        var variant = Plan.Of(seed, size).Variant with { Rules = rules, Change = builder => Vary(builder, new Random(seed)) };
+        var variant = Plan.Plain(seed, size).Variant with { Rules = rules, Change = builder => Vary(builder, new Random(seed)) };
         var world = Boot(seed, variant);
         var (victim, survivor) = (world.Hosts[seed % size.Count], world.Hosts[(seed + 1) % size.Count]);
         Disturb(world, victim, survivor, random);
@@ -85,7 +85,7 @@ public sealed class ForecastTests
         // The VMs of a host that was lost before wait for its locks.
         world.Run(world.Chassis.Silent ? 2 * check : 60 + (size == SiteSize.Two ? 0 : world.Storage.Lease.TotalSeconds));
         var before = world.Journal.State.Config.Vms.Keys.ToDictionary(vm => vm, vm => world.RunsOn(vm.Value).SingleOrDefault());
-        var forecast = ForecastOf(world, world.Pick([.. world.Members.Where(member => member.Machine.Powered)]), victim.Name);
+        var forecast = AftermathRun.ForecastOf(world, world.Pick([.. world.Members.Where(member => member.Machine.Powered)]), victim.Name);
 
         var index = world.Journal.State.Index;
         victim.Machine.PowerOff(fence: false);
@@ -124,19 +124,6 @@ public sealed class ForecastTests
         world.Boot(variant.Config());
         return world;
     }
-
-    private static HostForecast ForecastOf(WorldModel world, SimMember member, MemberName host) => Forecast.Of(
-        member.Mind!.State,
-        member.Mind.View,
-        host,
-        new([.. world.Members.Where(m => m.IsVoter).Select(m => m.Name)])
-        {
-            Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk" : null,
-            // As the other hosts report it: none checks its own fence device.
-            FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
-                .Select(m => m.Mind?.View.Protections.GetValueOrDefault(of))
-                .FirstOrDefault(check => check is { Ready: false })?.Detail,
-        });
 
     private static void Vary(Site.Builder site, Random random)
     {

@@ -60,9 +60,9 @@ public static class Hunt
         return 0;
     }
 
-    /// <summary>What the random search finds by itself, without a story that was written for the rule.</summary>
+    /// <summary>What the random search finds by itself, on sites of all sizes, without a story that was written for the rule.</summary>
     private static IEnumerable<(string Name, Func<RunResult> Play)> SeedsAlone(int seeds) =>
-        Enumerable.Range(1, seeds).Select(seed => ($"seed {seed}", (Func<RunResult>)(() => Run.Play(TwoHosts(seed)))));
+        Enumerable.Range(1, seeds).Select(seed => ($"seed {seed}", (Func<RunResult>)(() => Run.Play(Plan.Of(seed)))));
 
     /// <summary>Most rules protect two hosts, and those runs are the quickest. Larger sites have directed stories.</summary>
     private static Plan TwoHosts(int seed) => Plan.Of(seed, World.SiteSize.Two);

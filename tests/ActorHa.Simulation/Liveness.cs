@@ -30,8 +30,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// <summary>The hosts that are not healed.</summary>
     private SimMember[] Lost => plan.Fate == Fate.Healed ? [] : _others;
 
-    /// <summary>The healed hosts.</summary>
-    private SimMember[] Healed => field ??= [_core, .. world.Hosts.Where(m => m != _core).Except(Lost)];
+    /// <summary>Whether all is well now.</summary>
+    internal bool IsWell => Missing() is null;
+
+    /// <summary>The healed hosts that are members, and have joined.</summary>
+    private SimMember[] Healed =>
+        [_core, .. world.Hosts.Where(m => m != _core && m is { IsConfigured: true, IsInstalled: true }).Except(Lost)];
 
     /// <summary>Where the operator runs commands: at the witness, or else at a healed host.</summary>
     private SimMember Admin => world.Admin.IsHost ? _core : world.Admin;
@@ -135,6 +139,12 @@ public sealed class Liveness(WorldModel world, Plan plan)
             }
         }
         if (s.ConfigNumber == 0) { Admin.Command(new ApplyConfig("text", "sha", plan.Variant.Config(), 0, Caretaker)); return; }
+        // Only protection, a restored journal and new VMs wait for a host that has never joined.
+        if (s.IsObserving || s.Restored > 0 || Told.Any(r => r.Alarm && r.Because.Contains("it may run there already", StringComparison.Ordinal))
+            || s.Config.Vms.Keys.Any(vm => s.Vm(vm).Epoch == Epoch.None))
+            foreach (var host in world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: false })) host.Join();
+        foreach (var vm in world.Inventory.Destroyed.Where(vm => s.IsObserving || HasAlarm("vm-destroyed", vm)).ToList())
+            world.Inventory.Restore(vm);
         if (s.IsObserving)
         {
             foreach (var host in s.Hosts.Keys.Where(host => s.Host(host).Fences >= s.Config.Policies.MaxFences))
@@ -177,7 +187,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var vm in s.Config.Vms.Keys)
         {
             if (Says($": {vm} may write to it")) Admin.Command(new WantVm(vm, false, Caretaker));
-            if (Says($"then actorha vm start {vm})")) Admin.Command(new WantVm(vm, true, Caretaker));
+            if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
                 Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
         }
@@ -185,6 +195,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
 
     /// <summary>What the hosts say that are healed whatever the fate is.</summary>
     private IEnumerable<Refusal> Told => world.Hosts.Except(_others).SelectMany(m => m.Mind?.Refusals ?? []);
+
+    private bool HasAlarm(string name, VmName vm) => Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
 
     private bool IsLost(MemberName host) => Array.Exists(Lost, m => m.Name == host);
 
@@ -219,6 +231,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         }
         if (s.Maintenance is not null) return "maintenance";
         if (s.IsStopped) return ClusterStop.Reason;
+        if (world.Inventory.Destroyed.Count > 0) return $"{world.Inventory.Destroyed.Min()} was destroyed, and no alarm says so";
         if (s.IsObserving) return $"observe mode: {string.Join("; ", ModeCommands.Obstacles(s, Admin.Mind!.View, world.Voters))}";
         foreach (var m in hosts)
         {
@@ -285,5 +298,6 @@ public sealed class Liveness(WorldModel world, Plan plan)
     private static long Preemptible(ClusterState s, MemberName host, int priority) =>
         s.Config.Vms.Where(v => v.Value.Preemptible && v.Value.Priority < priority && s.Owns(host, v.Key)).Sum(v => v.Value.MemoryMb);
 
-    private string Refusals() => string.Join("; ", world.Members.Where(m => m.Mind is not null).SelectMany(m => m.Mind!.Refusals.Select(r => $"{m.Name}: {r.Because}")).Take(12)).ToString(CultureInfo.InvariantCulture);
+    /// <summary>What the members say.</summary>
+    internal string Refusals() => string.Join("; ", world.Members.Where(m => m.Mind is not null).SelectMany(m => m.Mind!.Refusals.Select(r => $"{m.Name}: {r.Because}")).Take(12)).ToString(CultureInfo.InvariantCulture);
 }

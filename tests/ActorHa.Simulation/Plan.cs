@@ -20,6 +20,9 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>How many hosts meet the <see cref="Fate"/>. The remaining members have a quorum.</summary>
     public int Losses { get; init; } = 1;
 
+    /// <summary>What is tried when the site has recovered.</summary>
+    public Aftermath Aftermath { get; init; }
+
     /// <summary>Numbers of the hosts that meet the <see cref="Fate"/>: those that follow <see cref="Core"/>.</summary>
     public IEnumerable<int> Others => Enumerable.Range(Core + 1, Losses).Select(i => i % Variant.Size.Count);
 
@@ -30,7 +33,15 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     public static Plan Of(int seed) => Of(seed, SizeOf(seed));
 
     /// <summary>The plan of a seed for a site of this size.</summary>
-    public static Plan Of(int seed, SiteSize size) => size == SiteSize.Two ? OfTwoHosts(seed) : Enlarged(OfTwoHosts(seed), size);
+    public static Plan Of(int seed, SiteSize size)
+    {
+        var plan = Themes.Add(Plain(seed, size), new Random(seed ^ 0x2b7e1));
+        plan = Sessions.Add(plan, new Random(seed ^ 0x63c59));
+        return plan with { Aftermath = AftermathRun.Draw(plan, new Random(seed ^ 0x19a4d)) };
+    }
+
+    /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>
+    public static Plan Plain(int seed, SiteSize size) => size == SiteSize.Two ? OfTwoHosts(seed) : Enlarged(OfTwoHosts(seed), size);
 
     /// <summary>One seed in four has a larger site. The largest ones are the rarest, because they take the longest.</summary>
     public static SiteSize SizeOf(int seed) => new Random(seed ^ 0x35e1d).Next(24) switch
@@ -61,7 +72,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     {
         var random = new Random(seed);
         var variant = Variant.Draw(random);
-        var safety = 172 + (random.NextDouble() * 30);
+        var safety = 172 + (random.NextDouble() * 10);
         var (core, fate) = (random.Next(2), (Fate)random.Next(4));
         // Catastrophes need few inputs that meet: half of the runs crowd them into some seconds.
         var within = random.Next(2) == 0 ? FaultsWithin : 5 + (random.NextDouble() * 25);
@@ -107,7 +118,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>A plan of nothing but what healthy hosts must bear: jitter, loss, starvation (case 14), and a switch that restarts.</summary>
     public static Plan OfNoise(int seed, SiteSize? size = null)
     {
-        var plan = Of(seed, size ?? SizeOf(seed));
+        var plan = Plain(seed, size ?? SizeOf(seed));
         var random = new Random(seed ^ 0x5eed);
         var noise = plan with
         {
@@ -124,6 +135,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     public IEnumerable<string> Tell()
     {
         var end = $"host {string.Join(" and ", Others)} is {Fate.ToString().ToLowerInvariant()}, and all else is healed";
+        if (Aftermath != Aftermath.None) end += $"; afterwards: {Aftermath}";
         yield return string.Create(CultureInfo.InvariantCulture, $"seed {Seed}: {Variant}; {Safety:0} s, then {end}");
         foreach (var fault in Faults) yield return $"  {fault}";
     }

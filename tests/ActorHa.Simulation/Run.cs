@@ -30,6 +30,8 @@ public static class Run
             foreach (var end in open.ToArray()) end();
             liveness.Demand();
             HealthFaults.DemandAnswers(world);
+            world.Audit.Throw();
+            new AftermathRun(world, plan, liveness).Play();
             world.Audit.CompareStates();
             world.Audit.Throw();
         }

@@ -17,6 +17,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Its hosts, witness and voters.</summary>
     public SiteSize Size { get; init; } = SiteSize.Two;
 
+    /// <summary>How many of the last hosts are no members yet.</summary>
+    public int Spares { get; init; }
+
     /// <summary>Its watchdogs; null = none.</summary>
     public Watchdogs? Watchdogs { get; init; }
 
@@ -93,6 +96,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         if (Timers is { } timers) b.Timers = timers;
         Watchdogs?.Configure(b);
         if (Rules is { } dice) RandomRules.Draw(b, new Random(dice));
+        foreach (var spare in Size.Hosts.TakeLast(Spares)) b.Remove(spare);
         Change?.Invoke(b);
     }, Size);
 
@@ -109,6 +113,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     {
         if (Protected == Protected.CanSleep)
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
+        foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
         world.Chassis.Swapped = Protected == Protected.Swapped;
         world.Operations = Operations is not null;
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);

@@ -78,6 +78,7 @@ public sealed partial class Audit(WorldModel world)
         _declaredOver.Clear();
         _fences.Clear();
         ForgetDisks();
+        ForgetPresence();
     }
 
     /// <summary>
@@ -93,6 +94,7 @@ public sealed partial class Audit(WorldModel world)
     /// <summary>I1: a VM runs on at most one host. A copy started by hand is not our act.</summary>
     internal void Spawned(SimMachine machine, SimProcess process)
     {
+        NoteOnlyCopy(process);
         if (process.Guest.IsExecuting) Executes(machine, process);
         if (process.ByHand || process.ByRight) return;
         if (process.Guest is { IsExecuting: true }) world.Starts.Add((world.Time.Now, machine.Name, process.Vm));
@@ -104,6 +106,7 @@ public sealed partial class Audit(WorldModel world)
     {
         Checks++;
         Acts(by, $"starts {vm}");
+        _blocked.Remove(vm);
         if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I2", $"{by.Name} starts {vm} by entry {order}, which it had only read");
         if (_used.GetValueOrDefault((by.Number, by.Life, vm)) >= order) Breach("I2", $"{by.Name} starts {vm} a second time by entry {order}");
         _used[(by.Number, by.Life, vm)] = order;
@@ -164,6 +167,7 @@ public sealed partial class Audit(WorldModel world)
     internal void Ordered(SimMember at, Command command)
     {
         if (command is ApplyConfig applied) Allowed(applied);
+        NoteForce(command);
         if (world.Cadence != Cadence.Steady) world.Say("operator", $"at {at.Name}: {command}"[..Math.Min(140, $"at {at.Name}: {command}".Length)]);
     }
 
@@ -180,6 +184,7 @@ public sealed partial class Audit(WorldModel world)
     {
         Checks++;
         Wasted(sender, entry);
+        WrittenByMember(before, entry);
         if (entry.Because.Length == 0) Breach("I7", $"entry {entry.Index} has no reason");
         if (entry.Who != sender.Name) Breach("I2", $"{sender.Name} writes in the name of {entry.Who}");
         if (Invariants.Breach(before, entry, world.Journal.State) is { } breach) Breach(breach[..2], breach[4..]);
@@ -196,6 +201,9 @@ public sealed partial class Audit(WorldModel world)
             Look(s, sender, entry, e);
             LookAtDisks(s, sender, entry, e);
             LookAtRules(s, entry, e);
+            LookAtPresence(s, entry, e);
+            LookAtStops(s, entry, e);
+            LookAtCommands(s, entry, e);
             s = e.Apply(s, entry.Index);
         }
     }

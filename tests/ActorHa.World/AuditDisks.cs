@@ -14,7 +14,12 @@ public sealed partial class Audit
         _replacements.RemoveAll(r => r.Old == by);
         var s = world.Journal.State;
         var isSeen = host.Mind?.View.Vms.GetValueOrDefault(process.Vm)?.Pid == process.Pid && IsTheOwners(s, host.Name, process);
-        _replacements.Add(new(process.Vm, old, by, host, isSeen ? host.Life : null) { WasAnnounced = s.Vm(process.Vm).Unsettled is not null });
+        _replacements.Add(new(process.Vm, old, by, host, isSeen ? host.Life : null)
+        {
+            WasAnnounced = s.Vm(process.Vm).Unsettled is not null,
+            Guest = process.Guest,
+            At = world.Time.Now,
+        });
     }
 
     /// <summary>A migration by hand has succeeded: while the source's host lives, its owner must learn where the VM is before any start.</summary>
@@ -120,6 +125,10 @@ public sealed partial class Audit
         public bool WasAnnounced { get; set; }
 
         public bool IsKnown { get; set; }
+
+        public required SimGuest Guest { get; init; }
+
+        public required Instant At { get; init; }
     }
 
     /// <summary>A process that people have put on a host, at a moment after which the cluster must search for it.</summary>

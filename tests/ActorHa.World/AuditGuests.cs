@@ -15,6 +15,7 @@ public sealed partial class Audit
         Checks++;
         CheckDisks(machine, process);
         if (process.ByHand || IsDeclaredOver(machine)) return;
+        CheckPresence(machine, process);
         if (Running(process.Vm, process) is { } other)
             Breach("I1", $"{process.Vm} runs on {machine.Name} ({process.Epoch}) and on {other.Name}");
         var newest = _runs.GetValueOrDefault(process.Vm);

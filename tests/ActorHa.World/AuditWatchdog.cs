@@ -12,6 +12,7 @@ public sealed partial class Audit
     internal void Reset(SimMember host, TimeSpan able)
     {
         Checks++;
+        ResetInMaintenance(host);
         var s = world.Journal.State;
         // Its last committed write feeds for quorum-timeout, and the timer runs for one time-out after that.
         if (s.Config.Hosts.GetValueOrDefault(host.Name)?.Watchdog is not { } w) return;

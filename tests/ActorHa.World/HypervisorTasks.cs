@@ -57,8 +57,8 @@ public sealed class HypervisorTasks
     /// <summary>Begins a task, unless the VM is locked by another one or its hypervisor has no tasks.</summary>
     public static void Begin(WorldModel world, SimMember host, VmName vm, TaskScript script, TimeSpan takes)
     {
-        if (!world.Operations || host.Machine is not { Runs: true, Booted: true } || world.DriverOf(vm) is not ("proxmox" or "libvirt"))
-            return;
+        if (!world.Operations || host.Machine is not { Runs: true, Booted: true } || !world.HasOtherStarters(vm)) return;
+        if (world.Inventory.Destroyed.Contains(vm)) return;
         var run = new HypervisorTasks(world, host, vm, KindOf(script), takes);
         if (host.Hypervisor.ProcessOf(vm) is { Guest: { IsExecuting: false } or { IsMigrating: true } or { BlockJob.Length: > 0 } }) return;
         if (host.Hypervisor.Lock(vm, run._task)) run.Run(script, host.Hypervisor.ProcessOf(vm));

@@ -18,4 +18,10 @@ public static class People
         world.Say("people", $"{vm} is started on {on.Name}");
         on.Machine.SpawnByRight(vm);
     }
+
+    /// <summary>Starts a managed VM without asking the hook, as after a restore or just after <c>protect</c>.</summary>
+    public static void StartPastTheHook(WorldModel world, SimMember on, VmName vm)
+    {
+        if (on.Machine.Runs && on.Hypervisor.ProcessOf(vm) is null && !world.Inventory.Destroyed.Contains(vm)) on.Machine.Spawn(vm, null);
+    }
 }

@@ -67,7 +67,7 @@ public sealed class Player
     private void Do(string line)
     {
         var w = new Words(_world, line);
-        if (HealthStories.Do(_world, w)) return;
+        if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w)) return;
         switch (w[0])
         {
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
@@ -149,8 +149,8 @@ public sealed class Player
                 w.MemberAt(4).Command(new PowerHost(new(w[1]), w.Is(2, "on", "off"), false, "operator"));
                 break;
             case "switch": _world["rainbowdash"].Command(new PowerHost(new(w[1]), w.Is(2, "on", "off"), w.Count > 3, "operator")); break;
-            case "drill-watchdog": _world.Admin.Command(new DrillWatchdog(new(w[1]), "operator")); break;
-            case "drill": _world.Admin.Command(new DrillHost(new(w[1]), "operator")); break;
+            case "drill-watchdog": _world.Admin.Command(new DrillWatchdog(new(w[1]), "operator") { Force = w.Count > 2 }); break;
+            case "drill": _world.Admin.Command(new DrillHost(new(w[1]), "operator") { Force = w.Count > 2 }); break;
             case "watchdog": (w.Member.Watchdog.Broken, w.Member.Watchdog.Refuses) = (w[2] == "lies", w[2] == "refuses"); break;
             case "expect": Expect(w); break;
             default: throw w.Unknown();

@@ -113,7 +113,7 @@ public sealed class SimChassis(WorldModel world)
     /// <summary>Reads a slot.</summary>
     internal void Read(SimMember by, SimMachine target, Action<PowerReading> told)
     {
-        if (!Hears(by)) { Later(by, Patience, () => told(PowerReading.Unknown("no answer"))); return; }
+        if (!Hears(by, target)) { Later(by, Patience, () => told(PowerReading.Unknown("no answer"))); return; }
         var (there, back) = (Way + world.UpTo(Delay), Way + world.UpTo(Delay) + LateAnswers);
         PowerReading? read = null;
         var asked = by.Machine.Now;
@@ -147,7 +147,7 @@ public sealed class SimChassis(WorldModel world)
         if (stamp is null) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the chassis has not been heard yet"))); return; }
         // A frozen executor's stamp is old when it wakes; the driver does not send it.
         if (by.Machine.Now - stamp.TakenAt > Window) { Later(by, TimeSpan.Zero, () => told(new(true, true, "not sent: the stamp is older than 150 s"))); return; }
-        if (!Hears(by)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
+        if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
         bool Takes() => stamp.Boots == _boots && (EngineTime - stamp.Time).Duration() <= Window;
         void Effect()
         {
@@ -183,7 +183,7 @@ public sealed class SimChassis(WorldModel world)
     /// <summary>Switches a slot on.</summary>
     internal void On(SimMember by, SimMachine target, Action<SetDone> told)
     {
-        if (!Hears(by)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
+        if (!Hears(by, target)) { Later(by, Patience, () => told(new(false, false, "no answer"))); return; }
         world.Time.After(TimeSpan.FromMilliseconds(5), () => Slot(target).PowerOn());
         Later(by, TimeSpan.FromMilliseconds(5), () => told(new(true, false, "accepted")));
     }
@@ -191,7 +191,11 @@ public sealed class SimChassis(WorldModel world)
     /// <summary>Compares the slot's network address with the host's own.</summary>
     internal void Check(SimMember by, SimMachine target, string mac, Action<bool, bool, string> told)
     {
-        if (!Hears(by)) { if (world.Cadence.ChecksAtOnce) Later(by, Patience, () => told(false, false, "no answer")); return; }
+        if (!Hears(by, target))
+        {
+            if (world.Cadence.ChecksAtOnce) Later(by, Patience, () => told(false, false, "no answer"));
+            return;
+        }
         Heard(by);
         var own = Mac(Slot(target)) == mac;
         told(own, !own, own ? "its own MAC is in its slot" : "another host's MAC is in its slot");
@@ -201,7 +205,7 @@ public sealed class SimChassis(WorldModel world)
 
     private SimMachine Slot(SimMachine target) => Swapped && target.Slot <= 2 ? world.Hosts[2 - target.Slot].Machine : target;
 
-    private bool Hears(SimMember by) => !Silent && world.Network.ReachesChassis(by);
+    private bool Hears(SimMember by, SimMachine target) => !Silent && !target.BmcIsDead && world.Network.ReachesChassis(by);
 
     private void Heard(SimMember by) => by.Fencers.Engine = new ChassisStamp(_boots, EngineTime, by.Machine.Now);
 

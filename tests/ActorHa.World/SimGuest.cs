@@ -59,6 +59,15 @@ public sealed class SimGuest
     /// <summary>When its process appeared.</summary>
     public Instant StartedAt { get; internal set; }
 
+    /// <summary>Its hypervisor.</summary>
+    internal string Driver { get; set; } = "";
+
+    /// <summary>Since when the journal must know of it; null = no agent has had the time to record it.</summary>
+    internal Instant? KnownAt { get; set; }
+
+    /// <summary>The disks that its guest had on the host that it was migrated from.</summary>
+    internal DiskSet? SourceDisks { get; set; }
+
     /// <summary>What is wrong inside it; see <see cref="SimGuestHealth.Set"/>.</summary>
     public Sickness Sickness { get; internal set; }
 

@@ -26,6 +26,12 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>Whether any task is running.</summary>
     public bool IsBusy => _tasks.Count > 0;
 
+    /// <summary>Its daemon is away for a moment: it can say nothing about a migration. Processes are found all the same.</summary>
+    public bool IsRestarting { get; set; }
+
+    /// <summary>Scans for processes get no answer in time.</summary>
+    public bool ScansTimeOut { get; set; }
+
     private SimMachine Machine => host.Machine;
 
     /// <summary>The process of a VM on this host.</summary>
@@ -50,6 +56,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         _endedBy.Clear();
         _starting.Clear();
         _newest.Clear();
+        world.Inventory.PowerLost(host);
     }
 
     /// <summary>A process has appeared on this host.</summary>
@@ -63,6 +70,9 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// Whether a start holds the VM's lock: from the hook's question until the process exists. Our own orders wait for it.
     /// </summary>
     internal bool IsStarting(VmName vm) => _starting.Contains(vm);
+
+    /// <summary>Whether a task or a start works on the VM.</summary>
+    internal bool HasTask(VmName vm) => _tasks.ContainsKey(vm) || _starting.Contains(vm);
 
     /// <summary>Begins a task, unless the VM has one. Null is one that names nobody: our own, or Proxmox VE's cleanup.</summary>
     internal bool Lock(VmName vm, HypervisorTask? task) => Machine.Powered && _tasks.TryAdd(vm, task);
@@ -79,7 +89,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         return new VmActivity
         {
             Task = _tasks.GetValueOrDefault(vm),
-            IsBusy = _tasks.ContainsKey(vm) || _starting.Contains(vm),
+            IsBusy = HasTask(vm),
             CameByMigration = process?.Guest.CameByMigration == true,
             IsInert = process?.Guest.IsInert == true,
             EndedBy = _endedBy.GetValueOrDefault(vm),
@@ -104,7 +114,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     internal void Start(RequestStart request, Func<bool, SimProcess> create, Action<SimProcess?> then)
     {
         var vm = request.Vm;
-        if (!Machine.Booted || ProcessOf(vm) is not null || !_starting.Add(vm))
+        if (!Machine.Booted || ProcessOf(vm) is not null || world.Inventory.Destroyed.Contains(vm) || !_starting.Add(vm))
         {
             then(null);
             return;
@@ -120,7 +130,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
 
         var known = host.Mind?.State;
         var isUnguarded = known is not null && (known.Maintenance is not null || known.IsObserving || !known.Config.Vms.ContainsKey(vm));
-        if (isUnguarded) Create(isGranted: false);
+        if (isUnguarded || !host.IsInstalled) Create(isGranted: false);
         else Ask(request, world.Time.Now, isGranted =>
         {
             // Observe mode may have begun while the hook waited. The start then passes without an entry, as people's own.

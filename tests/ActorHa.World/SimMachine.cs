@@ -91,6 +91,9 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
     /// <summary>What a search for processes needs more than usual: what it found is old when it is told.</summary>
     public TimeSpan SearchLag { get; set; }
 
+    /// <summary>Its fence device does not answer, as a BMC that has lost its power with the host.</summary>
+    public bool BmcIsDead { get; set; }
+
     /// <summary>Whether a VM's disk is missing here.</summary>
     public bool Lacks(VmName vm) => StorageMissing || CannotStart.Contains(vm) || world.Guests.DiskErrors.Contains(name);
 
@@ -136,11 +139,19 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         (Frozen, KernelLives) = (Powered, kernelLives);
     }
 
+    /// <summary>Puts it to sleep until it is thawed. Its watchdog stands still too.</summary>
+    public void Suspend()
+    {
+        Freeze(kernelLives: false);
+        world.Member(name).Watchdog.Sleep();
+    }
+
     /// <summary>Wakes it: what was waiting happens now.</summary>
     public void Thaw()
     {
         if (!Frozen) return;
         (Frozen, WokeAt) = (false, world.Time.Now);
+        world.Member(name).Watchdog.Wake();
         var waiting = _onWake.ToArray();
         _onWake.Clear();
         foreach (var action in waiting) action();
@@ -192,6 +203,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         Processes.Add(process);
         world.Member(name).Hypervisor.Appeared(process);
         process.Guest.StartedAt = world.Time.Now;
+        process.Guest.Driver = world.DriverOf(process.Vm) is { Length: > 0 } driver ? driver : "libvirt";
         if (process.Guest.IsExecuting) world.Outages.Back(process.Vm);
         world.Audit.Spawned(this, process);
         return process;

@@ -98,6 +98,12 @@ public sealed class SimMember : ILetterBox
     /// <summary>Does not come up by itself when it dies (nobody restarts it).</summary>
     public bool AgentHeldDown { get; set; }
 
+    /// <summary>ActorHa is set up on it. Until it joins, a machine runs no agent and has no hook.</summary>
+    public bool IsInstalled { get; set; } = true;
+
+    /// <summary>Whether the configuration in force names it.</summary>
+    public bool IsConfigured => !IsHost || _world.Journal.State.Config.Hosts.ContainsKey(Name);
+
     /// <summary>Its mind; null while the agent is down.</summary>
     public DecisionEngine? Mind { get; private set; }
 
@@ -140,6 +146,7 @@ public sealed class SimMember : ILetterBox
         if (_unwell) Unwell = _world.Time.Now;
         Watchdog.Note();
         _world.Audit.NoteHealth(this);
+        _world.Audit.NoteGuests(this, !_unwell);
     }
 
     /// <summary>Hooks of tests: called before an effect of the mind is carried out; false = the agent dies there.</summary>
@@ -148,10 +155,17 @@ public sealed class SimMember : ILetterBox
     /// <summary>Answers to commands, newest last.</summary>
     public List<AnswerCommand> Answers { get; } = [];
 
+    /// <summary><c>actorha join</c> is run on it.</summary>
+    public void Join()
+    {
+        IsInstalled = true;
+        StartAgent();
+    }
+
     /// <summary>The agent process starts.</summary>
     public void StartAgent()
     {
-        if (Mind is not null || AgentHeldDown || !Machine.Runs || !Machine.Booted) return;
+        if (Mind is not null || AgentHeldDown || !IsInstalled || !Machine.Runs || !Machine.Booted) return;
         var now = Machine.Now;
         Life++;
         _runs++;
@@ -213,10 +227,16 @@ public sealed class SimMember : ILetterBox
     public void Command(Command command)
     {
         _world.Audit.Ordered(this, command);
-        Tell(new Commanded(++_tickets, command));
+        var given = _world.Time.Now;
+        Ask(command, answer =>
+        {
+            Answers.Add(answer);
+            if (!answer.Accepted) _world.Say(Name.Value, $"refused: {answer.Because}");
+            _world.Audit.Answered(this, command, given, answer);
+        });
     }
 
-    /// <summary>A hook's request. The answer never comes if the agent dies.</summary>
+    /// <summary>A hook's or an operator's request. The answer never comes if the agent dies.</summary>
     internal void Ask(Command command, Action<AnswerCommand> then)
     {
         _asked[++_tickets] = then;
@@ -321,10 +341,6 @@ public sealed class SimMember : ILetterBox
             case AnswerCommand a when _asked.Remove(a.Ticket, out var then):
                 then(a);
                 break;
-            case AnswerCommand a:
-                Answers.Add(a);
-                if (!a.Accepted) _world.Say(Name.Value, $"refused: {a.Because}");
-                break;
         }
     }
 
@@ -337,6 +353,7 @@ public sealed class SimMember : ILetterBox
             while (most-- > 0 && !Machine.Frozen && _letters.TryTake(Machine.Now, out var letter))
             {
                 Waited = Machine.Now > letter.Since ? Machine.Now - letter.Since : TimeSpan.Zero;
+                _world.OnMessage?.Invoke(letter.Message);
                 letter.To.Take(letter.Message);
             }
         }

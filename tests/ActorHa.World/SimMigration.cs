@@ -189,8 +189,11 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
         else world.Time.After(Tick, () => Deliver(run, since));
     });
 
-    private void Complete(long? run) =>
+    private void Complete(long? run)
+    {
         (_to!.Guest.State, _to.Guest.Run, _to.Guest.IsUncommitted) = (GuestState.Paused, run, _driver == "proxmox");
+        _to.Guest.SourceDisks = from.Guest.Disks;
+    }
 
     private void Leave(MigrationAnswer answer)
     {

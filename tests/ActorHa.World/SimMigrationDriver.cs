@@ -36,8 +36,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         switch (order.Step)
         {
             case MigrationStep.Check:
-                var hasDevice = world.HostDevices.Contains(vm);
-                Answer(order, hasDevice ? new(MigrationOutcome.Impossible, "it uses a host device") : MigrationAnswer.Done);
+                Answer(order, Check());
                 break;
             case MigrationStep.CheckStart:
                 Answer(order, CannotStart ? Failed("its disk is missing") : MigrationAnswer.Done);
@@ -73,12 +72,21 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         }
     }
 
+    private MigrationAnswer Check()
+    {
+        if (host.Hypervisor.IsRestarting) return Failed("its hypervisor does not answer");
+        if (Process is { Guest.BlockJob: { Length: > 0 } job }) return Failed(job);
+        if (!world.HostDevices.Contains(vm)) return MigrationAnswer.Done;
+        world.Audit.CannotMigrate(vm);
+        return new(MigrationOutcome.Impossible, "it uses a host device");
+    }
+
     private MigrationAnswer Receive(MigrationOrder order, long startNumber)
     {
         if (box.IsVoid(startNumber)) return Failed("it is being stopped");
         if (Process is not null) return Failed("the target already has its process");
         if (order.Driver != "qemu") return MigrationAnswer.Done;
-        if (CannotStart) return new(MigrationOutcome.Impossible, "its process did not start on the target");
+        if (CannotStart) return Failed("its process did not start on the target");
         host.Machine.Appear(vm, order.Epoch, order.Definition, SimGuest.Incoming(world.Storage.DisksOf(order.Definition)));
         return MigrationAnswer.Done;
     }

@@ -13,12 +13,13 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<VmName, VmBox> _boxes = [];
+    private ImmutableArray<VmDescription> _described = [];
     private bool _killAll;
 
     /// <summary>The agent begins.</summary>
     public void Begin()
     {
-        _killAll = false;
+        (_killAll, _described) = (false, []);
         if (member.IsHost) member.Every(() => world.Cadence.Look, Look);
     }
 
@@ -29,11 +30,10 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void Know(ClusterState s)
     {
         if (!member.IsHost) return;
+        var known = _boxes.Count;
         foreach (var vm in s.Vms.Keys.Where(vm => !_boxes.ContainsKey(vm)))
-        {
             _boxes[vm] = new VmBox(world, member, vm, new VmLifecycle(member.Machine.Now, s.Config.Timers.RetryFirst));
-            Look();
-        }
+        if (_boxes.Count > known) Look();
     }
 
     /// <summary>Orders have changed.</summary>
@@ -86,22 +86,30 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public bool LacksVotes() => world.TwoVotes && world.Hosts.Any(other =>
         other != member && other.Machine is not { Runs: true, Booted: true } && member.Mind?.State.Host(other.Name).IsLiving == true);
 
-    /// <summary>What Proxmox VE's own configuration would say.</summary>
-    private void Describe()
+    /// <summary>What the hypervisors' own configurations would say.</summary>
+    private void Describe(ClusterState s)
     {
         var defined = member.Hypervisor.Defined;
-        var isAsked = member.Mind?.State is { IsObserving: true } s && s.Config.Vms.Values.Any(vm => vm.Driver == "proxmox");
-        if (!world.TwoVotes && world.Storage.Local.Count == 0 && defined.Count == 0 && !isAsked) return;
-        defined.RemoveWhere(vm => member.Mind?.State.Vm(vm) is { } state && (state.Owner is not null || state.LastHost == member.Name));
-        member.Tell(new VmsDescribed([.. _boxes.Keys.Select(vm => world.Storage.Local.TryGetValue(vm, out var home)
-            ? new VmDescription(vm, 0, home, "") { LocalDisk = "its disk is on storage that is not shared", IsUnderOtherHa = false }
-            : new VmDescription(vm, 0, null, "")
-            {
-                LocalDisk = "",
-                IsUnderOtherHa = false,
-                NeedsOthersOff = LacksVotes(),
-                WasDefinedHere = defined.Contains(vm),
-            })]));
+        defined.RemoveWhere(vm => s.Vm(vm) is var state && (state.Owner is not null || state.LastHost == member.Name));
+        var isOfAll = world.TwoVotes || world.Storage.Local.Count > 0;
+        ImmutableArray<VmDescription> described =
+            [.. s.Config.Vms.Where(vm => isOfAll || vm.Value.Driver != "qemu").Select(vm => Describe(vm.Key, vm.Value.Driver != "qemu"))];
+        if (!described.SequenceEqual(_described)) member.Tell(new VmsDescribed(_described = described));
+    }
+
+    private VmDescription Describe(VmName vm, bool hasIdentity)
+    {
+        var isLocal = world.Storage.Local.TryGetValue(vm, out var home);
+        var identity = hasIdentity ? world.Inventory.IdentityOf(vm) : null;
+        return new(vm, 0, isLocal ? home : null, "")
+        {
+            LocalDisk = isLocal ? "its disk is on storage that is not shared" : "",
+            IsUnderOtherHa = false,
+            NeedsOthersOff = !isLocal && LacksVotes(),
+            WasDefinedHere = !isLocal && member.Hypervisor.Defined.Contains(vm),
+            Identity = identity,
+            IsMissing = hasIdentity && identity is null,
+        };
     }
 
     /// <summary>Whether the disks of VMs that failed here are there again.</summary>
@@ -117,7 +125,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     public void Look()
     {
         var asked = member.Machine.Now;
-        if (member.Machine.StorageStalls)
+        if (member.Machine.StorageStalls || member.Hypervisor.ScansTimeOut)
         {
             var life = member.Life;
             world.Time.After(TimeSpan.FromSeconds(2), () =>
@@ -130,14 +138,16 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         }
         if (member.Mind is { View.Well: false }) member.Tell(new WellSaid(true, ""));
         LookForWhatWasMissing();
-        Describe();
+        if (member.Mind is { } describing) Describe(describing.State);
         // These hypervisors keep nothing that would have to be given back.
         if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name)) member.Tell(new GiveBackSaid(o.Index, "", [], []));
         if (_killAll) member.Machine.EndAll();
+        if (member.Mind is { } listing) member.Tell(new GuestsListed(world.Inventory.List(member, listing.State), asked));
         foreach (var (vm, box) in _boxes.ToArray())
         {
             var found = member.Machine.Processes.Find(p => p.Vm == vm);
-            var looked = new VmLooked(found?.Pid, found?.Epoch, asked) { Activity = member.Hypervisor.ActivityOf(vm) };
+            var mistaken = world.Inventory.MistakenFor(vm, member) is { IsRunning: true } other && other.Host == member ? other : null;
+            var looked = new VmLooked(found?.Pid ?? mistaken?.Pid, found?.Epoch, asked) { Activity = member.Hypervisor.ActivityOf(vm) };
             if (world.Cadence.SearchTakes == TimeSpan.Zero) member.Post(box, looked);
             else member.PostLater(world.UpTo(world.Cadence.SearchTakes) + member.Machine.SearchLag, box, looked);
         }

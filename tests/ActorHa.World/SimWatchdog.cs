@@ -19,6 +19,7 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     private Instant? _due;
     private TimeSpan _timeout;
     private Instant? _awaited;
+    private TimeSpan? _leftAsleep;
     private bool _open;
     private bool _acting;
     private int _turning;
@@ -67,7 +68,18 @@ public sealed class SimWatchdog(WorldModel world, SimMember member)
     public void Forget(bool running = true) => (_order, _due) = (WatchdogOrder.Nothing, running ? _due : null);
 
     /// <summary>Without power nothing counts.</summary>
-    internal void PowerLost() => (_due, _open) = (null, false);
+    internal void PowerLost() => (_due, _open, _leftAsleep) = (null, false, null);
+
+    /// <summary>The host is suspended, and the timer with it.</summary>
+    internal void Sleep() => (_leftAsleep, _due) = (_leftAsleep ?? _due - world.Time.Now, null);
+
+    /// <summary>The timer goes on where it stood.</summary>
+    internal void Wake()
+    {
+        if (_leftAsleep is not { } left) return;
+        (_due, _leftAsleep, Unable) = (world.Time.Now + left, null, world.Time.Now);
+        Await();
+    }
 
     /// <summary>Notes whether the host could feed.</summary>
     internal void Note()

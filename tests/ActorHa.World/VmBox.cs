@@ -79,6 +79,12 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             if (alive && IsVoid(number)) { Answer(life, new VmStarted(epoch, false, 0, "a stop was given after this start")); return; }
             _machine.WaitForDisk.Remove(vm);
             var runs = _machine.Processes.Exists(p => p.Vm == vm);
+            if (!runs && world.Inventory.Destroyed.Contains(vm))
+            {
+                if (world.Inventory.MistakenFor(vm, member) is { } other) world.Audit.Touches(member, other, "starts");
+                Answer(life, new VmStarted(epoch, false, 0, "its hypervisor no longer has it") { IsBlocked = true });
+                return;
+            }
             if (runs || _machine.Lacks(vm) || _machine.HangsAtStart.Contains(vm) || _machine.StorageStalls) world.Audit.Failed(vm);
             if (runs) { Answer(life, new VmStarted(epoch, false, 0, $"{vm} runs already")); return; }
             if (_machine.Lacks(vm))
@@ -94,6 +100,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             if (Blocked(start) is { } blocked)
             {
+                if (alive) world.Audit.Blocked(vm);
                 Answer(life, new VmStarted(epoch, false, 0, blocked) { IsBlocked = true });
                 return;
             }
@@ -135,6 +142,8 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             if (life != member.Life) return;
             world.Audit.Stopped(_machine, vm);
+            if (world.Inventory.MistakenFor(vm, member) is { IsRunning: true } other && other.Host == member)
+                world.Audit.Touches(member, other, "stops");
             var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
             Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = member.Hypervisor.WasMigrated(vm) });

@@ -29,6 +29,8 @@ public sealed class WorldModel
         Outages = new Outages(this);
         Storage = new SimStorage(this);
         Guests = new SimGuestHealth(this);
+        Inventory = new SimInventory(this);
+        Outside = new SimOutside(this);
         Journal = new SimJournal(this);
         Chassis = new SimChassis(this);
         Hosts = [.. SiteSize.Hosts.Select((name, i) => new SimMember(this, name, slot: i + 1, i))];
@@ -66,6 +68,15 @@ public sealed class WorldModel
 
     /// <summary>The shared storage.</summary>
     public SimStorage Storage { get; }
+
+    /// <summary>Unmanaged guests, and destroyed VMs.</summary>
+    public SimInventory Inventory { get; }
+
+    /// <summary>A server that is no member.</summary>
+    public SimOutside Outside { get; }
+
+    /// <summary>Called with each message that one of an agent's actors takes.</summary>
+    public Action<object>? OnMessage { get; set; }
 
     /// <summary>Whether guests answer.</summary>
     public SimGuestHealth Guests { get; }
@@ -201,6 +212,9 @@ public sealed class WorldModel
 
     /// <summary>The hypervisor of a VM; empty if the cluster does not have it.</summary>
     public string DriverOf(VmName vm) => Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver ?? "";
+
+    /// <summary>Whether people can start and destroy the VM through its hypervisor.</summary>
+    public bool HasOtherStarters(VmName vm) => DriverOf(vm) is "libvirt" or "proxmox";
 
     /// <summary>A line of the story.</summary>
     public void Say(string who, string what) => Story.Add(string.Create(CultureInfo.InvariantCulture, $"{Time.Now.Seconds,8:0.00} {who,-11} {what}"));

@@ -23,6 +23,8 @@ public static class Catalogue
         .. SiteFaults.All,
         .. HealthFaults.All,
         .. ClusterStopFaults.All,
+        .. Themes.Kinds,
+        .. Sessions.Kinds,
     ];
 
     /// <summary>
@@ -30,7 +32,7 @@ public static class Catalogue
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
         [.. All.Where(k => k.Class is not ("watchdog" or "health")).Except(ObserveFaults.All)
-            .Except(SiteFaults.All).Except(ClusterStopFaults.All)];
+            .Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);
 

@@ -96,7 +96,8 @@ internal static class DiskFaults
         return () => Pivot(w, m, vm, image);
     }
 
-    private static void Pivot(WorldModel w, SimMember m, VmName vm, string to)
+    /// <summary>The block job ends, if the process that began it still runs.</summary>
+    public static void Pivot(WorldModel w, SimMember m, VmName vm, string to)
     {
         var isReady = m.Machine.Processes.Exists(p => p.Vm == vm && p.Guest.BlockJob.Contains($" {to} ", StringComparison.Ordinal));
         if (isReady) w.Storage.Replace(m, vm, to);
@@ -107,7 +108,7 @@ internal static class DiskFaults
     {
         if (One(m, f) is not { } vm) return;
         End(w, vm);
-        w.Time.After(TimeSpan.FromSeconds(0.5), () => Start(m, vm));
+        w.Time.After(TimeSpan.FromSeconds(0.5), () => People.StartPastTheHook(w, m, vm));
     }
 
     private static void Migrate(WorldModel w, SimMember m, Fault f)
@@ -129,7 +130,7 @@ internal static class DiskFaults
     {
         if (One(m, f) is not { } vm) return;
         End(w, vm);
-        Start(w.OtherHost(m, f.Salt), vm);
+        People.StartPastTheHook(w, w.OtherHost(m, f.Salt), vm);
     }
 
     private static Action? Perhaps(WorldModel w, SimMember m, Fault f, Action work)
@@ -150,11 +151,6 @@ internal static class DiskFaults
         m.Command(new ApplyConfig("text", $"{what} {f.Salt}", config, null, Name));
 
     private static VmName? One(SimMember m, Fault f) => VmFaults.One(m, f)?.Vm;
-
-    private static void Start(SimMember m, VmName vm)
-    {
-        if (m.Machine.Runs && !m.Machine.Processes.Exists(p => p.Vm == vm)) m.Machine.Spawn(vm, null);
-    }
 
     private static void End(WorldModel w, VmName vm)
     {

@@ -7,7 +7,7 @@ namespace ActorHa.Simulation;
 /// <summary>An operator gives all VMs back, so that the other faults meet a cluster in observe mode, and protects it again.</summary>
 internal static class ObserveFaults
 {
-    private const string Name = "unprotect";
+    public const string Name = "unprotect";
 
     /// <summary>Drawn from dice of its own: other seeds stay what they were.</summary>
     public static readonly ImmutableArray<FaultKind> All = [new(Name, "operator", 0, Whom.Member, Observe)];

@@ -16,7 +16,7 @@ internal static class VmFaults
         new("started by hand", "vm", 3, Whom.Host, (w, m, f) =>
         {
             var vm = Vm(w, f);
-            if (vm.Value is not null && m.Machine.Powered && !m.Machine.Processes.Exists(p => p.Vm == vm)) m.Machine.OnRunning(() => m.Machine.Spawn(vm, null));
+            if (vm.Value is not null) m.Machine.OnRunning(() => People.StartPastTheHook(w, m, vm));
             return null;
         }),
         // Drawn from dice of its own: other seeds stay what they were.

@@ -1,0 +1,144 @@
+using ActorHa.Core;
+using ActorHa.World;
+
+namespace ActorHa.Simulation;
+
+/// <summary>What is tried on a site that has recovered: whatever the faults have left behind must not spoil the next failover.</summary>
+public enum Aftermath
+{
+    /// <summary>Nothing.</summary>
+    None,
+
+    /// <summary>A member forecasts the loss of a host, and that host loses its power.</summary>
+    Forecast,
+
+    /// <summary>A host dies with its BMC, and nobody confirms that. The other hosts must still move VMs, and fence a further one.</summary>
+    UnprovableFence,
+}
+
+/// <summary>Plays an <see cref="Aftermath"/>.</summary>
+public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
+{
+    /// <summary>Seconds after which every member has checked the fence devices again.</summary>
+    private const int Settle = 35;
+
+    /// <summary>Seconds for a failover: a watchdog's proof, a file server's lease of 90 s, the start order, and retries.</summary>
+    private const int FailoverWithin = 240;
+
+    private const int MoveWithin = 60;
+
+    private readonly Random _dice = new(plan.Seed);
+    private int _orders;
+
+    private ClusterState State => world.Journal.State;
+
+    private List<SimMember> Hosts => [.. world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: true, Machine.Powered: true })];
+
+    /// <summary>An order from the safety phase has come late: it may undo what was promised.</summary>
+    private bool IsDisturbed => world.Audit.Orders + world.Audit.Late != _orders;
+
+    /// <summary>Half of the sites that are healed entirely get one.</summary>
+    public static Aftermath Draw(Plan plan, Random own)
+    {
+        if (plan.Fate != Fate.Healed) return Aftermath.None;
+        var isFenced = plan.Variant is { Protected: Protected.Yes, Watchdogs: null, Size.Count: > 2 };
+        if (isFenced && own.Next(3) > 0) return Aftermath.UnprovableFence;
+        return own.Next(2) == 0 ? Aftermath.Forecast : Aftermath.None;
+    }
+
+    /// <summary>The forecast as a member's <c>actorha forecast</c> gives it.</summary>
+    public static HostForecast ForecastOf(WorldModel world, SimMember member, MemberName host) => Forecast.Of(
+        member.Mind!.State,
+        member.Mind.View,
+        host,
+        new([.. world.Members.Where(m => m.IsVoter).Select(m => m.Name)])
+        {
+            Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk" : null,
+            // As the other hosts report it: none checks its own fence device.
+            FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
+                .Select(m => m.Mind?.View.Protections.GetValueOrDefault(of))
+                .FirstOrDefault(check => check is { Ready: false })?.Detail,
+        });
+
+    /// <summary>Plays it, if the site is still well after a pause.</summary>
+    public void Play()
+    {
+        if (plan.Aftermath == Aftermath.None) return;
+        world.Run(Settle);
+        if (!liveness.IsWell) return;
+        if (plan.Aftermath == Aftermath.Forecast) KeepsTheForecast();
+        else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
+    }
+
+    private void KeepsTheForecast()
+    {
+        var victim = Pick(Hosts);
+        var forecast = ForecastOf(world, Pick([.. Hosts, world.Admin]), victim.Name);
+        var began = world.Time.Now;
+        Kill(victim);
+        VmForecast? Broken() => forecast.Vms.FirstOrDefault(vm =>
+            vm.Target is { } target && !world.Starts.Exists(start => start.At >= began && start.Vm == vm.Vm && start.Host == target));
+        if (Within(FailoverWithin, () => Broken() is null)) return;
+        Fail($"the forecast promised {Broken()!.Vm} on {Broken()!.Target} after the loss of {victim.Name}");
+    }
+
+    private void GoesOnBesideAnUnprovableFence()
+    {
+        // Operators sit at the last host where there is no witness.
+        var dead = Pick([.. Hosts.Where(host => host != world.Admin)]);
+        var isInMaintenance = _dice.Next(2) == 0;
+        if (isInMaintenance) Order(new SetMaintenance(true, null, Script.Operator));
+        dead.Machine.BmcIsDead = true;
+        Kill(dead);
+        // Its end begins a search, which the dead host cannot answer.
+        if (isInMaintenance) Order(new SetMaintenance(false, null, Script.Operator));
+        world.Run(10);
+        if (world.Operations) Moves();
+        if (Hosts.Count < 3 || Hosts.FindAll(HasVmThatMayMove) is not [_, ..] candidates) return;
+        var next = Pick(candidates);
+        Kill(next);
+        if (!Within(Liveness.Bound, () => !State.Host(next.Name).IsLiving))
+            Fail($"{next.Name} is not fenced, because the fence of {dead.Name} cannot be proven");
+    }
+
+    private void Moves()
+    {
+        var running = State.Config.Vms.Keys.Where(vm => Hosts.Exists(host => State.Owns(host.Name, vm))).ToList();
+        if (running.Count == 0) return;
+        var vm = Pick(running);
+        Order(new MoveVm(vm, null, Script.Operator) { Mode = MoveMode.Live });
+        if (!Within(MoveWithin, () => State.Vm(vm).MoveTo is null && State.OperationOf(vm) is null))
+            Fail($"the move of {vm} was accepted, and neither ends nor fails");
+    }
+
+    private bool HasVmThatMayMove(SimMember host) => State.Config.Vms.Any(vm =>
+        vm.Value is { Failover: true, Hosts.IsEmpty: true } && State.Owns(host.Name, vm.Key) && State.Vm(vm.Key).Wanted);
+
+    private void Order(Command command)
+    {
+        world.Admin.Command(command);
+        world.Run(1);
+    }
+
+    private void Kill(SimMember host)
+    {
+        world.Say("aftermath", $"{host.Name} loses its power for good");
+        host.Machine.BootTime = TimeSpan.FromDays(1);
+        host.Machine.PowerOff(fence: false);
+    }
+
+    private bool Within(double seconds, Func<bool> isDone)
+    {
+        _orders = world.Audit.Orders + world.Audit.Late;
+        for (var waited = 0; waited < seconds && !isDone() && !IsDisturbed; waited++) world.Run(1);
+        return isDone() || IsDisturbed;
+    }
+
+    private void Fail(string what)
+    {
+        world.Audit.Breach("I6", $"{what}; {liveness.Refusals()}");
+        world.Audit.Throw();
+    }
+
+    private T Pick<T>(List<T> of) => of[_dice.Next(of.Count)];
+}

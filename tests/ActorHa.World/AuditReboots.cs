@@ -1,0 +1,150 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>I9: a healthy guest is stopped or rebooted only on a person's order, or by a documented policy.</summary>
+public sealed partial class Audit
+{
+    private readonly HashSet<VmName> _stoppedByPerson = [];
+    private readonly HashSet<VmName> _couldNotMigrate = [];
+    private readonly HashSet<VmName> _blocked = [];
+    private readonly Dictionary<VmName, SimGuest> _onlyCopies = [];
+    private readonly Dictionary<VmName, OrderedMove> _moves = [];
+    private readonly Dictionary<(VmName Vm, MemberName Host), BootId> _failedOn = [];
+
+    /// <summary>A driver has found a lasting obstacle to a live migration.</summary>
+    internal void CannotMigrate(VmName vm) => _couldNotMigrate.Add(vm);
+
+    /// <summary>A start has ended without a process, for a reason that passes.</summary>
+    internal void Blocked(VmName vm) => _blocked.Add(vm);
+
+    /// <summary>Remembers a stopped VM that a person starts past the hook, until there is any other reason to stop it.</summary>
+    private void NoteOnlyCopy(SimProcess process)
+    {
+        var (s, vm) = (world.Journal.State, process.Vm);
+        _blocked.Remove(vm);
+        _onlyCopies.Remove(vm);
+        if (!process.ByHand || !process.Guest.IsExecuting || !world.HasOtherStarters(vm) || world.Outside.Has(vm)) return;
+        if (s.PhaseOf(vm) != VmPhase.Stopped || s.IsStopped || s.Vm(vm).Stray is not null || world.RunsOn(vm.Value).Length > 1) return;
+        if (!HasOldOrUsedDisks(process)) _onlyCopies[vm] = process.Guest;
+    }
+
+    private void LookAtStops(ClusterState s, JournalEntry entry, Event e)
+    {
+        switch (e)
+        {
+            case VmWanted wanted:
+                if (wanted.Running) _stoppedByPerson.Remove(wanted.Vm);
+                else _stoppedByPerson.Add(wanted.Vm);
+                _onlyCopies.Remove(wanted.Vm);
+                if (entry.Command == "vm start") ForgetFailures(wanted.Vm);
+                break;
+            case ConfigurationApplied or ClusterStopBegan or JournalRestored:
+                _onlyCopies.Clear();
+                _failedOn.Clear();
+                break;
+            case VmAssigned taken:
+                _onlyCopies.Remove(taken.Vm);
+                _failedOn.Remove((taken.Vm, taken.Host));
+                break;
+            case VmAdopted adopted: _failedOn.Remove((adopted.Vm, adopted.Host)); break;
+            case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
+            case VmReleased { GaveUp: true } left: _failedOn[(left.Vm, entry.Who)] = s.Host(entry.Who).Boot; break;
+            case VmMoveOrdered move:
+                if (entry.Command == "vm move") ForgetFailures(move.Vm);
+                _couldNotMigrate.Remove(move.Vm);
+                _moves[move.Vm] = new(entry.Index, entry.Command, world.Member(move.Target).Machine.Lacks(move.Vm));
+                break;
+            case VmMovePlanned { Mode: MoveMode.Offline } plan: FallsBack(s, entry, plan); break;
+            case VmOperationBegan { Migration: { IsOurs: true } migration } began: Enters(s, began.Vm, migration.Target); break;
+            case VmStopping stop: Stops(s, entry.Who, stop); break;
+            case VmStrayFound stray: KillsTheOnlyCopy(s, stray.Host, stray.Vm); break;
+            case VmFailed failed when _blocked.Contains(failed.Vm) && s.Vm(failed.Vm).Start?.Run == world.Member(entry.Who).Run:
+                Breach("I6", $"{failed.Vm} counts as crashed on {entry.Who}, and its start was only blocked");
+                break;
+        }
+    }
+
+    private void ForgetFailures(VmName vm)
+    {
+        foreach (var host in world.Hosts) _failedOn.Remove((vm, host.Name));
+    }
+
+    /// <summary>Whether the VM has left this boot of the host because its guest failed there, or it could not be started there.</summary>
+    private bool HasFailedOn(ClusterState s, VmName vm, MemberName host) =>
+        _failedOn.TryGetValue((vm, host), out var boot) && s.Host(host).Boot == boot;
+
+    /// <summary>A move that was to be live becomes a reboot only for a lasting obstacle, and only if the target could start the VM.</summary>
+    private void FallsBack(ClusterState s, JournalEntry entry, VmMovePlanned plan)
+    {
+        var (vm, state) = (plan.Vm, s.Vm(plan.Vm));
+        if (!_moves.TryGetValue(vm, out var move) || move.Index >= entry.Index || s.Restored > 0) return;
+        // A forced move waits for nothing, and a host that is being shut down ends the guest anyway.
+        if (state is not { MoveTo: { } target, Active: true } || plan.IsForced || s.Host(entry.Who).Leaving) return;
+        var isRedefined = world.DriverOf(vm) == "qemu" && (state.StartedWith is not null || state.Writes is not null);
+        if (!_couldNotMigrate.Contains(vm) && !isRedefined && state.Operation is not { IsOverridden: true })
+            Breach("I9", $"{vm} is to be rebooted for its move to {target}, and nothing that lasts keeps it from being migrated");
+        if (move.TargetLacked && world.Member(target).Machine.Lacks(vm))
+            Breach("I9", $"{vm} is to be rebooted for its move to {target}, which cannot start it");
+    }
+
+    private void Enters(ClusterState s, VmName vm, MemberName target)
+    {
+        if (s.Host(target).Standby is not null) Breach("I10", $"{vm} is moved to {target}, which has gone into standby");
+    }
+
+    private void Stops(ClusterState s, MemberName host, VmStopping stop)
+    {
+        var (vm, state) = (stop.Vm, s.Vm(stop.Vm));
+        if (state.Health?.Restart is { } restart)
+        {
+            if (restart is { IsMove: true, Cause: not FailureCause.Storage } && stop.Reason == restart.Reason)
+                _failedOn[(vm, host)] = s.Host(host).Boot;
+            return;
+        }
+        if (world.Member(host).Hypervisor.ProcessOf(vm) is not { Guest.IsExecuting: true } || state.Stop is not null) return;
+        if (!s.Config.Vms.TryGetValue(vm, out var config) || config.Preemptible || s.IsGoingDown(host) || s.Restored > 0) return;
+        if (!state.Wanted)
+        {
+            if (!_stoppedByPerson.Contains(vm)) Breach("I9", $"{vm} is stopped on {host}, and nobody has asked for that");
+            else KillsTheOnlyCopy(s, host, vm);
+        }
+        else if (state is { Active: true, MoveTo: { } target } && target != host)
+        {
+            Enters(s, vm, target);
+            if (HasFailedOn(s, vm, target) && _moves.GetValueOrDefault(vm)?.Rule != "vm move")
+                Breach("I9", $"{vm} is rebooted once more for a move to {target}, where it has just failed");
+        }
+    }
+
+    private void KillsTheOnlyCopy(ClusterState s, MemberName host, VmName vm)
+    {
+        if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
+        if (!process.Guest.IsExecuting || s.Restored > 0 || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
+        Breach("I9", $"{host} stops the only copy of {vm}, which a person has started");
+    }
+
+    private static bool MayHave(ClusterState s, MemberName host, VmName vm)
+    {
+        var config = s.Config.Vms[vm];
+        if (s.Host(host) is not { IsFit: true, Leaving: false, Standby: null } || !config.Failover || !config.MayRunOn(host)) return false;
+        if (VmRelations.Of(s.Config.Vms).HasPlacementRules(vm)) return false;
+        var arriving = s.Vms.Count(other => other.Value.MoveTo == host || other.Value.Operation?.Migration?.Target == host);
+        return Used(s, host) + ((arriving + 1) * config.MemoryMb) <= s.Config.Hosts[host].MemoryMb;
+    }
+
+    private bool HasOldOrUsedDisks(SimProcess process)
+    {
+        var (s, disks) = (world.Journal.State, world.Storage.DisksOf(process));
+        if (!disks.Equals(world.Storage.Configured(process.Vm)) || s.Vm(process.Vm).Unsettled is not null) return true;
+        return world.Hosts.SelectMany(host => host.Machine.Processes).Select(other => other.Guest)
+            .Concat(world.Inventory.Unmanaged.Select(other => other.Guest))
+            .Concat(world.Outside.Guests.Select(other => other.Guest))
+            .Any(other => other != process.Guest && other.Disks?.Names.Any(disks.Has) == true);
+    }
+
+    /// <param name="Index">The entry that ordered it.</param>
+    /// <param name="Rule">That entry's rule.</param>
+    /// <param name="TargetLacked">Its target could not have started the VM then.</param>
+    private sealed record OrderedMove(long Index, string Rule, bool TargetLacked);
+}

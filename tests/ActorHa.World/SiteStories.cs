@@ -1,0 +1,51 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>The commands of stories about members, unmanaged guests, and machines outside the cluster.</summary>
+internal static class SiteStories
+{
+    /// <summary>Executes a command; false if it is about something else.</summary>
+    public static bool Do(WorldModel world, Words w)
+    {
+        switch (w[0])
+        {
+            case "not-joined": w.Member.IsInstalled = false; break;
+            case "join": w.Member.Join(); break;
+            case "can-sleep": world.CanSleep.Add(w.Member.Name); break;
+            case "suspend": w.Member.Machine.Suspend(); break;
+            case "bmc": w.Member.Machine.BmcIsDead = w.Is(2, "dead", "alive"); break;
+            case "daemon": w.Member.Hypervisor.IsRestarting = w.Is(2, "down", "up"); break;
+            case "scans": w.Member.Hypervisor.ScansTimeOut = w.Is(2, "time-out", "answer"); break;
+            case "migrate-out": world.Outside.Take(w.Member, w.Process(2).Vm, w.Seconds(3)); break;
+            case "migrate-in": world.Outside.GiveBack(new(w[2]), w.Member); break;
+            case "unmanaged" when w[3] == "stops": world.Inventory.Stop(Unmanaged(world, w, w.Member, w[2])); break;
+            case "unmanaged":
+                world.Inventory.Create(w.Member, w[2], world.Storage.DisksOf(w[3]), w.Count > 4 && w.Is(4, "shared", "own"));
+                break;
+            case "destroy":
+                if (!world.Inventory.Destroy(new(w[1]))) throw new StoryException($"\"{w.Line}\": its hypervisor refuses that");
+                break;
+            case "reuse": world.Inventory.Reuse(new(w[2]), w.Member); break;
+            case "restore": world.Inventory.Restore(new(w[1])); break;
+            case "expect" when w[1] == "unmanaged":
+                Expect(world, w, Unmanaged(world, w, w.MemberAt(2), w[3]).IsRunning == w.Is(4, "runs", "off"));
+                break;
+            case "expect" when w[1] == "alarm":
+                var alarms = world.Members.SelectMany(m => m.Mind?.Refusals ?? []).Where(refusal => refusal.Alarm);
+                Expect(world, w, alarms.Any(alarm => alarm.Kind?.Name() == w[2]) == w.Is(3, "yes", "no"));
+                break;
+            default: return false;
+        }
+        return true;
+    }
+
+    private static UnmanagedGuest Unmanaged(WorldModel world, Words w, SimMember host, string name) =>
+        world.Inventory.Unmanaged.FirstOrDefault(guest => guest.Host == host && guest.Name == name)
+        ?? throw new StoryException($"\"{w.Line}\": {host.Name} has no unmanaged guest {name}");
+
+    private static void Expect(WorldModel world, Words w, bool isMet)
+    {
+        if (!isMet) throw new StoryException($"\"{w.Line}\" is not met\n{string.Join("\n", world.Story)}");
+    }
+}
