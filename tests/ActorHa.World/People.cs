@@ -11,7 +11,7 @@ public static class People
     /// <summary>Starts a VM, where it runs nowhere and the cluster does not have it.</summary>
     public static void Start(WorldModel world, SimMember on, VmName vm)
     {
-        if (!on.Machine.Runs || !on.Machine.Booted) return;
+        if (!on.Machine.Runs || !on.Machine.Booted || !on.IsInstalled) return;
         var s = world.Journal.State;
         if (s.Config.Vms.ContainsKey(vm) || s.Vm(vm) is not { Owner: null, Stray: null }) return;
         if (world.Members.Any(m => m.Machine.Processes.Exists(p => p.Vm == vm))) return;
