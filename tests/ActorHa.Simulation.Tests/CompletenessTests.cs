@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Simulation.Tests;
 
-/// <summary>The simulator finds only what its world can do. These tests fail when the product has learned something that it has not.</summary>
+/// <summary>The simulator finds only what its world can do. These tests fail when the world falls behind the product.</summary>
 public sealed class CompletenessTests
 {
     [Fact]

@@ -27,12 +27,13 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
     private const int MoveWithin = 60;
 
-    private readonly Random _dice = new(plan.Seed);
+    private readonly Random _dice = Plan.Dice(plan.Seed, 4);
     private int _orders;
 
     private ClusterState State => world.Journal.State;
 
-    private List<SimMember> Hosts => [.. world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: true, Machine.Powered: true })];
+    private List<SimMember> Hosts =>
+        [.. world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: true, Machine.Powered: true })];
 
     /// <summary>An order from the safety phase has come late: it may undo what was promised.</summary>
     private bool IsDisturbed => world.Audit.Orders + world.Audit.Late != _orders;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorHa.Core;
 using ActorHa.World;
 
@@ -139,9 +138,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             }
         }
         if (s.ConfigNumber == 0) { Admin.Command(new ApplyConfig("text", "sha", plan.Variant.Config(), 0, Caretaker)); return; }
-        // Only protection, a restored journal and new VMs wait for a host that has never joined.
-        if (s.IsObserving || s.Restored > 0 || Told.Any(r => r.Alarm && r.Because.Contains("it may run there already", StringComparison.Ordinal))
-            || s.Config.Vms.Keys.Any(vm => s.Vm(vm).Epoch == Epoch.None))
+        if (NeedsAllToJoin(s))
             foreach (var host in world.Hosts.Where(host => host is { IsConfigured: true, IsInstalled: false })) host.Join();
         foreach (var vm in world.Inventory.Destroyed.Where(vm => s.IsObserving || HasAlarm("vm-destroyed", vm)).ToList())
             world.Inventory.Restore(vm);
@@ -174,6 +171,10 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (s.Vm(vm) is var v && (!v.Wanted || v.Waiting is { } why && (!why.StartsWith("waits for memory", StringComparison.Ordinal) || why.Contains("actorha vm start", StringComparison.Ordinal))) && !s.IsOwned(vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             else if (!v.Wanted) Admin.Command(new WantVm(vm, true, Caretaker));
     }
+
+    /// <summary>Only protection, a restored journal and VMs that are new to the cluster wait for a host that has never joined.</summary>
+    private bool NeedsAllToJoin(ClusterState s) =>
+        s.IsObserving || s.Restored > 0 || s.Config.Vms.Keys.Any(vm => s.Vm(vm).Epoch == Epoch.None);
 
     /// <summary>Alarms about searches and disks, each with the way out that it names.</summary>
     private void FollowTheAlarms(ClusterState s)
@@ -299,5 +300,6 @@ public sealed class Liveness(WorldModel world, Plan plan)
         s.Config.Vms.Where(v => v.Value.Preemptible && v.Value.Priority < priority && s.Owns(host, v.Key)).Sum(v => v.Value.MemoryMb);
 
     /// <summary>What the members say.</summary>
-    internal string Refusals() => string.Join("; ", world.Members.Where(m => m.Mind is not null).SelectMany(m => m.Mind!.Refusals.Select(r => $"{m.Name}: {r.Because}")).Take(12)).ToString(CultureInfo.InvariantCulture);
+    internal string Refusals() => string.Join(
+        "; ", world.Members.SelectMany(m => (m.Mind?.Refusals ?? []).Select(r => $"{m.Name}: {r.Because}")).Take(12));
 }

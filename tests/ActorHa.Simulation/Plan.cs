@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Security.Cryptography;
 using ActorHa.Core;
 using ActorHa.World;
 
@@ -35,9 +36,9 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>The plan of a seed for a site of this size.</summary>
     public static Plan Of(int seed, SiteSize size)
     {
-        var plan = Themes.Add(Plain(seed, size), new Random(seed ^ 0x2b7e1));
-        plan = Sessions.Add(plan, new Random(seed ^ 0x63c59));
-        return plan with { Aftermath = AftermathRun.Draw(plan, new Random(seed ^ 0x19a4d)) };
+        var plan = Themes.Add(Plain(seed, size), Dice(seed, 1));
+        plan = Sessions.Add(plan, Dice(seed, 2));
+        return plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) };
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>
@@ -51,6 +52,12 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         < 6 => SiteSize.Six,
         _ => SiteSize.Two,
     };
+
+    /// <summary>
+    /// Dice for one purpose. <see cref="Random"/> is linear in its seed: without the hash, some throws would never meet in one plan.
+    /// </summary>
+    internal static Random Dice(int seed, int purpose) =>
+        new(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(((long)purpose << 32) | (uint)seed))));
 
     /// <summary>The same faults on more hosts, of which as many may be lost in the end as the quorum allows.</summary>
     private static Plan Enlarged(Plan plan, SiteSize size)

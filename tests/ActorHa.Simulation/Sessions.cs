@@ -53,7 +53,8 @@ public static class Sessions
     ];
 
     /// <summary>Their faults.</summary>
-    internal static IEnumerable<FaultKind> Kinds => [.. Commands.Values.OrderBy(kind => kind.Name, StringComparer.Ordinal), HeldStop, Maintenance];
+    internal static IEnumerable<FaultKind> Kinds =>
+        [.. Commands.Values.OrderBy(kind => kind.Name, StringComparer.Ordinal), HeldStop, Maintenance];
 
     /// <summary>One plan in four gets a mode, and three to eight commands or acts of people in it.</summary>
     internal static Plan Add(Plan plan, Random own)

@@ -26,6 +26,8 @@ internal static class Themes
         new(MoveFaults.TargetInStandby, 20, (v, own) => Shared(v, own) with { Roomy = true }),
         new(MoveFaults.BridgeDown, 80, (v, own) => FailingBack(Monitored(Shared(v, own)))),
         new(MoveFaults.ScansTimeOut, 30, (v, _) => v with { Lease = 30 }),
+        new(MoveFaults.HostOfAPairLost, 40, (v, _) => InOrder(v, apart: true)),
+        new(MoveFaults.StorageComesLast, 30, (v, _) => Monitored(InOrder(v, apart: false))),
         new(MemberFaults.Suspended, 50, (v, own) => WithWatchdogs(v, own) with { Protected = Protected.CanSleep }),
         new(MemberFaults.SwitchInMaintenance, 50, WithWatchdogs),
         new(MemberFaults.SecondStop, 20, (v, _) => v),
@@ -61,12 +63,13 @@ internal static class Themes
         return tickets[own.Next(tickets.Count)];
     }
 
-    /// <summary>In half of the plans it comes first, and the other faults meet what it has left. In the others they meet its steps.</summary>
+    /// <summary>In half of the plans the other faults come after it, and meet what it has left. Otherwise they meet its steps.</summary>
     private static Plan Add(Plan plan, Theme theme, Random own)
     {
         var isFirst = own.Next(2) == 0;
         var at = isFirst ? 5 : Math.Max(0, plan.Faults[own.Next(plan.Faults.Length)].At - (own.NextDouble() * theme.Takes));
-        var fault = new Fault(at, theme.Kind.Name, own.Next(plan.Variant.Size.Members), theme.Takes * (1 + own.NextDouble()), own.Next(1 << 20));
+        var length = theme.Takes * (1 + own.NextDouble());
+        var fault = new Fault(at, theme.Kind.Name, own.Next(plan.Variant.Size.Members), length, own.Next(1 << 20));
         var others = plan.Faults.Select(f => isFirst && f.At < theme.Takes ? f with { At = f.At + theme.Takes } : f);
         return plan with
         {
@@ -76,7 +79,8 @@ internal static class Themes
         };
     }
 
-    private static Variant Driver(Variant v, string driver) => v with { Operations = driver, People = driver == "libvirt" ? v.People : null };
+    private static Variant Driver(Variant v, string driver) =>
+        v with { Operations = driver, People = driver == "libvirt" ? v.People : null };
 
     private static Variant Shared(Variant v, Random own) => Driver(v, own.Next(2) == 0 ? "libvirt" : "proxmox");
 
@@ -86,14 +90,28 @@ internal static class Themes
         : v with { Watchdogs = new(own.Next(2) == 0 ? WatchdogLevel.Only : WatchdogLevel.Beside), Clocks = Variant.Alike, Timers = null };
 
     /// <summary>A VM's failures are forgotten within the run.</summary>
-    private static Variant QuickToSettle(Variant v, Random own) =>
-        ForFirstVm(own.Next(2) == 0 ? v with { Operations = null } : Driver(v, "qemu"), vm => vm with { SteadyAfter = TimeSpan.FromSeconds(10) });
+    private static Variant QuickToSettle(Variant v, Random own) => ForFirstVm(
+        own.Next(2) == 0 ? v with { Operations = null } : Driver(v, "qemu"), vm => vm with { SteadyAfter = TimeSpan.FromSeconds(10) });
 
     private static Variant Monitored(Variant v) =>
         ForFirstVm(v, vm => vm with { Health = HealthStories.Health(ProbeKind.Tcp) with { Restarts = 0 } });
 
     private static Variant FailingBack(Variant v) =>
         ForFirstVm(v, vm => vm with { Failback = !vm.Hosts.IsEmpty, FailbackAfter = TimeSpan.FromSeconds(5) });
+
+    /// <summary>The third VM starts after the first two.</summary>
+    private static Variant InOrder(Variant v, bool apart) => v with
+    {
+        Vms = Math.Max(v.Vms, 6),
+        Roomy = true,
+        Rules = null,
+        Change = v.Change + (site =>
+        {
+            var (first, second, third) = (new VmName("vm0"), new VmName("vm1"), new VmName("vm2"));
+            if (apart) site.Vms[first] = site.Vms[first] with { ApartFrom = [second] };
+            site.Vms[third] = site.Vms[third] with { After = [first, second], AfterTimeout = TimeSpan.FromSeconds(10) };
+        }),
+    };
 
     private static Variant ForFirstVm(Variant v, Func<VmConfig, VmConfig> change) =>
         v with { Roomy = true, Change = v.Change + (site => site.Vms[new("vm0")] = change(site.Vms[new("vm0")])) };

@@ -48,8 +48,9 @@ public sealed partial class Audit
     private void CutsPower(MemberName host)
     {
         if (_forced.Contains(host)) return;
-        foreach (var guest in world.Inventory.Unmanaged.Where(guest => guest is { IsRunning: true, Guest.KnownAt: not null }))
-            if (guest.Host.Name == host) Breach("I9", $"{host} is to lose its power under the unmanaged guest {guest.Name}, without --force");
+        foreach (var guest in world.Inventory.Unmanaged.Where(guest => guest.Host.Name == host))
+            if (guest is { IsRunning: true, Guest.KnownAt: not null })
+                Breach("I9", $"{host} is to lose its power under the unmanaged guest {guest.Name}, without --force");
     }
 
     /// <summary>I2: a member that is not in the configuration decides nothing.</summary>

@@ -17,7 +17,7 @@ public sealed partial class Audit
     private readonly HashSet<SimGuest> _leftUnrecorded = [];
     private Instant _configuredAt;
 
-    /// <summary>Whether the agents of all hosts have had the time to record what they found out about the VMs of this configuration.</summary>
+    /// <summary>Whether all hosts have had the time to record what they found out about the VMs of this configuration.</summary>
     public bool HaveAllHostsWatched => world.Hosts.Where(host => host.IsConfigured).All(host => HasWatched(host, _configuredAt));
 
     /// <summary>Notes what this host's agent must know by now.</summary>
@@ -126,7 +126,7 @@ public sealed partial class Audit
             outside.Guest.KnownAt ??= outside.LeftAt;
     }
 
-    /// <summary><c>actorha vm start</c> is a person's word that the VM runs nowhere outside the cluster. Here people keep their word.</summary>
+    /// <summary><c>actorha vm start</c> is a person's word that the VM runs nowhere outside the cluster. Here it is true.</summary>
     private void ShutDownElsewhere(VmName vm)
     {
         world.Outside.ShutDown(vm);

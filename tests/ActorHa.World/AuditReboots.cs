@@ -74,7 +74,7 @@ public sealed partial class Audit
     private bool HasFailedOn(ClusterState s, VmName vm, MemberName host) =>
         _failedOn.TryGetValue((vm, host), out var boot) && s.Host(host).Boot == boot;
 
-    /// <summary>A move that was to be live becomes a reboot only for a lasting obstacle, and only if the target could start the VM.</summary>
+    /// <summary>A live move becomes a reboot only for a lasting obstacle, and only if the target could start the VM.</summary>
     private void FallsBack(ClusterState s, JournalEntry entry, VmMovePlanned plan)
     {
         var (vm, state) = (plan.Vm, s.Vm(plan.Vm));

@@ -54,7 +54,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     {
         if (_watches.Length == 0 && s.ConfigNumber > 0)
         {
-            _watches = [.. _peers.Select(p => new WatchBox(world, member, p, new PeerFailureDetector(p.Name, p.IsHost, s.Config.Timers, member.Machine.Now)))];
+            _watches = [.. _peers.Select(p => new WatchBox(world, member, p, new(p.Name, p.IsHost, s.Config.Timers, member.Machine.Now)))];
             foreach (var watch in _watches) watch.Rest();
         }
         foreach (var watch in _watches) member.Post(watch, LifeKnown.Of(s, watch.Peer.Name));

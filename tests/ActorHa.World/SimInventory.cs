@@ -64,7 +64,7 @@ public sealed class SimInventory(WorldModel world)
         if (Create(host, vm.Value, new([$"new-{vm}"])) is { } guest) guest.Reuses = vm;
     }
 
-    /// <summary>A person restores a destroyed VM from a backup, over the guest that may have its number. It is the same guest again.</summary>
+    /// <summary>A person restores a destroyed VM, over the guest that may have its number. It is the same guest again.</summary>
     public void Restore(VmName vm)
     {
         if (!_destroyed.Remove(vm)) return;

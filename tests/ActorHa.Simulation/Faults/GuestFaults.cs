@@ -47,9 +47,10 @@ internal static class GuestFaults
         s.World.Inventory.Create(host, "printer", new(["printer"]));
         s.Standby(host);
         var force = s.OneIn(4);
-        Command order = s.Config.Hosts.GetValueOrDefault(host.Name)?.Watchdog is not null && s.OneIn(2)
-            ? new DrillWatchdog(host.Name, Script.Operator) { Force = force }
-            : s.Pick<Command>(new DrillHost(host.Name, Script.Operator) { Force = force }, new PowerHost(host.Name, false, force, Script.Operator));
+        var order = s.Pick<Command>(
+            new DrillHost(host.Name, Script.Operator) { Force = force }, new PowerHost(host.Name, false, force, Script.Operator));
+        if (s.Config.Hosts.GetValueOrDefault(host.Name)?.Watchdog is not null && !s.OneIn(3))
+            order = new DrillWatchdog(host.Name, Script.Operator) { Force = force };
         s.After(10 + s.UpTo(10), () => s.World.OtherHost(host, 0).Command(order));
     });
 

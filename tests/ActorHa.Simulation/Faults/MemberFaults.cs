@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorHa.Core;
 using ActorHa.World;
 
@@ -82,7 +83,7 @@ internal static class MemberFaults
 
     private static void Remove(Script s, SimMember host)
     {
-        var vms = s.Config.Vms.SetItems(s.Config.Vms.Select(vm => KeyValuePair.Create(vm.Key, vm.Value with { Hosts = vm.Value.Hosts.Remove(host.Name) })));
+        var vms = s.Config.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value with { Hosts = vm.Value.Hosts.Remove(host.Name) });
         var without = s.Config with { Hosts = s.Config.Hosts.Remove(host.Name), Vms = vms };
         s.World.Admin.Command(new ApplyConfig("text", $"without {host.Name} {s.Fault.Salt}", without, null, Script.Operator));
     }

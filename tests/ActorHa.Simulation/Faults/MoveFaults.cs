@@ -3,7 +3,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
-/// <summary>What gets in the way of a move.</summary>
+/// <summary>What gets in the way of a move or a failover.</summary>
 internal static class MoveFaults
 {
     private const string Class = "move";
@@ -56,12 +56,27 @@ internal static class MoveFaults
     {
         var target = s.OtherHost();
         s.Task(TaskScript.Backup, 8 + s.UpTo(5));
-        s.After(s.UpTo(6), () => s.Command(new MoveVm(s.Vm, target.Name, Script.Operator) { Mode = s.Pick(MoveMode.PreferLive, MoveMode.Offline) }));
+        var move = new MoveVm(s.Vm, target.Name, Script.Operator) { Mode = s.Pick(MoveMode.PreferLive, MoveMode.Offline) };
+        s.After(s.UpTo(6), () => s.Command(move));
         s.After(6 + s.UpTo(2), () => s.Standby(target));
     });
 
     public static readonly FaultKind BridgeDown = Script.Kind("guests' network is down on the preferred host", Class, s =>
         s.Meanwhile(s.World.Guests.BridgeDown, s.Host.Name));
+
+    public static readonly FaultKind HostOfAPairLost = Script.Kind("a host of two VMs that run apart is lost", Class, s =>
+        s.PowerOff(s.Pick(s.World.Hosts[0], s.World.Hosts[1])));
+
+    public static readonly FaultKind StorageComesLast = Script.Kind("the storage comes back last", Class, s =>
+    {
+        foreach (var host in s.World.Hosts)
+        {
+            host.Machine.PowerOff(fence: false);
+            host.Machine.StorageMissing = true;
+            host.Machine.PowerOn();
+            s.AtTheEnd(() => host.Machine.StorageMissing = false);
+        }
+    });
 
     public static readonly FaultKind ScansTimeOut = Script.Kind("scans time out after a blocked start", Class, s =>
     {
