@@ -255,7 +255,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
             // A strict rule is a reason to wait, if it is recorded.
-            allowed.RemoveAll(h => !RuleLiveness.Allow(s, [vm], h));
+            allowed.RemoveAll(h => !StrictRules.Allow(s, [vm], h));
             // Where not all fit, the rest waits, by name and reason: for memory, of which there is none indeed, or for a host that comes back.
             var room = allowed.Exists(
                 h => s.Config.Hosts[h].MemoryMb - HostCapacity.MemoryUsed(s, h) + Preemptible(s, h, config.Priority) >= config.MemoryMb);

@@ -6,16 +6,6 @@ namespace ActorHa.Simulation;
 /// <summary>What the placement rules mean for a cluster at rest, worked out without the placer.</summary>
 internal static class RuleLiveness
 {
-    /// <summary>Whether the strict rules allow these VMs on this host, beside all others where they are.</summary>
-    public static bool Allow(ClusterState s, IReadOnlyCollection<VmName> vms, MemberName host)
-    {
-        var rules = VmRelations.Of(s.Config.Vms);
-        if (vms.SelectMany(rules.ApartFrom).Any(other => s.Owns(host, other))) return false;
-        var group = vms.SelectMany(rules.With).Except(vms).ToList();
-        if (group.Exists(s.IsOwned)) return group.Exists(other => s.Owns(host, other));
-        return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, s.Config.Vms[other], s.Vm(other)).Contains(host));
-    }
-
     /// <summary>Whether a VM could leave its host for this one, with the VMs there that it must run with.</summary>
     public static bool CouldMove(ClusterState s, VmName vm, MemberName host)
     {
@@ -25,7 +15,7 @@ internal static class RuleLiveness
         return group.TrueForAll(
             each => s.Config.Vms[each].Failover && HostCapacity.Allowed(s, s.Config.Vms[each], s.Vm(each)).Contains(host))
             && group.Sum(each => s.Config.Vms[each].MemoryMb) <= free
-            && Allow(s, group, host);
+            && StrictRules.Allow(s, group, host);
     }
 
     /// <summary>A strict rule that is broken without a cause outside ActorHa, or without an alarm; null = none.</summary>

@@ -68,14 +68,20 @@ public sealed partial class Audit
     private void StartsInOrder(ClusterState s, VmName vm)
     {
         if (s.Vm(vm).IsOutOfOrder) return;
-        foreach (var other in s.Config.Vms[vm].After.Where(s.Config.Vms.ContainsKey))
-            if (s.Vm(other).Wanted && !s.Answers(other)) Breach("I10", $"{vm} is started before {other} answers");
+        foreach (var other in Silent(s, vm))
+            if (!StrictRules.KeepDown(s, other)) Breach("I10", $"{vm} is started before {other} answers");
     }
+
+    /// <summary>The VMs that it starts after, that should run, and that do not answer.</summary>
+    private static List<VmName> Silent(ClusterState s, VmName vm) =>
+        [.. s.Config.Vms[vm].After.Where(other => s.Config.Vms.ContainsKey(other) && s.Vm(other).Wanted && !s.Answers(other))];
 
     private void HasWaited(ClusterState s, VmName vm)
     {
         var waited = (world.Time.Now - _assignedAt.GetValueOrDefault(vm)) * world.Members.Max(m => m.Machine.ClockRate);
         if (s.Restored == 0 && waited < s.Config.Vms[vm].AfterTimeout) Breach("I10", $"{vm} stops waiting after only {waited}");
+        if (Silent(s, vm) is [var first, ..] silent && silent.TrueForAll(other => StrictRules.KeepDown(s, other)))
+            Breach("I10", $"{vm} has waited for {first}, which a strict rule keeps down");
     }
 
     private void StopsInOrder(ClusterState s, VmName vm, MemberName host)
