@@ -9,6 +9,8 @@ public sealed partial class Audit
 {
     private readonly Dictionary<VmName, long> _runs = [];
 
+    /// <summary>The run whose memory fits the VM's disks. A guest that people have booted belongs to it.</summary>
+    internal long NewestRun(VmName vm) => _runs.GetValueOrDefault(vm);
     /// <summary>I1: it runs nowhere else. I8: its memory is not older than its disks.</summary>
     internal void Executes(SimMachine machine, SimProcess process)
     {

@@ -39,7 +39,7 @@ public sealed partial class Audit
                 _onlyCopies.Remove(wanted.Vm);
                 if (entry.Command == "vm start") ForgetFailures(wanted.Vm);
                 break;
-            case ConfigurationApplied or ClusterStopBegan or JournalRestored:
+            case ConfigurationApplied or ClusterStopBegan or JournalRestored or ProtectionBegan:
                 _onlyCopies.Clear();
                 _failedOn.Clear();
                 break;

@@ -42,6 +42,7 @@ public static class HandMigration
             return;
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;
         var to = destination.Machine.Spawn(vm, marked ? from.Epoch : null, byHand: true, disks: from.Guest.Disks);
+        to.Guest.CameByMigration = true;
         if (end == MigrationEnd.Hangs) return;
         world.Time.After(takes, () => source.Machine.OnRunning(() => destination.Machine.OnRunning(() =>
         {

@@ -48,7 +48,7 @@ public sealed class SimGuest
     public long? Run { get; set; }
 
     /// <summary>It was created as the target of a migration.</summary>
-    public bool CameByMigration { get; init; }
+    public bool CameByMigration { get; set; }
 
     /// <summary>A person's task has created it, and it is that person's to resume.</summary>
     public bool IsLeftToPeople { get; set; }

@@ -83,8 +83,8 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     /// <summary>What a driver would report before a search.</summary>
     internal VmActivity ActivityOf(VmName vm)
     {
-        if (!world.Operations) return WasMigrated(vm) ? new() { WasMigrated = true } : VmActivity.None;
         var process = ProcessOf(vm);
+        if (!world.Operations) return new() { WasMigrated = WasMigrated(vm), CameByMigration = process?.Guest.CameByMigration == true };
         if (process is not null) _endedBy.Remove(vm);
         return new VmActivity
         {

@@ -23,7 +23,7 @@ internal static class RunningDisks
         // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
         if (!owned || (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted)) return null;
         // So is what its process had, if people have run the VM elsewhere since that ended.
-        if (seen.IsGone && state.RanByHand) return null;
+        if (seen.Condition != VmCondition.Running && state.RanByHand) return null;
         return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
     }
 

@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>A VM has gone where no member has it.</summary>
 /// <param name="Reason">How, as in "was migrated away from pve1, and no member has received it".</param>
 /// <param name="Index">The entry that recorded it.</param>
-public sealed record Departure(string Reason, long Index)
+public sealed record VmDeparture(string Reason, long Index)
 {
     /// <summary>For messages, after the VM's name.</summary>
     public string Explain(VmName vm) =>
@@ -16,7 +16,7 @@ public sealed record VmLeftCluster(VmName Vm, string Reason) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>
-        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = new(Reason, index), SavedOn = null }) : s;
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = new(Reason, index), SavedOn = null, RanByHand = true }) : s;
 }
 
 /// <summary>A member has received the VM after all, or a person says that it does not run outside the cluster.</summary>
@@ -79,7 +79,8 @@ internal static class OutsideRules
     {
         var (vm, state, seen, owned) = found;
         if (!seen.IsGone || seen.MigratedUnder != state.Epoch || found.Config is null) return null;
-        var wasOurs = owned && (state.Active || state.Stop is not null || found.EndedUnwatched(v));
+        // Once the journal has the VM's end here and its run elsewhere, the same departure is not recorded again.
+        var wasOurs = owned && (state.Active || (!state.RanByHand && (state.Stop is not null || found.EndedUnwatched(v))));
         // Of a process that people started: if another host has one now, it went there.
         if (!wasOurs && !(Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm))) return null;
         if (s.OperationOf(vm)?.Migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true })

@@ -38,6 +38,7 @@ internal static class StartGrants
         var granted = new VmStartGranted(vm, v.Self, c.Task);
         if (IsOursToHere(s, v, vm)) return Decision.Record("grant", $"{v.Self} starts the process that receives {vm}", granted);
         if (open is { IsMigration: false } or { Migration: not null } or { IsEnding: true }) return Later($"{vm} is busy with {open}");
+        if (state.Outside is { } outside) return Decision.Refused($"{vm} {outside.Explain(vm)}");
         if (!s.IsOwned(vm) || state.Owner!.Host == v.Self) return Decision.Refused($"{vm} does not run on another host");
         if (state.Stop is not null) return Decision.Refused($"{vm} is being stopped on {state.Owner.Host}");
         if (!state.Active) return Later($"{vm} is not running on {state.Owner.Host}");

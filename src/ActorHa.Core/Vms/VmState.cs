@@ -159,7 +159,7 @@ public sealed record VmState
 
     /// <summary>It may run on a machine outside the cluster; null = it does not.</summary>
     [Since("0.4.0")]
-    public Departure? Outside { get; init; }
+    public VmDeparture? Outside { get; init; }
 
     /// <summary>People have run it in maintenance since its owner last got a process of it.</summary>
     [Since("0.4.0")]
