@@ -182,18 +182,33 @@ public sealed class Liveness(WorldModel world, Plan plan)
         bool Says(string words) => Told.Any(r => r.Alarm && r.Because.Contains(words, StringComparison.Ordinal));
         foreach (var host in Lost)
         {
-            if (Says($"{host.Name}, which was shut down")) _core.Command(new PowerHost(host.Name, false, true, Caretaker));
+            if (Says($"{host.Name}, which was shut down") || Says($"(or actorha power off {host.Name})"))
+                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
             if (Says("or switch the host off")) host.Machine.PowerOff(fence: false);
         }
         foreach (var vm in s.Config.Vms.Keys)
         {
-            if (Says($": {vm} may write to it")) Admin.Command(new WantVm(vm, false, Caretaker));
+            if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
+            if (Says($"actorha vm move {vm} tries it all the same")) Admin.Command(new MoveVm(vm, null, Caretaker));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
                 Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
         }
     }
 
+    /// <summary>A VM whose definition has a disk that this one writes to gets a disk of its own.</summary>
+    private bool CorrectsASharedDisk(ClusterState s, VmName writer)
+    {
+        var disks = world.Storage.DisksOf(s.Config.Vms[writer].Definition);
+        foreach (var (vm, config) in s.Config.Vms)
+        {
+            if (vm == writer || s.Vm(vm).Active || !world.Storage.DisksOf(config.Definition).Names.Any(disks.Has)) continue;
+            var vms = s.Config.Vms.SetItem(vm, config with { Definition = SimStorage.Definition([$"own{s.ConfigNumber}"]) });
+            Admin.Command(new ApplyConfig("text", "corrected", s.Config with { Vms = vms }, null, Caretaker) { AllowOldDisks = [vm] });
+            return true;
+        }
+        return false;
+    }
     /// <summary>What the hosts say that are healed whatever the fate is.</summary>
     private IEnumerable<Refusal> Told => world.Hosts.Except(_others).SelectMany(m => m.Mind?.Refusals ?? []);
 

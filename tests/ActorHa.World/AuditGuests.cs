@@ -9,8 +9,13 @@ public sealed partial class Audit
 {
     private readonly Dictionary<VmName, long> _runs = [];
 
-    /// <summary>The run whose memory fits the VM's disks. A guest that people have booted belongs to it.</summary>
-    internal long NewestRun(VmName vm) => _runs.GetValueOrDefault(vm);
+    /// <summary>A guest's memory is saved; returns its run. A guest that people have started belongs to the newest one.</summary>
+    internal long Saved(SimProcess process)
+    {
+        var run = process.Guest.Run ?? _runs.GetValueOrDefault(process.Vm);
+        _outdatedMemory.Remove((process.Vm, run));
+        return run;
+    }
     /// <summary>I1: it runs nowhere else. I8: its memory is not older than its disks.</summary>
     internal void Executes(SimMachine machine, SimProcess process)
     {

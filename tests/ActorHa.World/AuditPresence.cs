@@ -113,6 +113,7 @@ public sealed partial class Audit
                 {
                     var now = applied.Config.Vms.GetValueOrDefault(vm);
                     if (now?.Definition != config.Definition || now.Driver != config.Driver) world.Inventory.Restore(vm);
+                    if (now is null) world.Outside.ShutDown(vm);
                 }
                 break;
         }

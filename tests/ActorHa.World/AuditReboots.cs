@@ -12,6 +12,8 @@ public sealed partial class Audit
     private readonly Dictionary<VmName, OrderedMove> _moves = [];
     private readonly Dictionary<(VmName Vm, MemberName Host), BootId> _failedOn = [];
 
+    /// <summary>The VM could not be started there, and has been stable elsewhere since. A live migration risks no reboot.</summary>
+    private readonly HashSet<(VmName Vm, MemberName Host)> _mayGoBackLive = [];
     /// <summary>A driver has found a lasting obstacle to a live migration.</summary>
     internal void CannotMigrate(VmName vm) => _couldNotMigrate.Add(vm);
 
@@ -45,11 +47,15 @@ public sealed partial class Audit
                 break;
             case VmAssigned taken:
                 _onlyCopies.Remove(taken.Vm);
+                _mayGoBackLive.Remove((taken.Vm, taken.Host));
                 _failedOn.Remove((taken.Vm, taken.Host));
                 break;
             case VmAdopted adopted: _failedOn.Remove((adopted.Vm, adopted.Host)); break;
             case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
             case VmReleased { GaveUp: true } left: _failedOn[(left.Vm, entry.Who)] = s.Host(entry.Who).Boot; break;
+            case VmSteady steady:
+                foreach (var host in s.Vm(steady.Vm).GaveUpOn) _mayGoBackLive.Add((steady.Vm, host));
+                break;
             case VmMoveOrdered move:
                 if (entry.Command == "vm move") ForgetFailures(move.Vm);
                 _couldNotMigrate.Remove(move.Vm);

@@ -101,7 +101,8 @@ public sealed partial class Audit
         if (plan.Mode != MoveMode.Live || !state.Active) Breach("I10", $"{vm} fails back by a restart");
         if (s.Maintenance is not null) Breach("I10", $"{vm} fails back under maintenance");
         if (s.Host(state.MoveTo!.Value).Standby is not null) Breach("I10", $"{vm} fails back to a host in standby");
-        if (HasFailedOn(s, vm, state.MoveTo.Value)) Breach("I10", $"{vm} fails back to {state.MoveTo}, where it has just failed");
+        if (HasFailedOn(s, vm, state.MoveTo.Value) && !_mayGoBackLive.Contains((vm, state.MoveTo.Value)))
+            Breach("I10", $"{vm} fails back to {state.MoveTo}, where it has just failed");
         if (_movedByOperator.TryGetValue(vm, out var chosen) && s.Owns(chosen, vm))
             Breach("I10", $"{vm} fails back from {chosen}, where an operator has put it");
     }

@@ -145,7 +145,7 @@ public sealed class HypervisorTasks
     {
         if (_host.Machine.Has(process) && !_host.Machine.Unkillable.Contains(_vm))
         {
-            Hypervisor.Saved[_vm] = process.Guest.Run ?? _world.Audit.NewestRun(_vm);
+            Hypervisor.Saved[_vm] = _world.Audit.Saved(process);
             Hypervisor.End(process, _task);
         }
         Finish(Moment);

@@ -10,6 +10,8 @@ internal static class Takeover
     {
         if (!MayTake(s, v)) return Taking.Nothing;
         var usable = Eligibility.UsableHosts(s, v);
+        // The VMs of a lost host are placed together, or the first whose search ends would go before those that matter more.
+        if (Placer.Place(s, usable).Any(placed => Searches.IsBriefAfterLoss(s, v, placed.Vm))) return Taking.Nothing;
         var isArmed = HostEligibility.WhyUnarmed(s, v) is null;
         var (events, words) = (ImmutableArray.CreateBuilder<Event>(), new List<string>());
         var (epoch, starts) = (s.LastEpoch, StartRules.StartsUnderWay(s, v));

@@ -34,6 +34,10 @@ public static class Searches
     /// <summary>Whether the VM's host was lost, and other hosts have to search for it before it fails over.</summary>
     public static bool IsDue(ClusterState s, View v, VmName vm) => AfterLoss(s, v, vm).Length > 0;
 
+    /// <summary>Whether the search after the loss of the VM's host is due, or so young that it may be expected to end at once.</summary>
+    public static bool IsBriefAfterLoss(ClusterState s, View v, VmName vm) => s.Vm(vm).Search is { } search
+        ? !search.Hosts.IsEmpty && v.SinceLearned(search.Index) < TimeSpan.FromMilliseconds(500)
+        : IsDue(s, v, vm);
     /// <summary>
     /// The search for a VM whose host was lost; none where no third host could have received it by a migration that nobody recorded.
     /// </summary>
