@@ -182,14 +182,14 @@ public sealed class Liveness(WorldModel world, Plan plan)
         bool Says(string words) => Told.Any(r => r.Alarm && r.Because.Contains(words, StringComparison.Ordinal));
         foreach (var host in Lost)
         {
-            if (Says($"{host.Name}, which was shut down") || Says($"(or actorha power off {host.Name})"))
-                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
-            if (Says("or switch the host off")) host.Machine.PowerOff(fence: false);
+            if (Says($"{host.Name}, which was shut down")) _core.Command(new PowerHost(host.Name, false, true, Caretaker));
+            if (Says("or switch the host off") || Says($"(or actorha power off {host.Name})")) host.Machine.PowerOff(fence: false);
         }
         foreach (var vm in s.Config.Vms.Keys)
         {
             if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
-            if (Says($"actorha vm move {vm} tries it all the same")) Admin.Command(new MoveVm(vm, null, Caretaker));
+            if (Told.Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
+                Admin.Command(new MoveVm(vm, null, Caretaker));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
                 Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
