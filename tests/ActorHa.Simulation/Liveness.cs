@@ -188,7 +188,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var vm in s.Config.Vms.Keys)
         {
             if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
-            if (Told.Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
+            if (Healed.SelectMany(m => m.Mind?.Refusals ?? [])
+                .Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
                 Admin.Command(new MoveVm(vm, null, Caretaker));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
