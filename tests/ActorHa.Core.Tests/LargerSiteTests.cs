@@ -168,6 +168,8 @@ public sealed class LargerSiteTests
         c.And(Asks(A, B, 20), Fenced(A, 20)).Sees(A, Verdict.PoweredOff).Sees(D, Verdict.Silent, 600).Decides()
             .ThenRecords<VmSearchBegan>(search => search.Vm == Mail && search.Hosts.SetEquals([B, C]));
         Assert.DoesNotContain(c.Settle(), e => e is VmAssigned);
-        Assert.Contains(c.And(new VmSearched(Mail, C, I(1), 0)).Sees(Mail, VmCondition.Absent).Settle(), e => e is VmAssigned);
+        // The other VMs of that host are searched for too. They are waited for, but only for a moment.
+        Assert.DoesNotContain(c.And(new VmSearched(Mail, C, I(1), 0)).Sees(Mail, VmCondition.Absent).Settle(), e => e is VmAssigned);
+        Assert.Contains(c.Later(0.6).Settle(), e => e is VmAssigned { Vm: var vm } && vm == Mail);
     }
 }
