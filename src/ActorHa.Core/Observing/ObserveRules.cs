@@ -21,8 +21,10 @@ internal static class ObserveRules
             if (seen.Condition == VmCondition.Running && seen.Activity.IsInert != true) running = running.Add(vm);
             if (v.Described.GetValueOrDefault(vm)?.IsUnderOtherHa is { } isUnder) underHa = underHa.Add(vm, isUnder);
         }
-        var observed = new VmsObserved(
-            v.Self, s.ConfigNumber, running, underHa) { Busy = [.. s.Config.Vms.Keys.Where(vm => IsBusy(v, vm))] };
+        var observed = new VmsObserved(v.Self, s.ConfigNumber, running, underHa)
+        {
+            Busy = [.. s.Config.Vms.Keys.Where(vm => IsBusy(v, vm))],
+        };
         if (!observed.Busy.IsEmpty && !s.AllRead(observed)) observed = observed with { Busy = [] };
         var isKnown = known.ConfigNumber == s.ConfigNumber && known.Running.SetEquals(running) && known.UnderOtherHa.SequenceEqual(underHa);
         if (isKnown && known.Busy.SetEquals(observed.Busy)) return null;
