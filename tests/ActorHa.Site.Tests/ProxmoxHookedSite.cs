@@ -16,6 +16,10 @@ public sealed class ProxmoxHookedSite : ProxmoxSite
     /// <summary>The cluster's <c>storage.cfg</c>.</summary>
     public string StorageConfiguration => Path.Combine(Home, "store", "tree", "storage.cfg");
 
+    /// <summary>Tells the storage <c>local</c> where this host's hook is: the target of an offline move looks for it first.</summary>
+    public void DeclareSnippetsOf(string host) =>
+        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {Home}\n\tcontent-dirs snippets={host}\n");
+
     /// <summary>Sets <c>bwlimit</c> for migrations in KiB/s, or removes it.</summary>
     public void LimitMigrations(int? limit) =>
         File.WriteAllText(Path.Combine(Home, "store", "tree", "datacenter.cfg"), limit is null ? "" : $"bwlimit: migration={limit}\n");

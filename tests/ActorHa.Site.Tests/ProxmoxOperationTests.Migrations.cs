@@ -33,6 +33,7 @@ public sealed partial class ProxmoxOperationTests
         Assert.DoesNotContain("lock:", Site.ConfigurationOf("mail"), StringComparison.Ordinal);
         Site.LimitMigrations(null);
 
+        Site.DeclareSnippetsOf(B);
         Site.Edit("mail", text => $"ivshmem: size=1\n{text}");
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, B, "test"));
         await RunsAsync("mail", B);
@@ -53,6 +54,7 @@ public sealed partial class ProxmoxOperationTests
         await RunsAsync("mail", B);
         await NothingWasRestartedAsync();
 
+        Site.DeclareSnippetsOf(A);
         await DoAsync(B, "qm", "suspend", Mail);
         await Site.CommandAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Move, A, "test"));
         await RunsAsync("mail", A);
