@@ -75,6 +75,8 @@ public sealed class FencerActorTests
         // What comes behind them has been done.
         fencer.Tell(new CheckProtection());
         await Ready(quorum);
+        // The device is asked on another thread.
+        await Eventually.True(() => Volatile.Read(ref asked) > 0 && stage.Mind.Unfinished == 1, "one question is out");
         Assert.Equal(1, Volatile.Read(ref asked));
         answer.SetResult(new PowerReading(Power.Off, "device", "off"));
         Assert.Equal(Power.Off, (await watcher.NextAsync<PowerAnswered>()).Reading.Power);
