@@ -12,6 +12,8 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
     private const string SeenBy = "SEEN BY unit tests: ";
     private const string In = "IN ";
 
+    /// <summary>A fault of the simulator that it needs to do harm. Only seeds with that fault are played against it.</summary>
+    public string? Fault { get; init; }
     /// <summary>Reads a file.</summary>
     /// <exception cref="FormatException">It lacks a part.</exception>
     public static Mutant Read(string path)
@@ -32,7 +34,8 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
             After(In) ?? throw new FormatException($"{path}: no line \"{In}Type.Member\""),
             string.Join('\n', lines[(find + 1)..replace]),
             string.Join('\n', lines[(replace + 1)..end]),
-            After(SeenBy));
+            After(SeenBy))
+        { Fault = After("FAULT ") };
     }
 
     /// <summary>All of a repository, by name.</summary>

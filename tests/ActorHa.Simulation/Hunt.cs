@@ -40,7 +40,7 @@ public static class Hunt
         World.Audit.RecordsAreNoted = true;
         var runs = 0;
         string? noted = null;
-        var all = options.Has("seeds") ? SeedsAlone(options.Number("seeds", 0)) : Order(options.Number("hunt", Seeds));
+        var all = options.Has("seeds") ? SeedsAlone(options) : Order(options.Number("hunt", Seeds));
         foreach (var (name, play) in all)
         {
             runs++;
@@ -61,8 +61,9 @@ public static class Hunt
     }
 
     /// <summary>What the random search finds by itself, on sites of all sizes, without a story that was written for the rule.</summary>
-    private static IEnumerable<(string Name, Func<RunResult> Play)> SeedsAlone(int seeds) =>
-        Enumerable.Range(1, seeds).Select(seed => ($"seed {seed}", (Func<RunResult>)(() => Run.Play(Plan.Of(seed)))));
+    private static IEnumerable<(string Name, Func<RunResult> Play)> SeedsAlone(Options options) =>
+        Enumerable.Range(1, options.Number("seeds", 0)).Select(Plan.Of).Where(plan => Reports.Has(options, plan.Faults))
+            .Select(plan => ($"seed {plan.Seed}", (Func<RunResult>)(() => Run.Play(plan))));
 
     /// <summary>Most rules protect two hosts, and those runs are the quickest. Larger sites have directed stories.</summary>
     private static Plan TwoHosts(int seed) => Plan.Of(seed, World.SiteSize.Two);

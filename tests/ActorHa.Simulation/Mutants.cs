@@ -24,12 +24,11 @@ public static class Mutants
         var sources = CoreSources.Read(repository);
         var (bad, json, told) = (0, options.Has("json"), new SortedDictionary<string, JsonObject>(StringComparer.Ordinal));
         if (!json) Console.WriteLine($"{"mutant",-38} {"runs",5} {"seconds",7}  caught by");
-        string[] hunt = options.Has("seeds") ? ["--hunt", "--seeds", $"{options.Number("seeds", 0)}"] : ["--hunt", $"{Hunt.Seeds}"];
         using var place = new Workplace(repository);
         Parallel.ForEach(mutants, new ParallelOptions { MaxDegreeOfParallelism = options.Number("jobs", 1) }, mutant =>
         {
             var began = Stopwatch.GetTimestamp();
-            var (caught, runs, verdict) = Try(place, sources, mutant, hunt);
+            var (caught, runs, verdict) = Try(place, sources, mutant, HuntFor(mutant, options));
             if (!caught) Interlocked.Increment(ref bad);
             var seconds = Math.Round(Stopwatch.GetElapsedTime(began).TotalSeconds);
             lock (place)
@@ -41,6 +40,13 @@ public static class Mutants
         if (json) Console.WriteLine(new JsonArray([.. told.Values]).ToJsonString(Reports.Readable));
         else Console.WriteLine(bad == 0 ? $"all {mutants.Count} are caught" : $"{bad} of {mutants.Count} are not caught");
         return bad == 0 ? 0 : 1;
+    }
+
+    private static string[] HuntFor(Mutant mutant, Options options)
+    {
+        string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
+        if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
+        return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
     }
 
     private static (bool Caught, string Runs, string Verdict) Try(Workplace place, CoreSources sources, Mutant mutant, string[] options)

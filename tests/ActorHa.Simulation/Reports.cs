@@ -109,7 +109,8 @@ internal static class Reports
         return found.Count == 0 ? 0 : 1;
     }
 
-    private static bool Has(Options options, IEnumerable<Fault> faults) => !options.Has("fault") || Catalogue.Of(string.Join(' ', options.All("fault"))) is var kind && faults.Any(f => f.Kind == kind.Name);
+    /// <summary>Whether these faults include the one that <c>--fault</c> names, if it is given.</summary>
+    internal static bool Has(Options options, IEnumerable<Fault> faults) => !options.Has("fault") || Catalogue.Of(string.Join(' ', options.All("fault"))) is var kind && faults.Any(f => f.Kind == kind.Name);
 
     private static IEnumerable<Meeting> Even(List<Meeting> all, int count) => count >= all.Count ? all : Enumerable.Range(0, count).Select(i => all[(int)((long)i * all.Count / count)]);
 
