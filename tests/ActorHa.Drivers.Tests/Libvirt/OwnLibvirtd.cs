@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 
@@ -74,10 +75,25 @@ internal sealed class OwnLibvirtd : IAsyncDisposable
         var socket = Path.Combine(Dir, "run", "libvirt-sock");
         File.Delete(socket);
         _process = Process.Start("unshare", ["--mount", "--net", "--propagation=private", "setsid", "sh", "-c", Script, "sh", Dir, Cache]);
-        for (var since = Stopwatch.GetTimestamp(); !File.Exists(socket); Thread.Sleep(10))
+        for (var since = Stopwatch.GetTimestamp(); !Accepts(socket); Thread.Sleep(10))
         {
             Assert.True(Runs, $"libvirtd has ended: {Log()}");
             Assert.True(Stopwatch.GetElapsedTime(since) < TimeSpan.FromSeconds(30), $"libvirtd does not listen: {Log()}");
+        }
+    }
+
+    /// <summary>libvirtd creates the file some time before it listens on it.</summary>
+    private static bool Accepts(string path)
+    {
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            socket.Connect(new UnixDomainSocketEndPoint(path));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 
