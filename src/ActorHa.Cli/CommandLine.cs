@@ -24,7 +24,7 @@ public sealed class CommandLine
         {ExitCodes.Help}
         """);
 
-    private readonly Option<string?> socket = FileWords.Option(
+    private readonly Option<string?> socket = FileArguments.Option(
         "--socket", "PATH", $"Socket of the agent (default: ACTORHA_SOCKET, else {ApiContract.DefaultSocket})");
 
     private readonly Option<string> timeout = new("--timeout")

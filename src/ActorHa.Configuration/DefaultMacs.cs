@@ -19,7 +19,7 @@ internal static class DefaultMacs
         foreach (var (name, section) in vms)
         {
             var defaults = 0;
-            foreach (var (at, bridge, _) in Cards(QemuWords.ArgumentsOf(section), name).Where(card => card.Mac is null))
+            foreach (var (at, bridge, _) in Cards(QemuArgumentParser.ArgumentsOf(section), name).Where(card => card.Mac is null))
             {
                 var mac = $"52:54:00:12:34:{FirstDefault + defaults++:x2}";
                 if (bridge is null || owners.TryAdd((bridge, mac), name) || owners[(bridge, mac)] == name) continue;
@@ -33,7 +33,7 @@ internal static class DefaultMacs
     private static IEnumerable<(Origin At, string? Bridge, string? Mac)> Cards(ImmutableArray<HoconScalar> arguments, string vm)
     {
         var pairs = arguments.Zip(arguments.Skip(1), (option, value) =>
-            (Option: QemuWords.Option(option.Text), Text: QemuWords.Filled(value.Text, vm), value.Origin)).ToList();
+            (Option: QemuArgumentParser.Option(option.Text), Text: QemuArgumentParser.Filled(value.Text, vm), value.Origin)).ToList();
         var backends = pairs.Where(p => p.Option == "-netdev").ToLookup(p => Value(p.Text, "id"), p => BridgeOf(p.Text));
         var hub = pairs.Where(p => p.Option == "-net").Select(p => BridgeOf(p.Text)).FirstOrDefault(bridge => bridge is not null);
         foreach (var (option, text, at) in pairs)
@@ -51,5 +51,5 @@ internal static class DefaultMacs
 
     private static string TypeOf(string argument) => Value(argument, "type") ?? argument.Split(',')[0];
 
-    private static string? Value(string argument, string key) => QemuWords.Options(argument).FindLast(o => o.Key == key).Value;
+    private static string? Value(string argument, string key) => QemuArgumentParser.Options(argument).FindLast(o => o.Key == key).Value;
 }

@@ -12,9 +12,10 @@ internal static class Figures
     {
         // What could not be read contradicts nothing.
         if (section.IsBad("memory") || section.IsBad("hosts") || hosts.Values.Any(h => h.MemoryMb == 0)) return;
-        var arguments = QemuWords.ArgumentsOf(section);
+        var arguments = QemuArgumentParser.ArgumentsOf(section);
         for (var i = 1; i < arguments.Length; i++)
-            if (QemuWords.Option(arguments[i - 1].Text) == "-m" && QemuWords.Memory(arguments[i].Text) > vm.MemoryMb << 20)
+            if (QemuArgumentParser.Option(arguments[i - 1].Text) == "-m"
+                && QemuArgumentParser.Memory(arguments[i].Text) > vm.MemoryMb << 20)
                 doubts.Warn(arguments[i].Origin, section.PathOf("definition"),
                     $"-m {arguments[i].Text}, memory = {Units.PrintMebibytes(vm.MemoryMb)}",
                     "memory that holds the whole guest", "a host that takes it over may run out of memory");

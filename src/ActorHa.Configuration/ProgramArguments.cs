@@ -10,7 +10,7 @@ internal static partial class ProgramArguments
     public static void Look(Section section, Doubts doubts)
     {
         var before = "";
-        foreach (var argument in QemuWords.ArgumentsOf(section))
+        foreach (var argument in QemuArgumentParser.ArgumentsOf(section))
         {
             if (before.Length == 0 && IsProgram(argument.Text))
                 doubts.Warn(argument.Origin, section.PathOf("definition"), argument.Text, "only the program's arguments",

@@ -21,10 +21,11 @@ public static partial class QemuDisks
     /// <summary>All disks with a path of their own, or on the network.</summary>
     public static IEnumerable<QemuDisk> Of(IReadOnlyList<string> arguments)
     {
-        var words = arguments.Select((text, at) => new Word(at > 0 ? QemuWords.Option(arguments[at - 1]) : "", text, at)).ToList();
+        var words = arguments.Select((text, at) => new Word(at > 0 ? QemuArgumentParser.Option(arguments[at - 1]) : "", text, at)).ToList();
         // With -snapshot a guest writes into a file of its own. That does not hold for -blockdev.
-        var isSnapshot = arguments.Any(a => QemuWords.Option(a) == "-snapshot");
-        var allShare = words.Exists(w => w.Option == "-global" && w.Keys.Exists(k => Last(k.Key) == "share-rw" && QemuWords.IsOn(k.Value)));
+        var isSnapshot = arguments.Any(a => QemuArgumentParser.Option(a) == "-snapshot");
+        var allShare = words.Exists(w =>
+            w.Option == "-global" && w.Keys.Exists(k => Last(k.Key) == "share-rw" && QemuArgumentParser.IsOn(k.Value)));
         var common = Common(words);
         foreach (var word in words)
         {
@@ -114,7 +115,7 @@ public static partial class QemuDisks
     /// <summary>An argument, and the option that it is the value of.</summary>
     private sealed record Word(string Option, string Text, int At)
     {
-        public List<(string Key, string Value)> Keys { get; } = QemuWords.Options(Text);
+        public List<(string Key, string Value)> Keys { get; } = QemuArgumentParser.Options(Text);
 
         /// <summary>By which devices and other nodes know it.</summary>
         public IEnumerable<string> Names => Values("id").Concat(Values("node-name"));
@@ -122,6 +123,6 @@ public static partial class QemuDisks
         /// <summary>None or one: of a key that stands twice the last counts.</summary>
         public IEnumerable<string> Values(string key) => Keys.Where(k => k.Key == key).Select(k => k.Value).TakeLast(1);
 
-        public bool Says(string key) => QemuWords.Says(Text, key);
+        public bool Says(string key) => QemuArgumentParser.Says(Text, key);
     }
 }

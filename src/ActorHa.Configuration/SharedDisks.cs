@@ -31,8 +31,8 @@ internal static class SharedDisks
     private static IEnumerable<(VmThing Thing, Origin Origin)> Things(string name, Section section)
     {
         if (section.Value("definition") is HoconScalar text) return Things(name, section, text).Select(thing => (thing, text.Origin));
-        var items = QemuWords.ArgumentsOf(section);
-        string[] arguments = [.. items.Select(a => QemuWords.Filled(a.Text, name))];
+        var items = QemuArgumentParser.ArgumentsOf(section);
+        string[] arguments = [.. items.Select(a => QemuArgumentParser.Filled(a.Text, name))];
         var disks = QemuDisks.Of(arguments).Select(d => (new VmThing(d.File, "disk", d.MayShare), items[d.Argument].Origin));
         return arguments.SelectMany((argument, at) => Addresses(argument).Select(a => (a, items[at].Origin))).Concat(disks);
     }
@@ -40,11 +40,11 @@ internal static class SharedDisks
     private static IEnumerable<VmThing> Things(string name, Section section, HoconScalar text)
     {
         if ((section.Value("driver") as HoconScalar)?.Text == "proxmox") return [new($"VM {text.Text.TrimStart('0')}", "VM")];
-        return LibvirtDomain.Read(QemuWords.Filled(text.Text, name), out _)?.Things() ?? [];
+        return LibvirtDomain.Read(QemuArgumentParser.Filled(text.Text, name), out _)?.Things() ?? [];
     }
 
     private static IEnumerable<VmThing> Addresses(string argument) =>
-        QemuWords.Options(argument).Where(o => o.Key is "mac" or "macaddr").Select(o => VmThing.Address(o.Value));
+        QemuArgumentParser.Options(argument).Where(o => o.Key is "mac" or "macaddr").Select(o => VmThing.Address(o.Value));
 }
 
 /// <summary>Something that a virtual machine has, and another might name as well.</summary>

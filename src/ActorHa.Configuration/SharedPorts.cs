@@ -15,11 +15,11 @@ internal static class SharedPorts
         foreach (var (name, section) in vms)
         {
             var hosts = section.Texts("hosts").Select(h => h.Text).ToHashSet();
-            var arguments = QemuWords.ArgumentsOf(section);
+            var arguments = QemuArgumentParser.ArgumentsOf(section);
             for (var i = 0; i < arguments.Length; i++)
             {
-                var option = i > 0 ? QemuWords.Option(arguments[i - 1].Text) : "";
-                foreach (var thing in Things(option, QemuWords.Filled(arguments[i].Text, name)))
+                var option = i > 0 ? QemuArgumentParser.Option(arguments[i - 1].Text) : "";
+                foreach (var thing in Things(option, QemuArgumentParser.Filled(arguments[i].Text, name)))
                 {
                     if (owners.TryAdd(thing, (name, hosts)) || owners[thing].Name == name) continue;
                     var (other, others) = owners[thing];
@@ -34,7 +34,7 @@ internal static class SharedPorts
 
     private static IEnumerable<string> Things(string before, string argument)
     {
-        var options = QemuWords.Options(argument);
+        var options = QemuArgumentParser.Options(argument);
         var first = argument.Split(',')[0];
         switch (before)
         {
@@ -48,10 +48,10 @@ internal static class SharedPorts
             case "-device" when first == "vfio-pci":
                 foreach (var (_, device) in options.Where(o => o.Key is "host" or "sysfsdev")) yield return $"the device {device}";
                 break;
-            case "-qmp" or "-monitor" or "-serial" or "-gdb" when QemuWords.Says(argument, "server"):
+            case "-qmp" or "-monitor" or "-serial" or "-gdb" when QemuArgumentParser.Says(argument, "server"):
                 yield return first;
                 break;
-            case "-chardev" when QemuWords.Says(argument, "server"):
+            case "-chardev" when QemuArgumentParser.Says(argument, "server"):
                 foreach (var (key, at) in options.Where(o => o.Key is "path" or "port")) yield return $"the socket {key}={at}";
                 break;
         }

@@ -26,8 +26,8 @@ public static class VmDisks
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
         "proxmox" => [$"of VM {config.Definition}"],
-        "libvirt" => OfDomain(LibvirtDomain.Read(QemuWords.Filled(config.Definition, vm), out _)),
-        _ => OfArguments(Arguments(config.Definition).Select(argument => QemuWords.Filled(argument, vm))),
+        "libvirt" => OfDomain(LibvirtDomain.Read(QemuArgumentParser.Filled(config.Definition, vm), out _)),
+        _ => OfArguments(Arguments(config.Definition).Select(argument => QemuArgumentParser.Filled(argument, vm))),
     };
 
     private static IEnumerable<string> OfArguments(IEnumerable<string> arguments) =>

@@ -130,7 +130,7 @@ public static class ClusterDecider
             // Neither keeps the later rules from their turn.
             if (decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null) is { } unread)
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
-            else if (ScarceRoom.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
+            else if (LowSpacePolicy.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
             else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)
                 no.Alarm(AlarmKind.EntryTooLarge, v.Self.Value, $"rule \"{decision.Rule}\" makes {large}");
             else return new(decision, no.All);

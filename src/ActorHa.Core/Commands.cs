@@ -65,7 +65,7 @@ public static class CommandDecider
     {
         var decision = Choose(s, v, command);
         if (!decision.Acts) return decision;
-        var why = WhyUnread(s, command, decision.Events.SelectMany(SchemaAdditions.In)) ?? ScarceRoom.WhyNot(v, decision.Events);
+        var why = WhyUnread(s, command, decision.Events.SelectMany(SchemaAdditions.In)) ?? LowSpacePolicy.WhyNot(v, decision.Events);
         return why is null ? decision : Decision.Refused(why);
     }
 

@@ -7,7 +7,7 @@ public sealed class AcceptJournalTests
 {
     private static string Name => MindBench.Loaded().Mind.State.Config.Name;
 
-    private static Commanded Accepts(string? typed = null) => new(7, new AcceptJournal(typed ?? Name, "operator"));
+    private static CommandReceived Accepts(string? typed = null) => new(7, new AcceptJournal(typed ?? Name, "operator"));
 
     private static JournalLine Line(params Event[] more)
     {
@@ -134,7 +134,7 @@ public sealed class AcceptJournalTests
     public void An_append_that_was_committed_in_a_lost_line_is_no_permission_in_this_one()
     {
         var bench = MindBench.AtRest();
-        var sent = bench.Hear(new Commanded(1, new WantVm(Mail, false, "operator"))).Sent!;
+        var sent = bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator"))).Sent!;
         bench.Journal.Add(bench.Journal.Entry(W, new JournalRestored("operator")) with { Lineage = 2 });
         bench.Reads().Hear(new AppendSettled(AppendFate.Committed, ""));
         Assert.DoesNotContain(sent.Next.Index, bench.Mind.View.OwnEntries);

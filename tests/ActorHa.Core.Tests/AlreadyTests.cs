@@ -16,7 +16,7 @@ public sealed class AlreadyTests
         })
         {
             var bench = MindBench.AtRest();
-            bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now))).Hear(new Commanded(1, done));
+            bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now))).Hear(new CommandReceived(1, done));
             var answer = Assert.Single(bench.Effects.OfType<AnswerCommand>());
             Assert.True(answer is { Accepted: true, Index: 0 }, $"{done}: {answer}");
         }
@@ -25,7 +25,7 @@ public sealed class AlreadyTests
     [Fact]
     public void What_cannot_be_is_refused_as_ever()
     {
-        var standby = new Commanded(1, new SetStandby(W, false, "operator"));
+        var standby = new CommandReceived(1, new SetStandby(W, false, "operator"));
         var answer = Assert.Single(MindBench.AtRest().Hear(standby).Effects.OfType<AnswerCommand>());
         Assert.False(answer.Accepted);
     }

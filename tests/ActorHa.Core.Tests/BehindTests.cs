@@ -18,7 +18,7 @@ public sealed class BehindTests
         var bench = MindBench.AtRest();
         var end = bench.Mind.State.Index;
         Assert.Contains(bench.Hear(Says(B, Verdict.Alive, end + 1)).Effects, e => e is ReadTail);
-        Assert.Null(bench.Hear(new Commanded(1, Order)).Sent);
+        Assert.Null(bench.Hear(new CommandReceived(1, Order)).Sent);
         // It was only older: the tail brings what was missing.
         bench.Journal.Add(B, new MaintenanceEnded("operator"));
         Assert.NotNull(bench.Reads().Sent);
@@ -32,7 +32,7 @@ public sealed class BehindTests
     {
         var bench = MindBench.AtRest();
         bench.Hear(Says(B, verdict, bench.Mind.State.Index + 1));
-        Assert.NotNull(bench.Hear(new Commanded(1, Order)).Sent);
+        Assert.NotNull(bench.Hear(new CommandReceived(1, Order)).Sent);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class BehindTests
     {
         var bench = MindBench.AtRest();
         var end = bench.Mind.State.Index;
-        bench.Hear(Says(A, Verdict.Alive, end)).Hear(Says(B, Verdict.Alive, end + 3)).Hear(new Commanded(7, Order), 0.1).Quorate();
+        bench.Hear(Says(A, Verdict.Alive, end)).Hear(Says(B, Verdict.Alive, end + 3)).Hear(new CommandReceived(7, Order), 0.1).Quorate();
         for (var i = 0; i < 9; i++) bench.Hear(new MindTick(), 0.2).Quorate();
         Assert.DoesNotContain(bench.Refusals, r => r.Contains("has seen entry", StringComparison.Ordinal));
         bench.Hear(new MindTick(), 0.2);
@@ -127,7 +127,7 @@ public sealed class BehindTests
     {
         var line = new JournalLine().Add(B, Configures());
         var bench = new MindBench(line, listens: false).Quorate().Reads();
-        Assert.Null(bench.Hear(new Commanded(1, Order)).Sent);
+        Assert.Null(bench.Hear(new CommandReceived(1, Order)).Sent);
         // All are heard: nobody has seen more.
         bench.Hear(Says(A, Verdict.Alive, 1));
         Assert.NotNull(bench.Hear(Says(B, Verdict.Alive, 1)).Sent);
@@ -145,7 +145,7 @@ public sealed class BehindTests
     public void It_listens_for_three_beats_and_no_longer()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false).Quorate().Reads();
-        Assert.Null(bench.Hear(new Commanded(1, Order), 0.29).Sent);
+        Assert.Null(bench.Hear(new CommandReceived(1, Order), 0.29).Sent);
         Assert.NotNull(bench.Hear(new MindTick(), 0.01).Sent);
     }
 
@@ -155,7 +155,7 @@ public sealed class BehindTests
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
         for (var i = 0; i < 30; i++) bench.Hear(new MindTick(), 0.1);
-        Assert.Null(bench.Quorate().Reads().Hear(new Commanded(1, Order), 0.29).Sent);
+        Assert.Null(bench.Quorate().Reads().Hear(new CommandReceived(1, Order), 0.29).Sent);
         Assert.NotNull(bench.Hear(new MindTick(), 0.01).Sent);
     }
 
@@ -178,7 +178,7 @@ public sealed class BehindTests
     public void A_lost_append_is_sent_again_where_the_head_stays_what_it_was()
     {
         var bench = MindBench.AtRest();
-        var sent = bench.Hear(new Commanded(1, Order)).Sent!;
+        var sent = bench.Hear(new CommandReceived(1, Order)).Sent!;
         bench.Conflicts();
         Assert.Null(bench.Reads().Sent);
         Assert.Null(bench.Hear(new MindTick(), 2.9).Reads().Sent);

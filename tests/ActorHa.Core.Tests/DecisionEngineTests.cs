@@ -6,7 +6,8 @@ namespace ActorHa.Core.Tests;
 /// <summary>The only door to the journal: what it sends, what it believes, and when it stops.</summary>
 public sealed class DecisionEngineTests
 {
-    private static Commanded Wants(long ticket, bool running, VmName? vm = null) => new(ticket, new WantVm(vm ?? Mail, running, "operator"));
+    private static CommandReceived Wants(long ticket, bool running, VmName? vm = null) =>
+        new(ticket, new WantVm(vm ?? Mail, running, "operator"));
 
     private static AnswerCommand? Answer(MindBench bench) => bench.Effects.OfType<AnswerCommand>().SingleOrDefault();
 
@@ -40,7 +41,7 @@ public sealed class DecisionEngineTests
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
-        bench.Hear(new Commanded(1, new PowerHost(A, On: false, Force: false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         var first = bench.Sent!;
         bench.Journal.Add(first.Bytes);
         for (var late = 1; late <= 3; late++)
@@ -61,7 +62,7 @@ public sealed class DecisionEngineTests
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
-        bench.Hear(new Commanded(1, new PowerHost(A, On: false, Force: false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         var first = bench.Sent!;
         bench.Journal.Add(first.Bytes);
         for (var late = 1; late <= 6; late++) bench.Unknown().Reads();
@@ -176,11 +177,11 @@ public sealed class DecisionEngineTests
     {
         var bench = MindBench.AtRest();
         ApplyConfig Apply(int size) => new(new string('x', size), "sha", bench.Mind.State.Config, null, "operator");
-        Assert.Null(bench.Hear(new Commanded(1, Apply(1 << 20))).Sent);
+        Assert.Null(bench.Hear(new CommandReceived(1, Apply(1 << 20))).Sent);
         Assert.Matches(@"^this makes an entry of \d+ bytes: the journal's limit is 1048576$", Answer(bench)!.Because);
         Assert.False(Answer(bench)!.Accepted);
         Assert.NotNull(bench.Hear(Wants(2, false)).Commits());
-        Assert.NotNull(bench.Hear(new Commanded(3, Apply(900_000))).Sent);
+        Assert.NotNull(bench.Hear(new CommandReceived(3, Apply(900_000))).Sent);
     }
 
     [Fact]
@@ -425,7 +426,7 @@ public sealed class DecisionEngineTests
     {
         var bench = new MindBench(new JournalLine()).Quorate().Hear(new TailRead(null, []));
         Assert.Null(bench.Mind.ReadOnly);
-        Assert.NotNull(bench.Hear(new Commanded(1, new ApplyConfig("text", "sha", World.Site.Config(), 0, "operator"))).Sent);
+        Assert.NotNull(bench.Hear(new CommandReceived(1, new ApplyConfig("text", "sha", World.Site.Config(), 0, "operator"))).Sent);
     }
 
     [Fact]
@@ -445,7 +446,7 @@ public sealed class DecisionEngineTests
         var bench = MindBench.Loaded();
         Assert.Empty(bench.Sent!.Stamps);
         bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
-        bench.Hear(new Commanded(1, new PowerHost(A, On: false, Force: false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         Assert.Equal(A, Assert.Single(bench.Sent!.Stamps));
         bench.Commits();
         Assert.True(bench.Effects.OfType<Obey>().Last().Orders.Fences.ContainsKey(A));

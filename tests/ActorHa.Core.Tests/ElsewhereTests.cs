@@ -27,7 +27,7 @@ public sealed class ElsewhereTests
     {
         var bench = MindBench.AtRest();
         var newer = Hears(Verdict.Alive, bench.Now) with { JournalPosition = bench.Mind.State.Index + 3 };
-        bench.Hear(new PeerSaid(B, newer)).Hear(new Commanded(1, Off), 0.1).Quorate();
+        bench.Hear(new PeerSaid(B, newer)).Hear(new CommandReceived(1, Off), 0.1).Quorate();
         AnswerCommand? answer = null;
         for (var i = 0; i < 12; i++) answer ??= bench.Quorate().Hear(new MindTick(), 0.2).Effects.OfType<AnswerCommand>().SingleOrDefault();
         Assert.True(answer is { Accepted: false, Elsewhere: true });
@@ -43,7 +43,7 @@ public sealed class ElsewhereTests
 
     private static AnswerCommand Answer(MindBench bench, Command command)
     {
-        var answer = Assert.Single(bench.Hear(new Commanded(1, command)).Effects.OfType<AnswerCommand>());
+        var answer = Assert.Single(bench.Hear(new CommandReceived(1, command)).Effects.OfType<AnswerCommand>());
         Assert.False(answer.Accepted);
         return answer;
     }

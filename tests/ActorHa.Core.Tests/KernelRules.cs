@@ -419,7 +419,7 @@ public sealed partial class KernelRules
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
-        bench.Hear(new Commanded(1, new PowerHost(A, On: false, Force: false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, On: false, Force: false, "operator")));
         Assert.Equal(A, Assert.Single(bench.Sent!.Stamps));
         // The first sending may be the one that was committed: a stamp taken now would be younger than that.
         bench.Unknown().Reads();

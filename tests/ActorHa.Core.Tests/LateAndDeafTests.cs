@@ -78,10 +78,10 @@ public sealed class LateAndDeafTests
     public void Who_slept_listens_before_it_carries_out_what_it_had_decided()
     {
         var bench = MindBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
-        var sent = bench.Hear(new Commanded(1, new WantVm(Mail, false, "operator"))).Sent!;
+        var sent = bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator"))).Sent!;
         Assert.Contains(bench.Hear(Heard, 1.1).Commits(sent).Mind.State.Index, bench.Mind.View.DeafEntries);
         // Awake, and behind: the answer waited for it.
-        sent = bench.Passes(2.1).Quorate().Hear(new Commanded(2, new WantVm(Mail, true, "operator"))).Sent!;
+        sent = bench.Passes(2.1).Quorate().Hear(new CommandReceived(2, new WantVm(Mail, true, "operator"))).Sent!;
         bench.Journal.Add(sent.Bytes);
         bench.Mind.Receive(new AppendSettled(AppendFate.Committed, ""), bench.Now, DateTimeOffset.UnixEpoch, waited: Sec(1.1));
         Assert.Contains(bench.Mind.State.Index, bench.Mind.View.DeafEntries);
@@ -121,7 +121,7 @@ public sealed class LateAndDeafTests
     /// <summary>An own entry that is committed, its index.</summary>
     private static long Decided(MindBench bench, long ticket)
     {
-        bench.Hear(new Commanded(ticket, new WantVm(Mail, ticket % 2 == 0, "operator"))).Commits();
+        bench.Hear(new CommandReceived(ticket, new WantVm(Mail, ticket % 2 == 0, "operator"))).Commits();
         return bench.Mind.State.Index;
     }
 

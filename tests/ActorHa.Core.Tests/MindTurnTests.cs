@@ -5,7 +5,8 @@ namespace ActorHa.Core.Tests;
 /// <summary>What one turn of the mind asks of its shell and tells: each thing once, and nothing again while its answer is awaited.</summary>
 public sealed class MindTurnTests
 {
-    private static Commanded Wants(long ticket, bool running, VmName? vm = null) => new(ticket, new WantVm(vm ?? Mail, running, "operator"));
+    private static CommandReceived Wants(long ticket, bool running, VmName? vm = null) =>
+        new(ticket, new WantVm(vm ?? Mail, running, "operator"));
 
     private static int Count<T>(MindBench bench) where T : QuorumEffect => bench.Effects.OfType<T>().Count();
 
@@ -103,7 +104,7 @@ public sealed class MindTurnTests
         var bench = MindBench.Loaded(A, Joins(A), Admits(A), new VmAssigned(Mail, A, I(1), E(1)));
         while (bench.Sent is not null) bench.Commits();
         // Nothing of it is there: it permits itself a start.
-        bench.Hear(new VmSaid(Mail, new VmObservation(VmCondition.Absent, null, 0, 0, "", bench.Now)));
+        bench.Hear(new VmStatusReported(Mail, new VmObservation(VmCondition.Absent, null, 0, 0, "", bench.Now)));
         Assert.Contains(Mail, Assert.Single(bench.Commits().Effects.OfType<Obey>()).Orders.Vms.Where(o => o.Value.Mode == VmMode.Start).Select(o => o.Key));
         Assert.Empty(bench.Hear(new MindTick(), 0.1).Effects.OfType<Obey>());
     }

@@ -46,7 +46,7 @@ public sealed class PlainTextTests
 
         void Says(VmName vm, VmCondition condition, long order = 0, string detail = "")
         {
-            bench.Hear(new VmSaid(vm, new VmObservation(condition, order > 0 ? E(1) : null, order, 0, detail, bench.Now)), 0.2);
+            bench.Hear(new VmStatusReported(vm, new VmObservation(condition, order > 0 ? E(1) : null, order, 0, detail, bench.Now)), 0.2);
             Records();
         }
 
@@ -81,7 +81,7 @@ public sealed class PlainTextTests
             view.Fencers[A].Proof!.Says[0],
         ];
         Assert.All(heard, text => Assert.Equal("a b", text));
-        bench.Hear(new Commanded(1, new WantVm(Mail, false, raw)));
+        bench.Hear(new CommandReceived(1, new WantVm(Mail, false, raw)));
         Assert.Equal("a b wants mail stopped", MindBench.Entry(bench.Sent!).Because);
     }
 

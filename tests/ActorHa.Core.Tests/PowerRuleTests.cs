@@ -131,12 +131,12 @@ public sealed class PowerRuleTests
     [Fact]
     public void Without_quorum_a_persons_command_is_carried_out_after_a_minute_and_recorded_later()
     {
-        var bench = Lonely().Passes(30).Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
+        var bench = Lonely().Passes(30).Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         Assert.Contains("may be powered on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.False(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
-        bench.Passes(40).Hear(new Commanded(2, new PowerHost(B, true, false, "operator")));
+        bench.Passes(40).Hear(new CommandReceived(2, new PowerHost(B, true, false, "operator")));
         Assert.Contains("was not powered off by ActorHa", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
-        bench.Hear(new Commanded(3, new PowerHost(A, true, false, "operator")));
+        bench.Hear(new CommandReceived(3, new PowerHost(A, true, false, "operator")));
         Assert.True(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         Assert.True(Ordered(bench) is { SwitchOn: true, Switch: -1 });
         bench.Hear(new FencerSaid(A, new FencerReport(-1, 0, FencerOutcome.Proven, 1, true, null, "reads on")));
@@ -156,13 +156,13 @@ public sealed class PowerRuleTests
         var bench = Lonely();
         bench.Passes(80).Hear(new PulseSettled(bench.Now - Sec(45), true, ""));
         Assert.False(bench.Mind.View.Quorate);
-        bench.Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         // It counted for quorum-timeout.
         Assert.Contains("not quorate for 39 s: applejack may be powered on without a majority after 60 s", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Null(Ordered(bench));
         // An older answer, or one that says no, changes nothing; the minute passes.
         bench.Passes(30).Hear(new PulseSettled(bench.Now, false, "")).Hear(new PulseSettled(bench.Now - Sec(80), true, ""));
-        bench.Hear(new Commanded(2, new PowerHost(A, true, false, "operator")));
+        bench.Hear(new CommandReceived(2, new PowerHost(A, true, false, "operator")));
         Assert.True(bench.Effects.OfType<AnswerCommand>().Single().Accepted);
         Assert.Equal(-1, Ordered(bench)!.Switch);
     }
@@ -175,7 +175,7 @@ public sealed class PowerRuleTests
         var bench = new MindBench(line).Quorate().Reads().Commits().Passes(60);
         line.Add(B, new VmWanted(Mail, false, "operator"));
         Assert.Null(Ordered(bench.Reads().Passes(59)));
-        bench.Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         Assert.Contains("others have a majority, and recorded something 59 s ago", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Equal(-1, Ordered(bench.Passes(1))!.Switch);
     }
@@ -186,7 +186,7 @@ public sealed class PowerRuleTests
     {
         var bench = Lonely(PowerOnPolicy.On).Hear(new MindTick(), 70);
         Assert.Null(Ordered(bench));
-        bench.Hear(new Commanded(1, new PowerHost(A, true, false, "operator")));
+        bench.Hear(new CommandReceived(1, new PowerHost(A, true, false, "operator")));
         Assert.Contains("witness was stalled or is behind: it waits for heartbeats", bench.Effects.OfType<AnswerCommand>().Single().Because, StringComparison.Ordinal);
         Assert.Equal(-1, Ordered(bench.Passes(3))!.Switch);
     }
@@ -197,7 +197,7 @@ public sealed class PowerRuleTests
     {
         var bench = Asking(PowerOnPolicy.On).Passes(10);
         Assert.Contains(bench.Refusals, r => r.Contains("not quorate", StringComparison.Ordinal));
-        bench.Hear(new Commanded(1, new WantVm(Mail, false, "operator")));
+        bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")));
         Assert.Equal((false, "not quorate: nothing can be recorded"), bench.Effects.OfType<AnswerCommand>().Select(a => (a.Accepted, a.Because)).Single());
         bench.Passes(70);
         Assert.True(Ordered(bench) is { SwitchOn: true, Switch: -1 });

@@ -209,12 +209,12 @@ public sealed class WatchdogFeedTests
         {
             bench.Journal.Add(A, new VmWanted(vm, false, "operator"));
             Calm(Note(bench.Reads()));
-            Calm(Note(bench.Hear(new VmSaid(vm, absent))));
+            Calm(Note(bench.Hear(new VmStatusReported(vm, absent))));
         }
         Assert.Equal(WatchdogMode.Release, Order(bench).Mode);
         if (wordWasOnItsWay) bench.Hear(new WatchdogSaid(live));
 
-        Calm(Note(bench.Hear(new VmSaid(Mail, absent with { Condition = VmCondition.Unknown }))));
+        Calm(Note(bench.Hear(new VmStatusReported(Mail, absent with { Condition = VmCondition.Unknown }))));
         Assert.Equal(WatchdogMode.Hold, Order(bench).Mode);
         Assert.Null(bench.Mind.State.Host(B).Watchdog);
 
@@ -238,7 +238,7 @@ public sealed class WatchdogFeedTests
     {
         var bench = AtRest();
         var before = Order(bench).Until;
-        Note(bench.Hear(new Commanded(1, new WantVm(Mail, false, "operator")), 1));
+        Note(bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 1));
         var append = bench.Sent!;
         Note(bench.Hear(new TailRead(bench.Journal.Head with { Hash = "another" }, [])));
         Assert.NotNull(bench.Mind.ReadOnly);

@@ -35,7 +35,7 @@ public sealed class WatchdogRuleTests
         foreach (var e in new Event[] { Joins(A), Admits(A), new AgentStarted(A, RunOf(A), "1"), Arms(A) }) line.Add(B, e);
         var bench = new MindBench(line, A).Quorate().Reads();
         if (bench.Sent is not null) bench.Commits();
-        bench.Hear(new Commanded(1, new WantVm(Mail, false, "operator")), 3);
+        bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator")), 3);
         var first = bench.Now;
         Assert.NotNull(bench.Sent);
         bench.Unknown().Hear(new TailRead(bench.Journal.Head, []), 2);

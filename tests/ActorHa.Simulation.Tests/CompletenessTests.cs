@@ -38,7 +38,7 @@ public sealed class CompletenessTests
         void Note(object message)
         {
             missing.Remove(message.GetType());
-            if (message is Commanded commanded) missing.Remove(commanded.Command.GetType());
+            if (message is CommandReceived commanded) missing.Remove(commanded.Command.GetType());
             if (message is VmLooked { Activity.Task: { } task }) missing.Remove(task.Kind);
             if (message is VmMigrated step) missing.ExceptWith([step.Step, step.Answer.Outcome]);
         }

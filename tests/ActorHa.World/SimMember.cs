@@ -240,7 +240,7 @@ public sealed class SimMember : ILetterBox
     internal void Ask(Command command, Action<AnswerCommand> then)
     {
         _asked[++_tickets] = then;
-        Tell(new Commanded(_tickets, command));
+        Tell(new CommandReceived(_tickets, command));
     }
 
     /// <summary>A message to the mind.</summary>

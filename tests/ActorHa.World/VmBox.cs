@@ -21,7 +21,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         {
             switch (effect)
             {
-                case SayVm s: member.Tell(new VmSaid(vm, s.Seen)); break;
+                case SayVm s: member.Tell(new VmStatusReported(vm, s.Seen)); break;
                 case LookForVm: LookSoon(); break;
                 case WakeVm w: member.PostLater(w.After, this, Tick); break;
                 case PollVm p: member.PostLater(p.After, this, Poll); break;

@@ -17,7 +17,7 @@ public sealed record Walk(FenceMessage Message) : FencerMessage;
 public sealed record PowerWanted(IActorRef Watcher) : FencerMessage;
 
 /// <summary>A reading has come.</summary>
-public sealed record ReadingCame(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerMessage;
+public sealed record PowerReadingReceived(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerMessage;
 
 /// <summary>Look whether fencing would work.</summary>
 public sealed record CheckProtection : FencerMessage;
@@ -90,7 +90,7 @@ public sealed class FencerActor(
                 _looking = true;
                 Read(0, p.Watcher);
                 break;
-            case ReadingCame r:
+            case PowerReadingReceived r:
                 if (r.Watcher is not null) _looking = false;
                 r.Watcher?.Tell(new PowerAnswered(r.Asked, r.Reading));
                 // Watchers ask the first level. While another one is at work that has failed: it is dark, or it was caught lying.
@@ -174,8 +174,8 @@ public sealed class FencerActor(
     {
         // Stamped before the question is sent: an answer is evidence about a time after this.
         var asked = Now;
-        Pipe(async ct => new ReadingCame(asked, await bench.ReadAsync(host, level, _timers.DevicePatience, ct), watcher),
-            e => new ReadingCame(asked, PowerReading.Unknown(e.Message), watcher));
+        Pipe(async ct => new PowerReadingReceived(asked, await bench.ReadAsync(host, level, _timers.DevicePatience, ct), watcher),
+            e => new PowerReadingReceived(asked, PowerReading.Unknown(e.Message), watcher));
     }
 
     private void Check()

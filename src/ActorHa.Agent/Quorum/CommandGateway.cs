@@ -32,7 +32,7 @@ public sealed class CommandGateway(TimeSpan? timeout = null)
         _open[ticket] = answer;
         try
         {
-            Quorum?.Tell(new Commanded(ticket, command));
+            Quorum?.Tell(new CommandReceived(ticket, command));
             return await answer.Task.WaitAsync(_patience);
         }
         catch (TimeoutException)

@@ -42,7 +42,7 @@ public sealed record SearchDue : HostWatcherMessage;
 public sealed record NotFound(string Why) : HostWatcherMessage;
 
 /// <summary>The hypervisor noticed something.</summary>
-public sealed record Noticed(VmNotice Notice) : HostWatcherMessage;
+public sealed record HypervisorEventReceived(VmNotice Notice) : HostWatcherMessage;
 
 /// <summary>This host's life was declared over: every VM process is killed at once.</summary>
 public sealed record KillEverything : HostWatcherMessage;
@@ -129,7 +129,7 @@ public sealed class HostWatcherActor(
             case NotFound n:
                 Unwell(n.Why);
                 break;
-            case Noticed n:
+            case HypervisorEventReceived n:
                 Listen();
                 PassOn(n.Notice);
                 break;
@@ -214,5 +214,6 @@ public sealed class HostWatcherActor(
     }
 
     private void Listen() =>
-        Pipe(async ct => new Noticed(await hypervisor.Notices.ReadAsync(ct)), e => new NotFound($"no more hypervisor events: {e.Message}"));
+        Pipe(async ct => new HypervisorEventReceived(await hypervisor.Notices.ReadAsync(ct)),
+            e => new NotFound($"no more hypervisor events: {e.Message}"));
 }

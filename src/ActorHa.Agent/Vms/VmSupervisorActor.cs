@@ -36,7 +36,7 @@ public sealed class VmSupervisorActor(
                     var line = (s.Seen.Condition, s.Seen.Detail, s.Seen.Pid);
                     if (line != _logged) VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
                     _logged = line;
-                    quorum.Tell(new VmSaid(vm, s.Seen));
+                    quorum.Tell(new VmStatusReported(vm, s.Seen));
                     break;
                 case LookForVm:
                     searcher.Tell(new LookNow());

@@ -15,7 +15,7 @@ internal static class ConfigCommands
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var yes = new Option<bool>("--yes") { Description = "Apply without asking" };
-        static Argument<string> File() => FileWords.One("HOCON file with the cluster section, or - for standard input");
+        static Argument<string> File() => FileArguments.One("HOCON file with the cluster section, or - for standard input");
         var check = File();
         var diff = File();
         var apply = File();
@@ -28,10 +28,10 @@ internal static class ConfigCommands
         var diffCommand = new Command("diff", "Show what a file would change") { diff };
         var applyCommand = new Command("apply", "Check a file, show the changes and apply them after confirmation") { apply, yes, old };
         var showCommand = new Command("show", "Print the current configuration");
-        act(checkCommand, (call, parsed) => Task.FromResult(Check(call, FileWords.PathOf(parsed.GetRequiredValue(check)))));
-        act(diffCommand, (call, parsed) => DiffAsync(call, FileWords.PathOf(parsed.GetRequiredValue(diff))));
+        act(checkCommand, (call, parsed) => Task.FromResult(Check(call, FileArguments.PathOf(parsed.GetRequiredValue(check)))));
+        act(diffCommand, (call, parsed) => DiffAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(diff))));
         act(applyCommand, (call, parsed) =>
-            ApplyAsync(call, FileWords.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes), parsed.GetValue(old) ?? []));
+            ApplyAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes), parsed.GetValue(old) ?? []));
         act(showCommand, (call, _) => ShowAsync(call));
         return new("config", "Manage the cluster configuration") { checkCommand, diffCommand, applyCommand, showCommand };
     }

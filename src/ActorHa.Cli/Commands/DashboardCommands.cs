@@ -10,7 +10,7 @@ internal static class DashboardCommands
 {
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
-        var output = FileWords.Option("--output", "FILE", "Where the hash is written (default: /etc/actorha/dashboard.password)");
+        var output = FileArguments.Option("--output", "FILE", "Where the hash is written (default: /etc/actorha/dashboard.password)");
         var password = new Command("password", "Set this member's dashboard password; it is asked, or read from standard input") { output };
         act(password, (call, parsed) => Task.FromResult(SetPassword(call.Terminal, parsed.GetValue(output))));
         return new("dashboard", "Manage the dashboard") { password };

@@ -50,7 +50,7 @@ internal static class HookCommands
     {
         if (Chosen(call, driver) is not { Count: > 0 } hooks) return await RefuseAsync(call, driver);
         // The agent says where it keeps what a hook reads, and who else has one.
-        var (status, site) = await Words.WithStatusAsync(call);
+        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var words = site?.Members.ToDictionary(m => m.Name, m => m.Word?.Hooks) ?? [];
         if (words.GetValueOrDefault(status.Member) is not { } own)
         {

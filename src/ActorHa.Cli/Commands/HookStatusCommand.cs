@@ -14,7 +14,7 @@ internal static class HookStatusCommand
     {
         try
         {
-            var (status, site) = await Words.WithStatusAsync(call);
+            var (status, site) = await MemberReportQuery.WithStatusAsync(call);
             var hosts = status.Members.Where(m => m.Role == "host").Select(m => m.Name).ToList();
             var words = hosts.Select(h => site?.Members.FirstOrDefault(m => m.Name == h) ?? new MemberWordDto(h, "", "no answer")).ToList();
             await PrintAsync(call, words, json);

@@ -18,24 +18,24 @@ internal static class ImportCommands
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var group = new Command("import", "Generate a configuration from an existing setup (needs no agent)");
-        var file = FileWords.One("A cluster.conf");
+        var file = FileArguments.One("A cluster.conf");
         const string cman = "Import hosts, fencing and VMs from cman and rgmanager (Red Hat Cluster, Proxmox VE 2 and 3)";
         Source("cluster-conf", cman, file, false,
-            (call, parsed, wish) => ClusterConf(call, FileWords.PathOf(parsed.GetRequiredValue(file)), wish));
-        var domains = FileWords.Several("Output of virsh dumpxml --inactive (- for standard input), or /etc/libvirt/qemu");
+            (call, parsed, wish) => ClusterConf(call, FileArguments.PathOf(parsed.GetRequiredValue(file)), wish));
+        var domains = FileArguments.Several("Output of virsh dumpxml --inactive (- for standard input), or /etc/libvirt/qemu");
         Source("libvirt", "Import libvirt domains", domains, true,
-            (call, parsed, wish) => Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileWords.PathOf)], wish));
-        var configs = FileWords.Several("/etc/pve or a copy, or files such as 101.conf, storage.cfg, corosync.conf");
+            (call, parsed, wish) => Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileArguments.PathOf)], wish));
+        var configs = FileArguments.Several("/etc/pve or a copy, or files such as 101.conf, storage.cfg, corosync.conf");
         Source("proxmox", "Import Proxmox VE VMs", configs, true,
             (call, parsed, wish) => Proxmox(call, parsed.GetRequiredValue(configs), wish));
         return group;
 
         void Source(string name, string description, Argument sources, bool hasVms, Func<Call, ParseResult, ImportWish, int> import)
         {
-            var output = FileWords.Option("--output", "FILE", "Write to this new file instead of standard output");
-            var secrets = FileWords.Option(
+            var output = FileArguments.Option("--output", "FILE", "Write to this new file instead of standard output");
+            var secrets = FileArguments.Option(
                 "--secrets", "DIR", "Directory for password files; without it, passwords are left out");
-            var clusterConf = FileWords.Option("--cluster-conf", "FILE", "Read the hosts from this cluster.conf");
+            var clusterConf = FileArguments.Option("--cluster-conf", "FILE", "Read the hosts from this cluster.conf");
             var vmsOnly = new Option<bool>("--vms-only") { Description = "Import only the VMs, for an existing cluster" };
             var command = new Command(name, description) { output, secrets };
             command.Arguments.Add(sources);

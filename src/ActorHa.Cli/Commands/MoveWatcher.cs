@@ -22,7 +22,7 @@ internal sealed class MoveWatcher(Call call, VmCommand order, bool toTheEnd)
     /// <summary>Exit code 0: it has moved, or is being migrated. 1: it was refused, or has stayed.</summary>
     public async Task<int> RunAsync()
     {
-        var (before, site) = await Words.WithStatusAsync(call);
+        var (before, site) = await MemberReportQuery.WithStatusAsync(call);
         var isOlder = IsOlderAgent(site, before.Member);
         if (order.Live == true && isOlder)
             return await call.RefuseAsync(new(false, $"{order.Vm} cannot be moved live: the agent of this member is older than 0.3.0"));

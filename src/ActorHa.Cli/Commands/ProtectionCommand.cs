@@ -11,7 +11,7 @@ internal static class ProtectionCommand
 
     public static async Task<int> RunAsync(Call call, bool json)
     {
-        var (status, site) = await Words.WithStatusAsync(call);
+        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var hosts = status.Members.Where(m => m.Role == "host").Select(h => h with { Protection = With(h, site) }).ToList();
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(hosts.ToDictionary(h => h.Name, h => h.Protection), Indented));
         else ProtectionView.Print(call.Terminal, hosts, site);

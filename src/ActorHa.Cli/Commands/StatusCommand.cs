@@ -43,7 +43,7 @@ internal static class StatusCommand
 
     private static async Task<int> OnceAsync(Call call, bool json)
     {
-        var (status, site) = await Words.WithStatusAsync(call);
+        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         status = status with { Site = site };
         if (json) await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(status, Indented.For<StatusDto>()));
         else StatusView.Print(call.Terminal, status);

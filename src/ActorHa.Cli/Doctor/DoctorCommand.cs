@@ -14,7 +14,7 @@ internal static class DoctorCommand
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
-        var bundle = FileWords.Option("--bundle", "FILE", "Also write a .tar.gz for a bug report, without secrets");
+        var bundle = FileArguments.Option("--bundle", "FILE", "Also write a .tar.gz for a bug report, without secrets");
         var command = new Command("doctor", "Check all members, and say how to fix what is found; exits with code 4 if anything is")
         {
             json, bundle,

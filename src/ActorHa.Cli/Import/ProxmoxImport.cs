@@ -98,7 +98,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             vm.Placement = Placement.Rather([home], draft);
         ReadMemory(config, vm);
         ha.Judge(from.Vmid, vm, home, draft);
-        Bind(new ProxmoxTies(config, storages, from.Vmid, draft), vm, home);
+        Bind(new ProxmoxNodeDependencies(config, storages, from.Vmid, draft), vm, home);
         ReadStart(config, vm);
         ReadState(config, from.Vmid, vm);
     }
@@ -134,7 +134,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         return mebibytes > 0 ? mebibytes : throw Refusal.Of(at, $"memory: {memory}", "a number of MiB, as in \"memory: 4096\"");
     }
 
-    private void Bind(ProxmoxTies ties, VmDraft vm, string? home)
+    private void Bind(ProxmoxNodeDependencies ties, VmDraft vm, string? home)
     {
         foreach (var (at, text) in ties.Dangers) report.Unsafe(at, $"{vm.Name}: {text}");
         if (ties.Bonds.Count == 0) return;

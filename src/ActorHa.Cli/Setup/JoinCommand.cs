@@ -60,7 +60,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < ReportsWithin; await Task.Delay(500, call.Cancel))
         {
-            var reports = (await Words.WithStatusAsync(call)).Site?.Members ?? [];
+            var reports = (await MemberReportQuery.WithStatusAsync(call)).Site?.Members ?? [];
             if (voters.All(voter => reports.Any(member => member.Name == voter.Name && member.Word?.Findings is not null))) return;
         }
     }

@@ -175,7 +175,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private async Task CheckOwnMachineAsync()
     {
         if (machine.Run("systemctl", "is-active", "--quiet", Machine.Agent) is not null) return;
-        var (status, site) = await Words.WithStatusAsync(call);
+        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         var running = site?.Members.FirstOrDefault(m => m.Name == status.Member)?.Word?.Vms ?? [];
         if (running.Count > 0 && !status.Observing)
             throw new SetupException($"{string.Join(", ", running)} still runs here: run actorha standby on {status.Member}");

@@ -22,7 +22,7 @@ internal static class MemberListCommand
     public static async Task<int> RunAsync(Call call, Machine machine, bool json)
     {
         var settings = machine.Settings();
-        var (status, site) = await Words.WithStatusAsync(call);
+        var (status, site) = await MemberReportQuery.WithStatusAsync(call);
         using var etcd = EtcdAdmin.Of(settings);
         var members = status.Quorate ? await etcd.ListAsync(call.Cancel) : null;
         var lines = await Task.WhenAll(status.Members.Select(async member => new MemberLine(

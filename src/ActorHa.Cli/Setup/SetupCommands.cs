@@ -19,14 +19,14 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var watchdog = Text("--watchdog", "ANSWER", "Use the hosts' watchdogs beside the fence device: yes, or no (default with --yes)");
         var address = Text("--fence-address", "ADDRESS", "IP address of a Modular Server's chassis");
         var user = Text("--fence-user", "USER", "The fence device's user");
-        var password = FileWords.Option("--fence-password-file", "FILE", "File with that user's password");
+        var password = FileArguments.Option("--fence-password-file", "FILE", "File with that user's password");
         var plugs = Texts("--plug", "HOST=PLUG", "Each host's slot, its BMC's ADDRESS[,FINGERPRINT], or its smart plug's ADDRESS,MAC");
-        var config = FileWords.Option("--config", "FILE", "Use this cluster section instead of generating one");
+        var config = FileArguments.Option("--config", "FILE", "Use this cluster section instead of generating one");
         var noVms = new Option<bool>("--no-vms") { Description = "Do not add the VMs that are found" };
         var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when protection begins: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
-        var key = FileWords.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
+        var key = FileArguments.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
         var yes = Yes();
         var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
         {

@@ -54,13 +54,13 @@ internal sealed class PlainPage
             case QuoteBlock quote:
                 // What an alarm says: each line is one, and what differs from time to time stands in brackets.
                 foreach (var text in quote.OfType<LeafBlock>())
-                    foreach (var line in PlainWords.OfQuote(text.Inline).Split('\n')) Wrap(line, $"{indent}  ", $"{indent}    ");
+                    foreach (var line in MarkdownText.OfQuote(text.Inline).Split('\n')) Wrap(line, $"{indent}  ", $"{indent}    ");
                 break;
             case CodeBlock code:
                 lines.AddRange(code.Lines.ToString().TrimEnd().Split('\n').Select(l => $"{indent}    {l.TrimEnd('\r')}"));
                 break;
             case LeafBlock text:
-                Wrap(PlainWords.Of(text.Inline), indent, indent);
+                Wrap(MarkdownText.Of(text.Inline), indent, indent);
                 break;
         }
     }
@@ -88,7 +88,7 @@ internal sealed class PlainPage
             if (isHeader) (first, others) = (first.ToUpperInvariant(), others.ToUpperInvariant());
             if (left <= Beside)
             {
-                var column = first.Replace(' ', PlainWords.Joined).PadRight(left + 1, PlainWords.Joined);
+                var column = first.Replace(' ', MarkdownText.Joined).PadRight(left + 1, MarkdownText.Joined);
                 Wrap($"{column} {others}", indent, indent + new string(' ', left + 2));
                 continue;
             }
@@ -97,7 +97,7 @@ internal sealed class PlainPage
         }
     }
 
-    private static string TextOf(TableCell cell) => string.Join(' ', cell.OfType<LeafBlock>().Select(b => PlainWords.Of(b.Inline)));
+    private static string TextOf(TableCell cell) => string.Join(' ', cell.OfType<LeafBlock>().Select(b => MarkdownText.Of(b.Inline)));
 
     /// <summary>Words over as many lines as they take.</summary>
     private void Wrap(string text, string first, string others)
@@ -117,5 +117,5 @@ internal sealed class PlainPage
         Add(line);
     }
 
-    private void Add(string line) => lines.Add(line.Replace(PlainWords.Joined, ' ').TrimEnd());
+    private void Add(string line) => lines.Add(line.Replace(MarkdownText.Joined, ' ').TrimEnd());
 }

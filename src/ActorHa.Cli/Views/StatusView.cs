@@ -31,7 +31,7 @@ internal static class StatusView
             Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {Ages.Of(now - since)}" : "")}: {alarm.Because}", Bad);
         Members(canvas, status, now);
         Vms(canvas, status, now);
-        if (status.Site is { } site) WordsView.Print(canvas, site, status.Members, now);
+        if (status.Site is { } site) MemberReportsView.Print(canvas, site, status.Members, now);
         NotDone(canvas, status);
         WayOut(canvas, [.. status.Alarms.Concat(status.Site?.Alarms ?? []).Select(a => a.Name).Distinct()]);
     }

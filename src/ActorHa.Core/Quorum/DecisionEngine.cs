@@ -147,7 +147,7 @@ public sealed partial class DecisionEngine
                 var proven = p.Protection.Ready ? p.Protection.At : _view.Protections.GetValueOrDefault(p.Host)?.ReadyAt;
                 _view = _view with { Protections = _view.Protections.SetItem(p.Host, p.Protection with { ReadyAt = proven }) };
                 break;
-            case VmSaid v: _view = _view with { Vms = _view.Vms.SetItem(v.Vm, v.Seen) }; break;
+            case VmStatusReported v: _view = _view with { Vms = _view.Vms.SetItem(v.Vm, v.Seen) }; break;
             case VmsDescribed d:
                 // While a VM's driver changes both hypervisors may speak of it.
                 _view = _view with { Described = d.Vms.DistinctBy(vm => vm.Vm).ToImmutableSortedDictionary(vm => vm.Vm, vm => vm) };
@@ -159,11 +159,13 @@ public sealed partial class DecisionEngine
             case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
             case GiveBackSaid g: _view = _view with { GiveBack = g }; break;
             case StopBegun: _view = _view with { Stopping = true }; break;
-            case Commanded { Command: AcceptJournal } c:
+            case CommandReceived { Command: AcceptJournal } c:
                 Take(c, todo);
                 break;
-            case Commanded c when _commands.Count >= CommandsWaiting: todo.Add(new AnswerCommand(c.Ticket, false, "too many commands are waiting", 0)); break;
-            case Commanded c: _commands.Enqueue(c); break;
+            case CommandReceived c when _commands.Count >= CommandsWaiting:
+                todo.Add(new AnswerCommand(c.Ticket, false, "too many commands are waiting", 0));
+                break;
+            case CommandReceived c: _commands.Enqueue(c); break;
             case JournalWoken: Read(todo); break;
             case StateCopied c: Offer(c, todo); break;
             case PulseSettled p:

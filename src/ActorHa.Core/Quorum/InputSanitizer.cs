@@ -24,7 +24,7 @@ internal static class InputSanitizer
     /// <summary>The message, or where one of its texts is not as it should be, the same with that mended.</summary>
     public static QuorumMessage Plain(QuorumMessage message) => message switch
     {
-        VmSaid m => Plain(m),
+        VmStatusReported m => Plain(m),
         VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
             new VmsDescribed([.. m.Vms.Select(Plain)]),
         GuestsListed m when m.Guests.Any(
@@ -38,13 +38,13 @@ internal static class InputSanitizer
         PeerSaid m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
         ProtectionSaid m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
         FencerSaid m => Plain(m),
-        Commanded { Command: RequestStart c } m =>
+        CommandReceived { Command: RequestStart c } m =>
             m with { Command = c with { Task = Plain(c.Task)!, Operator = PlainText.Short(c.Operator) } },
-        Commanded m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
+        CommandReceived m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
         _ => message,
     };
 
-    private static VmSaid Plain(VmSaid m)
+    private static VmStatusReported Plain(VmStatusReported m)
     {
         var seen = m.Seen;
         if (IsOther(seen.Detail, out var text)) seen = seen with { Detail = text };

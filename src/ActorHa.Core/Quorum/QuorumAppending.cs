@@ -19,7 +19,7 @@ public sealed partial class DecisionEngine
     private int _inSecond;
     private Instant _second;
 
-    private void Append(Decision d, Commanded? command, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
+    private void Append(Decision d, CommandReceived? command, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
     {
         // A rule that records what does not change its own condition would fill the journal: a bound, and a loud one.
         if (now - _second > TimeSpan.FromSeconds(1)) (_second, _inSecond) = (now, 0);
@@ -103,7 +103,7 @@ public sealed partial class DecisionEngine
         JournalHead Expected,
         JournalHead Next,
         ImmutableArray<MemberName> Stamps,
-        Commanded? Command,
+        CommandReceived? Command,
         Instant Sent,
         Instant FirstSent,
         bool Unknown,

@@ -4,12 +4,12 @@ namespace ActorHa.Core;
 public sealed partial class DecisionEngine
 {
     /// <summary>Orders that wait for their turn.</summary>
-    private readonly Queue<Commanded> _commands = new();
+    private readonly Queue<CommandReceived> _commands = new();
 
     /// <summary>A person's word about the journal itself. It waits beside them: they are answered while the journal is read-only.</summary>
-    private Commanded? _accept;
+    private CommandReceived? _accept;
 
-    private (Decision Decision, Commanded Command)? NextCommand(List<QuorumEffect> todo)
+    private (Decision Decision, CommandReceived Command)? NextCommand(List<QuorumEffect> todo)
     {
         if (!_view.Quorate && _loaded && !_state.IsObserving)
             foreach (var host in PowerRules.AgainWithoutQuorum(_state, _view)) OnUnrecorded(host, "policy");
@@ -43,7 +43,7 @@ public sealed partial class DecisionEngine
     };
 
     /// <summary>A person's word about the journal itself: the one decision on a journal that is shorter than what was seen.</summary>
-    private (Decision Decision, Commanded Command)? Accept()
+    private (Decision Decision, CommandReceived Command)? Accept()
     {
         if (_accept is not { } c || _pending is not null) return null;
         _accept = null;
@@ -65,7 +65,7 @@ public sealed partial class DecisionEngine
     /// <summary>After every line that is known of: a snapshot of an earlier one may be put back than the line that is lost (found by the simulation).</summary>
     private long NextLine() => JournalHead.LineOf(_view.Peers.Values.Select(p => p.JournalPosition).Append(Newest).Max()) + 1;
 
-    private void AppendOrAnswer((Decision Decision, Commanded Command) c, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
+    private void AppendOrAnswer((Decision Decision, CommandReceived Command) c, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
     {
         if (c.Decision.Acts) Append(c.Decision, c.Command, now, wall, todo);
         else todo.Add(new AnswerCommand(c.Command.Ticket, false, c.Decision.Because, 0));
@@ -81,13 +81,13 @@ public sealed partial class DecisionEngine
         while (_commands.TryDequeue(out var c)) todo.Add(new AnswerCommand(c.Ticket, false, $"read-only: {why}", 0) { Elsewhere = true });
     }
 
-    private void Take(Commanded accept, List<QuorumEffect> todo)
+    private void Take(CommandReceived accept, List<QuorumEffect> todo)
     {
         if (_accept is { } older) todo.Add(new AnswerCommand(older.Ticket, false, "the same command was given again", 0));
         _accept = accept;
     }
 
-    private void Requeue(Commanded command, List<QuorumEffect> todo)
+    private void Requeue(CommandReceived command, List<QuorumEffect> todo)
     {
         if (command.Command is AcceptJournal) { Take(command, todo); return; }
         var rest = _commands.ToArray();

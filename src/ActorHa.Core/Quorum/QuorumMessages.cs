@@ -76,7 +76,7 @@ public sealed record FencerSaid(MemberName Host, FencerReport Report) : QuorumMe
 public sealed record ProtectionSaid(MemberName Host, Protection Protection) : QuorumMessage;
 
 /// <summary>A VmSupervisor's observation.</summary>
-public sealed record VmSaid(VmName Vm, VmObservation Seen) : QuorumMessage;
+public sealed record VmStatusReported(VmName Vm, VmObservation Seen) : QuorumMessage;
 
 /// <summary>What the hypervisors' own configurations say of the VMs, all of them.</summary>
 public sealed record VmsDescribed(ImmutableArray<VmDescription> Vms) : QuorumMessage;
@@ -88,7 +88,7 @@ public sealed record LacksSaid(ImmutableSortedDictionary<VmName, string> Missing
 public sealed record WellSaid(bool Well, string Detail) : QuorumMessage;
 
 /// <summary>An operator's command; the answer repeats the ticket.</summary>
-public sealed record Commanded(long Ticket, Command Command) : QuorumMessage;
+public sealed record CommandReceived(long Ticket, Command Command) : QuorumMessage;
 
 /// <summary>The agent is stopping: nothing new is taken or started.</summary>
 public sealed record StopBegun : QuorumMessage;

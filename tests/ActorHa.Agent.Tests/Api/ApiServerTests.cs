@@ -34,7 +34,7 @@ public sealed class ApiServerTests : IDisposable
     {
         var (status, error) = await PostAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Start, null, "test"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "no outcome after 0 s"), (status, error));
-        Assert.IsType<WantVm>((await _engine.NextAsync<Commanded>()).Command);
+        Assert.IsType<WantVm>((await _engine.NextAsync<CommandReceived>()).Command);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ApiServerTests : IDisposable
         Assert.Empty(_engine.Told());
         _alarms.Clear();
         await PostAsync(ApiContract.WatchdogDrill, drill);
-        Assert.IsType<DrillWatchdog>((await _engine.NextAsync<Commanded>()).Command);
+        Assert.IsType<DrillWatchdog>((await _engine.NextAsync<CommandReceived>()).Command);
     }
 
     /// <summary>A standby that nobody has set would be none.</summary>

@@ -122,7 +122,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         }
         Assert.True(seen.Count >= 3);
         Assert.True(GC.GetTotalMemory(forceFullCollection: true) - memory < 64 << 20, "what was refused is still held");
-        foreach (var order in _engine.Told().Cast<Commanded>().Select(c => c.Command))
+        foreach (var order in _engine.Told().Cast<CommandReceived>().Select(c => c.Command))
         {
             Assert.False(string.IsNullOrWhiteSpace(order.Operator));
             if (order is SetMaintenance { For: { } time }) Assert.InRange(time, TimeSpan.FromSeconds(1), TimeSpan.FromDays(36_525));

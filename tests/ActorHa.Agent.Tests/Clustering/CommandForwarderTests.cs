@@ -196,7 +196,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
 
     private sealed class Mind : ReceiveActor
     {
-        public Mind(CommandForwarderTests test, MemberName member, CommandGateway gateway) => Receive<Commanded>(c =>
+        public Mind(CommandForwarderTests test, MemberName member, CommandGateway gateway) => Receive<CommandReceived>(c =>
         {
             test._asked.Enqueue($"{member}: {c.Command.Operator}");
             if (test._say[member] is { } said)

@@ -77,11 +77,11 @@ public sealed class WorkerActorsTests
         var hypervisor = new Searched { Silent = true };
         await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
         stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
-        await stage.HearAsync(m => m is VmSaid { Seen.Condition: VmCondition.Unknown });
+        await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Unknown });
         stage.WorkerActors.Obey(Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
         hypervisor.Silent = false;
         stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
-        await stage.HearAsync(m => m is VmSaid { Seen.Condition: VmCondition.Absent });
+        await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Absent });
         // Once more: what follows from the first search has been done then.
         stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
         await stage.HearAsync(m => m is WellSaid { Well: true });

@@ -96,7 +96,7 @@ public sealed class QuorumActorTests
             var parts = new QuorumParts(store, new Told(), new CommandGateway(), readModel, _ => { }, _ => { }, time.GetUtcNow);
             var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), run);
             var config = ClusterConfig.None with { Name = "pony", Witnesses = [Witness] };
-            if (run == "first") quorum.Tell(new Commanded(1, new ApplyConfig("text", "sha", config, 0, "operator")));
+            if (run == "first") quorum.Tell(new CommandReceived(1, new ApplyConfig("text", "sha", config, 0, "operator")));
             return readModel;
         }
 

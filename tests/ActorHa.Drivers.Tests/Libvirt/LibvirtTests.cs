@@ -16,7 +16,7 @@ public sealed class LibvirtTests
     [Fact]
     public async Task The_reason_of_an_end_is_the_first_that_libvirt_tells_of_this_life()
     {
-        var (ends, vm) = (new DomainEnds(TimeSpan.FromMinutes(3)), new VmName("mail"));
+        var (ends, vm) = (new DomainExitReasons(TimeSpan.FromMinutes(3)), new VmName("mail"));
         void Hear(DomainEventKind kind, int detail) => ends.Hear(vm, new DomainEvent("mail", kind, detail));
         Hear(DomainEventKind.Stopped, 5);
         Assert.Null(await ends.WhyAsync(vm));

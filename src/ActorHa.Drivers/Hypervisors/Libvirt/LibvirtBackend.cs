@@ -34,7 +34,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     private readonly MigratedDomains _migrated;
     private readonly DomainDefinitionManager _keeper;
     private readonly DomainFollower _follower;
-    private readonly DomainEnds _ends;
+    private readonly DomainExitReasons _ends;
     private readonly DomainStarter _starter;
     private readonly GrantedStarts _granted;
     private readonly LibvirtMigration _migration;
@@ -52,7 +52,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         _options = options;
         _host = host;
         _permits = new Permits(runtimeDirectory);
-        _ends = new DomainEnds(options.ShutdownTimeout);
+        _ends = new DomainExitReasons(options.ShutdownTimeout);
         _line = new LibvirtClient(options.Uri, Hear);
         _follower = new DomainFollower(
             new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, news) => _processes.Tell(vm, news)));
@@ -207,7 +207,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     public Task<string?> WhyEndedAsync(VmProcess process)
     {
         // libvirt's event would come only after the target has taken the guest over.
-        if (_migration.IsConfirmed(process)) return Task.FromResult<string?>(DomainEnds.WasMigrated);
+        if (_migration.IsConfirmed(process)) return Task.FromResult<string?>(DomainExitReasons.WasMigrated);
         return _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
     }
 

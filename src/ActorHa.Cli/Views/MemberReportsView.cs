@@ -4,7 +4,7 @@ using Spectre.Console;
 namespace ActorHa.Cli.Views;
 
 /// <summary>What each member says of itself: one line each, and who is silent with the reason.</summary>
-internal static class WordsView
+internal static class MemberReportsView
 {
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);

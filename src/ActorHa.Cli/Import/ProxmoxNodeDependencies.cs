@@ -3,13 +3,13 @@ using ActorHa.Hocon;
 namespace ActorHa.Cli.Import;
 
 /// <summary>What ties a virtual machine of Proxmox VE to the node that it is on.</summary>
-internal sealed class ProxmoxTies
+internal sealed class ProxmoxNodeDependencies
 {
     private readonly ProxmoxStorages storages;
     private readonly string vmid;
     private readonly Draft draft;
 
-    public ProxmoxTies(ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft)
+    public ProxmoxNodeDependencies(ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft)
     {
         (this.storages, this.vmid, this.draft) = (storages, vmid, draft);
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);

@@ -4,7 +4,7 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>While the journal's store is nearly full the room that is left is for what keeps VMs running.</summary>
-public sealed class ScarceRoomTests
+public sealed class LowSpacePolicyTests
 {
     private const string Op = "operator";
 

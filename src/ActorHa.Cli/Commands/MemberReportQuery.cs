@@ -3,7 +3,7 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Cli.Commands;
 
 /// <summary>Asks for each member's own word. What else is shown, and the exit code, never wait for it nor depend on it.</summary>
-internal static class Words
+internal static class MemberReportQuery
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 

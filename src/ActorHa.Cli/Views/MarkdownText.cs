@@ -4,7 +4,7 @@ using Markdig.Syntax.Inlines;
 namespace ActorHa.Cli.Views;
 
 /// <summary>A sentence of the manual without its marks. Where a link leads is said, where that can be looked at from here.</summary>
-internal sealed class PlainWords
+internal sealed class MarkdownText
 {
     /// <summary>A blank at which no line is broken.</summary>
     internal const char Joined = '\u00a0';
@@ -15,13 +15,13 @@ internal sealed class PlainWords
     private readonly StringBuilder text = new();
     private readonly bool isQuote;
 
-    private PlainWords(bool isQuote) => this.isQuote = isQuote;
+    private MarkdownText(bool isQuote) => this.isQuote = isQuote;
 
     /// <summary>As one line.</summary>
-    public static string Of(ContainerInline? inlines) => new PlainWords(false).Read(inlines);
+    public static string Of(ContainerInline? inlines) => new MarkdownText(false).Read(inlines);
 
     /// <summary>With its line ends, and in brackets what stands for something else.</summary>
-    public static string OfQuote(ContainerInline? inlines) => new PlainWords(true).Read(inlines);
+    public static string OfQuote(ContainerInline? inlines) => new MarkdownText(true).Read(inlines);
 
     private string Read(ContainerInline? inlines)
     {

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace ActorHa.Cli;
 
 /// <summary>Words of a command line that name files. An empty one is a shell's variable that nobody has set.</summary>
-internal static class FileWords
+internal static class FileArguments
 {
     private const string Form = "FILE";
 

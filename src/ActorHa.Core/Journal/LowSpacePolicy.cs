@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 /// What is not recorded while the journal's store is nearly full. When it is full nothing is, and no VM is recovered: what room is left is
 /// for what keeps VMs running.
 /// </summary>
-internal static class ScarceRoom
+internal static class LowSpacePolicy
 {
     /// <summary>Why these events wait; null where there is room for them.</summary>
     public static string? WhyNot(View v, IEnumerable<Event> events)

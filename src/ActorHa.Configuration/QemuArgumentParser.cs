@@ -6,7 +6,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>Reads QEMU's arguments as far as two virtual machines, or two figures, may get in each other's way by them.</summary>
-internal static partial class QemuWords
+internal static partial class QemuArgumentParser
 {
     private const long Mebibyte = 1L << 20;
     private const int LongestKey = 127;

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// there, all others when libvirt has cleared away.
 /// </summary>
 /// <param name="shutdownTimeout">See <see cref="LibvirtOptions.ShutdownTimeout"/>.</param>
-internal sealed class DomainEnds(TimeSpan shutdownTimeout)
+internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
 {
     /// <summary>Why the source of a migration has ended.</summary>
     internal const string WasMigrated = "it was migrated by libvirt";
