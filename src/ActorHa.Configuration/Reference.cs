@@ -30,7 +30,4 @@ public static class Reference
         foreach (var name in path) here = (HoconObject)here.Fields[name].Value;
         return here;
     }
-
-    /// <summary>Names of the entries of a group of templates: the drivers of devices.</summary>
-    public static IEnumerable<string> TemplatesOf(string group) => Template(group).Fields.Keys;
 }

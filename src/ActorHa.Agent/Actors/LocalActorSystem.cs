@@ -139,7 +139,4 @@ internal static partial class ActorLog
 
     [LoggerMessage(109, LogLevel.Error, "the actors did not stop within {Seconds} s and are abandoned")]
     public static partial void Abandoned(ILogger log, double seconds);
-
-    [LoggerMessage(110, LogLevel.Error, "a timer callback failed")]
-    public static partial void TimerFailed(ILogger log, Exception failure);
 }

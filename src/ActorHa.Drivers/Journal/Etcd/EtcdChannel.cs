@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using ActorHa.Core;
 using ActorHa.Drivers.Journal.Etcd.Wire;
@@ -19,7 +18,6 @@ internal sealed class EtcdChannel : IDisposable
     private const int LongestMessage = 64 * 1024 * 1024;
 
     private Socket? _socket;
-    private long _answered;
 
     public EtcdChannel(EtcdEndpoint endpoint, EtcdTls? tls, TimeSpan connectTimeout)
     {
@@ -55,10 +53,6 @@ internal sealed class EtcdChannel : IDisposable
 
     public MemberName Name { get; }
 
-    /// <summary>True when a complete answer came within <paramref name="span"/> before now.</summary>
-    public bool AnsweredWithin(TimeSpan span) =>
-        Volatile.Read(ref _answered) is var at and not 0 && Stopwatch.GetElapsedTime(at) <= span;
-
     /// <summary>One question, one answer.</summary>
     /// <param name="question">The question.</param>
     /// <param name="patience">Bound of the whole call, connecting included.</param>
@@ -73,9 +67,7 @@ internal sealed class EtcdChannel : IDisposable
         try
         {
             using var call = question.Send(_calls, new CallOptions(cancellationToken: limit.Token));
-            var answer = await call.ResponseAsync;
-            Volatile.Write(ref _answered, Stopwatch.GetTimestamp());
-            return answer;
+            return await call.ResponseAsync;
         }
         catch (Exception fault) when (fault is RpcException or OperationCanceledException or ObjectDisposedException)
         {
