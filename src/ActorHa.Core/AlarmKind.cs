@@ -5,40 +5,40 @@ namespace ActorHa.Core;
 /// <summary>Every kind of alarm, whether a rule or the agent raises it. Each has a runbook in docs/alarms.</summary>
 public enum AlarmKind
 {
-    /// <summary>An agent is away, its host answers.</summary>
+    /// <summary>An agent is down, but its host responds.</summary>
     AgentSilent,
 
-    /// <summary>One more host may not be fenced, or nobody is there to do it.</summary>
+    /// <summary>No further host may be fenced, or no member can do it.</summary>
     Brake,
 
-    /// <summary>Who would ask hears nobody, or not the host that it would ask for.</summary>
+    /// <summary>The member that would request a fence receives no heartbeats at all, or none from the target.</summary>
     Deaf,
 
-    /// <summary>A host lives, and its hypervisor does not answer.</summary>
+    /// <summary>A host is running, but its hypervisor does not respond.</summary>
     Degraded,
 
-    /// <summary>The fence device says what cannot be.</summary>
+    /// <summary>A fence device or a watchdog is contradicted by the host's signs of life.</summary>
     DeviceNotBelieved,
 
-    /// <summary>The journal does not take an entry of that size.</summary>
+    /// <summary>An entry exceeds the journal's size limit.</summary>
     EntryTooLarge,
 
-    /// <summary>The journal's store takes no writes: its quota is used up.</summary>
+    /// <summary>etcd rejects writes because its quota is used up.</summary>
     EtcdFull,
 
-    /// <summary>A VM's own hypervisor says something of it that people must settle.</summary>
+    /// <summary>A VM's hypervisor reports a problem that an operator must resolve.</summary>
     HypervisorSays,
 
     /// <summary>Several VMs failed on one host.</summary>
     HostFailsVms,
 
-    /// <summary>The journal was put back to an older state.</summary>
+    /// <summary>The journal was restored from a backup.</summary>
     JournalPutBack,
 
-    /// <summary>A host's life was declared over while it lived.</summary>
+    /// <summary>A host is recorded as fenced, but is still running.</summary>
     LifeOver,
 
-    /// <summary>Two members hear each other by others only.</summary>
+    /// <summary>Two members hear each other only through other members.</summary>
     LinkBroken,
 
     /// <summary>A VM has a disk that only its host has: it cannot fail over.</summary>
@@ -47,7 +47,7 @@ public enum AlarmKind
     /// <summary>A task of the hypervisor has been working on a VM for unusually long.</summary>
     LongOperation,
 
-    /// <summary>Hands off.</summary>
+    /// <summary>Maintenance is on.</summary>
     Maintenance,
 
     /// <summary>A rule fills the journal.</summary>
@@ -56,7 +56,7 @@ public enum AlarmKind
     /// <summary>No configuration, or one that does not fit the member.</summary>
     NoConfiguration,
 
-    /// <summary>One more loss, and nothing can be decided or recovered.</summary>
+    /// <summary>One more failure would prevent decisions or failovers.</summary>
     NoTolerance,
 
     /// <summary>A VM runs, and failed on each host that could take it over.</summary>
@@ -68,19 +68,19 @@ public enum AlarmKind
     /// <summary>The fence device does not prove a host off.</summary>
     NotProvenOff,
 
-    /// <summary>No majority takes this member's writes.</summary>
+    /// <summary>No majority accepts this member's writes.</summary>
     NotQuorate,
 
-    /// <summary>A lost host has nothing that could be recovered.</summary>
+    /// <summary>A lost host has no VMs to fail over.</summary>
     NothingToRecover,
 
-    /// <summary>A host was fenced again and again.</summary>
+    /// <summary>A host was fenced too often.</summary>
     Quarantine,
 
-    /// <summary>Nothing is decided on this journal.</summary>
+    /// <summary>This member cannot trust the journal, and decides nothing.</summary>
     ReadOnly,
 
-    /// <summary>An order to switch a living host off may still take effect.</summary>
+    /// <summary>A power-off command for a running host may still take effect.</summary>
     SetMayStrike,
 
     /// <summary>A VM process has no permission.</summary>

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Core;
 
 /// <summary>
-/// The one configuration that all members decide by. It lives in the journal (<c>ConfigurationApplied</c>); a member's own
-/// file holds only what is its own. Parsed at the door: whatever stands here is already consistent.
+/// The configuration that all members decide by. It is stored in the journal (<c>ConfigurationApplied</c>); a member's own file holds only
+/// its local settings. It is validated when it is parsed, so its contents are consistent.
 /// </summary>
 public sealed record ClusterConfig(
     string Name,
@@ -26,7 +26,7 @@ public sealed record ClusterConfig(
         new Timers(),
         new Policies());
 
-    /// <summary>Who is told of alarms and recoveries, by name.</summary>
+    /// <summary>The notification channels for alarms and failovers, by name.</summary>
     [Since("0.2.0")]
     public ImmutableSortedDictionary<string, NotifyConfig> Notify { get; init; } = ImmutableSortedDictionary<string, NotifyConfig>.Empty;
 
@@ -35,9 +35,9 @@ public sealed record ClusterConfig(
     public bool ObserveFirst { get; init; }
 }
 
-/// <summary>One way to people.</summary>
+/// <summary>A notification channel.</summary>
 /// <param name="By"><c>mail</c>, <c>webhook</c> or <c>command</c>.</param>
-/// <param name="Options">The way's own options; items of lists are numbered: <c>to.0</c>.</param>
+/// <param name="Options">The channel's options; items of lists are numbered: <c>to.0</c>.</param>
 public sealed record NotifyConfig(
     string By,
     [property: Since("0.3.0", Word = "ca-file")]
@@ -60,10 +60,10 @@ public sealed record NotifyConfig(
     public override int GetHashCode() => HashCode.Combine(By, Options.Count);
 }
 
-/// <summary>A host: what of it VMs may use, and how it is fenced.</summary>
+/// <summary>A host: its memory for VMs, and how it is fenced.</summary>
 /// <param name="MemoryMb">Memory for VMs, MiB.</param>
-/// <param name="Fencing">Levels in order; the first that proves the host off ends the walk.</param>
-/// <param name="Watchdog">Its own timer, where that level is wanted.</param>
+/// <param name="Fencing">The levels, which are tried in order until one proves the host off.</param>
+/// <param name="Watchdog">Its watchdog; null = none.</param>
 public sealed record HostConfig(long MemoryMb, ImmutableArray<FenceLevel> Fencing, WatchdogConfig? Watchdog = null);
 
 /// <summary>One fencing level: one or more plugs that must all be proven off.</summary>
@@ -82,7 +82,9 @@ public sealed record DeviceConfig(
     /// <summary>Whether it is a smart plug.</summary>
     public bool IsSmartPlug() => Driver is "shelly" or "tasmota";
 
-    /// <summary>By value: a device that a new configuration leaves as it is stays open, with what it knows of the chassis' clock.</summary>
+    /// <summary>
+    /// By value, so that a device that a new configuration does not change stays open, and keeps its estimate of the chassis' clock.
+    /// </summary>
     public bool Equals(DeviceConfig? other) => other is not null && Driver == other.Driver && Options.SequenceEqual(other.Options);
 
     /// <inheritdoc/>
@@ -113,14 +115,18 @@ public sealed record VmConfig(
     string Driver,
     string Definition)
 {
-    /// <summary>What a file says that leaves it open: for VMs of which only members of 0.1.0 know what theirs said.</summary>
+    /// <summary>The default <c>stop-grace</c>. It is also used for a removed VM whose own value was not recorded.</summary>
     public static readonly TimeSpan UsualStopGrace = TimeSpan.FromSeconds(60);
 
-    /// <summary>The file leaves its memory out: its hypervisor's own configuration says it (<see cref="VmDescribed"/>).</summary>
+    /// <summary>
+    /// The file omits the memory size, which comes from the hypervisor's configuration instead (<see cref="VmDescribed"/>).
+    /// </summary>
     [Since("0.2.0")]
     public bool MemoryIsTold { get; init; }
 
-    /// <summary>Others start it, too: people, and the hypervisor itself at boot. It may run before the cluster ever started it.</summary>
+    /// <summary>
+    /// Whether operators, or the hypervisor at boot, can start it too. It may then be running before ActorHa has started it.
+    /// </summary>
     [JsonIgnore]
     public bool HasOtherStarters => Capabilities.HasOtherStarters;
 
@@ -201,43 +207,45 @@ public enum HypervisorStopPolicy
 /// <summary>All durations that decisions use. <c>hocon/reference.conf</c> explains what each trades.</summary>
 public sealed record Timers
 {
-    /// <summary>Time between two beats.</summary>
+    /// <summary>Time between two heartbeats.</summary>
     public TimeSpan Beat { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Silence after which a peer's power and status are asked: no verdict yet.</summary>
+    /// <summary>Silence after which a peer is probed and its power state is read, without a verdict yet.</summary>
     public TimeSpan LookAfter { get; init; } = TimeSpan.FromMilliseconds(350);
 
-    /// <summary>Silence after which a host is switched off; includes the challenge.</summary>
+    /// <summary>Silence after which a host is powered off; includes the challenge.</summary>
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Time a challenged host has to answer <c>FenceWithdrawn</c>.</summary>
     public TimeSpan Challenge { get; init; } = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>A beat whose mind is older than this counts as missing.</summary>
+    /// <summary>A heartbeat counts as missing if its sender's decision loop has not run for this long.</summary>
     public TimeSpan MindTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Time an agent may be away, with its host alive, before the alarm; also how long a lone listener waits.</summary>
+    /// <summary>How long an agent may be down on a running host before the alarm; also how long a member that hears nobody waits.</summary>
     public TimeSpan AgentGrace { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>A member is quorate while a write sent less than this ago succeeded.</summary>
     public TimeSpan QuorumTimeout { get; init; } = TimeSpan.FromSeconds(6);
 
-    /// <summary>Time between two pulses.</summary>
+    /// <summary>Time between two quorum probes.</summary>
     public TimeSpan Pulse { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Standstill of a fence request after which another member takes it over.</summary>
+    /// <summary>Time without progress after which another member takes a fence over.</summary>
     public TimeSpan TakeoverAfter { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Least time between the two readings of a proof.</summary>
+    /// <summary>Minimum time between the two readings of a proof.</summary>
     public TimeSpan Settle { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>After this no unanswered SET of a switching can take effect (SNMPv3 window 150 s, device's queue, clocks).</summary>
+    /// <summary>
+    /// After this, no unanswered power-off command can take effect (SNMPv3's 150 s, plus the device's queue and clock drift).
+    /// </summary>
     public TimeSpan SetLifetime { get; init; } = TimeSpan.FromSeconds(180);
 
     /// <summary>Time since an agent could first read the journal (<see cref="View.Started"/>) in which a host that was never heard is not fenced.</summary>
     public TimeSpan StartupGrace { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>A host that has been well for this long has its fences forgotten.</summary>
+    /// <summary>A host's fence count is reset when it has been healthy for this long.</summary>
     public TimeSpan FenceWindow { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>The journal's tail is read again this often, whatever the watch says.</summary>
@@ -249,14 +257,14 @@ public sealed record Timers
     /// <summary>Longest pause between tries that failed.</summary>
     public TimeSpan RetryMost { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Patience with one answer of a fence device.</summary>
+    /// <summary>Timeout for one response of a fence device.</summary>
     public TimeSpan DevicePatience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Time between two checks that fencing would work.</summary>
     public TimeSpan ProtectionCheck { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// Time that a network's port may need from its link to the first packet, after all were cut off: a spanning tree learns for 30 s.
+    /// How long a switch port may take from link-up to forwarding, after all members were cut off. Spanning tree takes 30 s.
     /// </summary>
     [Since("0.2.0")]
     public TimeSpan PortGrace { get; init; } = TimeSpan.FromSeconds(45);
@@ -278,7 +286,7 @@ public sealed record Policies
     /// <summary>Starts of VMs under way at once on one host.</summary>
     public int StartsAtOnce { get; init; } = 4;
 
-    /// <summary>Whether a host that was fenced gets its power back once its recovery is recorded.</summary>
+    /// <summary>Whether a fenced host is powered on again once its failover is recorded.</summary>
     public PowerOnPolicy PowerOnAfterFence { get; init; } = PowerOnPolicy.StayOff;
 
     /// <summary>What becomes of a host's VMs when it is shut down in an orderly way.</summary>
@@ -296,17 +304,17 @@ public sealed record Policies
 /// <summary>What becomes of a fenced host.</summary>
 public enum PowerOnPolicy
 {
-    /// <summary>It stays off until a person switches it on.</summary>
+    /// <summary>It stays off until an operator powers it on.</summary>
     StayOff,
 
-    /// <summary>It is switched on, as often as <see cref="Policies.MaxFences"/> allows.</summary>
+    /// <summary>It is powered on, as often as <see cref="Policies.MaxFences"/> allows.</summary>
     On,
 }
 
 /// <summary>What an orderly shutdown of a host does with its VMs.</summary>
 public enum ShutdownPolicy
 {
-    /// <summary>They are stopped, given up and started elsewhere.</summary>
+    /// <summary>They are stopped, released and started elsewhere.</summary>
     Release,
 
     /// <summary>They are stopped and wait for the host.</summary>

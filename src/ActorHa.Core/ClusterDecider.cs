@@ -3,14 +3,14 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// The heart. One member's next decision on the newest committed state and what it sees: the first rule that has something
-/// to record wins, every other says why it does not act. It is asked again after each entry and whenever the view changes,
-/// so that restart, unknown outcome and take-over are one path: nothing rests on the memory of having decided.
+/// Computes a member's next decision from the newest committed state and its view. The first rule with something to record wins, and the
+/// others say why they do not act. It runs again after each entry and each change of the view, so restarts, unknown outcomes and takeovers
+/// share one code path, and nothing depends on remembering an earlier decision.
 /// </summary>
 public static class ClusterDecider
 {
-    // Facts about this member come first, then what stops a fence, then what fences, then the VMs. A rule that acts is asked in
-    // maintenance only if it says there what it leaves undone.
+    // Facts about this member come first, then what stops a fence, then what fences, then the VMs. A rule that acts runs in maintenance
+    // only if it reports there what it holds back.
     private static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
     [
         (MemberRules.Join, Modes.All),
@@ -95,20 +95,20 @@ public static class ClusterDecider
         return s.IsStopped ? Modes.Stopped : Modes.Normal;
     }
 
-    /// <summary>What a member without a majority needs.</summary>
+    /// <summary>Advice for a member that is not quorate.</summary>
     private static string WayBack(ClusterState s, View v)
     {
         if (v.NotQuorateSince is null) return "a majority accepts its writes, but its reads of the journal are stale";
         if (v.Full) return "etcd is full and rejects writes: compact it, defragment it and disarm its alarm";
-        // Where our own fence is part of the trouble (docs/cases.md, 16).
+        // A host that ActorHa powered off may be the missing vote (docs/cases.md, 16).
         var off = s.Hosts.Where(h => h.Value.SwitchedOff is not null).Select(h => $", or actorha power on {h.Key}").FirstOrDefault();
         return $"actorha status shows the state of each etcd member{off}";
     }
 
-    /// <summary>The next entry of this member, if any, and every refusal that stands.</summary>
+    /// <summary>This member's next entry, if any, and all current refusals.</summary>
     public static Findings Decide(ClusterState s, View v) => Decide(s, v, Rules);
 
-    /// <summary>The same by other rules.</summary>
+    /// <summary>The same with other rules.</summary>
     internal static Findings Decide(ClusterState s, View v, ImmutableArray<(Rule Rule, Modes Modes)> rules)
     {
         var no = new Refusals();
@@ -127,7 +127,7 @@ public static class ClusterDecider
         foreach (var (rule, modes) in rules)
         {
             if ((modes & mode) != mode || rule(s, v, no) is not { Acts: true } decision) continue;
-            // Neither keeps the later rules from their turn.
+            // A decision that cannot be recorded does not block the later rules.
             if (decision.Events.Select(e => Readers.WhyNot(s, e)).FirstOrDefault(why => why is not null) is { } unread)
                 no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {unread}");
             else if (LowSpacePolicy.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");

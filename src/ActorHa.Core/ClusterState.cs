@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What is known: the fold of all events. Which VM is active where and why, who is closed, who may own VMs. No clock in it:
-/// durations are measured by each member from when it learned of an entry.
+/// The result of applying all events: which VM runs where and why, which hosts have a fence pending, and which may own VMs. It contains no
+/// clock times: each member measures durations from when it learned of an entry.
 /// </summary>
 public sealed record ClusterState
 {
@@ -14,10 +14,10 @@ public sealed record ClusterState
 
     private Beside _beside;
 
-    /// <summary>Index of the newest entry folded in.</summary>
+    /// <summary>Index of the newest entry that was applied.</summary>
     public long Index { get; init; }
 
-    /// <summary>Number of the configuration; rises by itself with each one applied; 0 = none yet.</summary>
+    /// <summary>Number of the configuration; increases with each one applied; 0 = none yet.</summary>
     public long ConfigNumber { get; init; }
 
     /// <summary>SHA-256 of the configuration's text.</summary>
@@ -33,7 +33,7 @@ public sealed record ClusterState
     /// <summary>Newest epoch given to an ownership or a fence request.</summary>
     public Epoch LastEpoch { get; init; }
 
-    /// <summary>Entry by which the journal was last accepted after it had been put back; 0 = never.</summary>
+    /// <summary>The entry that last accepted a restored journal; 0 = never.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Restored { get; init; }
 
@@ -50,11 +50,11 @@ public sealed record ClusterState
     /// <summary>VMs, also those no longer configured while they still have an owner.</summary>
     public ImmutableSortedDictionary<VmName, VmState> Vms { get; init; } = ImmutableSortedDictionary<VmName, VmState>.Empty;
 
-    /// <summary>Disks that running VMs have left for newer ones, oldest first: no VM is started on one unasked.</summary>
+    /// <summary>Disks that running VMs have left for newer ones, oldest first. No VM starts on one unless an operator allows it.</summary>
     [Since("0.3.0")]
     public ImmutableArray<ReplacedDisk> ReplacedDisks { get; init; } = [];
 
-    /// <summary>Hands off, when set.</summary>
+    /// <summary>Set during maintenance.</summary>
     public Maintenance? Maintenance { get; init; }
 
     /// <summary>Set in observe mode: nothing is switched, started, stopped or changed.</summary>
@@ -73,10 +73,10 @@ public sealed record ClusterState
     [JsonIgnore]
     public bool IsObserving => Observation is not null;
 
-    /// <summary>What follows from this state, worked out once.</summary>
+    /// <summary>Cached values that are derived from this state.</summary>
     internal Derived Derived => _beside.Of(this);
 
-    /// <summary>All hosts as an array: for those who walk them at each turn.</summary>
+    /// <summary>All hosts as a span, for code that iterates over them on every run of the rules.</summary>
     public ReadOnlySpan<KeyValuePair<MemberName, HostState>> EachHost() => Derived.Hosts;
 
     /// <summary>The host's state; a new one when it never joined.</summary>
@@ -91,13 +91,13 @@ public sealed record ClusterState
     /// <summary>Changes one VM.</summary>
     public ClusterState With(VmName vm, Func<VmState, VmState> change) => this with { Vms = Vms.SetItem(vm, change(Vm(vm))) };
 
-    /// <summary>Kernel rule 5: a proof is about one incarnation. True when that life of the host is over.</summary>
+    /// <summary>Whether that boot of the host has ended. By rule 5, a proof applies to one boot.</summary>
     public bool IsOver(MemberName host, Incarnation life) => life <= Host(host).Over || life < Host(host).Joined;
 
-    /// <summary>True when the VM has an owner whose life is not over: nobody else may be assigned.</summary>
+    /// <summary>Whether the VM has an owner whose boot has not ended. It may then not be assigned to another host.</summary>
     public bool IsOwned(VmName vm) => Vm(vm).Owner is { } o && !IsOver(o.Host, o.Incarnation);
 
-    /// <summary>Where a VM is in its life. One whose owner's life is over is nowhere, whatever was recorded of it there.</summary>
+    /// <summary>A VM's phase. If its owner's boot has ended, the VM runs nowhere, whatever was recorded for it there.</summary>
     public VmPhase PhaseOf(VmName vm)
     {
         if (IsOwned(vm)) return Vm(vm).Phase;
@@ -111,13 +111,13 @@ public sealed record ClusterState
         return Vm(vm).Health?.Answers == true || !HasProbes(vm);
     }
 
-    /// <summary>Whether a host gives all its VMs up: it is being shut down, or the cluster is stopped.</summary>
+    /// <summary>Whether a host releases all its VMs: it is being shut down, or the cluster is stopped.</summary>
     public bool IsGoingDown(MemberName host) => IsStopped || Host(host).Leaving;
 
     /// <summary>Whether probes are configured for a VM.</summary>
     public bool HasProbes(VmName vm) => Config.Vms.GetValueOrDefault(vm)?.Health?.Probes.IsEmpty == false;
 
-    /// <summary>True when <paramref name="host"/> owns the VM in its newest life.</summary>
+    /// <summary>Whether <paramref name="host"/> owns the VM in its newest boot.</summary>
     public bool Owns(MemberName host, VmName vm) => Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == Host(host).Joined && !IsOver(host, o.Incarnation);
 
     /// <summary>Whether memory that was saved on this host is current. An owner that was lost may have resumed it unrecorded.</summary>
@@ -149,13 +149,13 @@ public sealed record ClusterState
     /// <summary>Whether this member is a host whose present boot has joined.</summary>
     internal bool IsPresentBoot(View v) => v.IsHost && Host(v.Self).Boot == v.Boot;
 
-    /// <summary>True while a process without permission may still run in a life that is not over.</summary>
+    /// <summary>Whether a stray process may still be running in a boot that has not ended.</summary>
     public bool HasStray(VmName vm) => Vm(vm).Stray is { } t && !IsOver(t.Host, t.Incarnation);
 
-    /// <summary>Folds one entry in.</summary>
+    /// <summary>Applies one entry.</summary>
     public ClusterState Evolve(JournalEntry entry) => Evolve(entry.Events, entry.Index);
 
-    /// <summary>Folds events in that stand in one entry.</summary>
+    /// <summary>Applies the events of one entry.</summary>
     public ClusterState Evolve(IEnumerable<Event> events, long index) =>
         events.Aggregate(this, (s, e) => Readers.Note(e.Apply(s, index), e)) with { Index = index };
 }
@@ -166,7 +166,7 @@ public sealed record HostState
     /// <summary>A host that never joined.</summary>
     public static readonly HostState New = new();
 
-    /// <summary>Boot id of its newest life.</summary>
+    /// <summary>The ID of its newest boot.</summary>
     public BootId Boot { get; init; } = new("");
 
     /// <summary>Newest incarnation that joined: older ones are over.</summary>
@@ -175,16 +175,16 @@ public sealed record HostState
     /// <summary>Newest incarnation admitted: may own VMs, ask for fences, count as the survivor.</summary>
     public Incarnation Admitted { get; init; }
 
-    /// <summary>Newest incarnation proven to be over by something else than a join.</summary>
+    /// <summary>Newest incarnation that is proven to have ended, other than by a later join.</summary>
     public Incarnation Over { get; init; }
 
-    /// <summary>Its network addresses, by its own word: the mapping host → slot is proven with them.</summary>
+    /// <summary>Its network addresses, as it reported them. They verify the mapping from host to slot.</summary>
     public ImmutableArray<string> Macs { get; init; } = [];
 
     /// <summary>Why it could come back from sleep with old VMs; empty when it cannot.</summary>
     public string CanSleep { get; init; } = "";
 
-    /// <summary>Its machine, by its own word; null where no fence device depends on that.</summary>
+    /// <summary>Its hardware, as it reported it; null if no fence device depends on that.</summary>
     [Since("0.3.0")]
     public HostHardware? Hardware { get; init; }
 
@@ -192,31 +192,38 @@ public sealed record HostState
     [Since("0.3.0")]
     public string? SmartPlugsDrilled { get; init; }
 
-    /// <summary>The open fence request against it: the host is closed.</summary>
+    /// <summary>The open fence request against it; null = none.</summary>
     public FenceRequest? Request { get; init; }
 
-    /// <summary>Entries (<c>FenceSwitching</c>) whose SETs may still take effect.</summary>
+    /// <summary>The <c>FenceSwitching</c> entries whose power-off commands may still take effect.</summary>
     public ImmutableSortedSet<long> OpenSwitches { get; init; } = [];
 
-    /// <summary>Entry that ended the newest switching whose SETs were all answered; 0 = none. What is answered may still be cutting the power.</summary>
+    /// <summary>
+    /// The entry that ended the last power-off whose commands were all answered; 0 = none. An answered command may not have cut the power
+    /// yet.
+    /// </summary>
     public long SwitchEnded { get; init; }
 
-    /// <summary>Fences counted since it was last well for a whole window, or released.</summary>
+    /// <summary>Fences since it was last healthy for a whole <c>fence-window</c>, or was released by an operator.</summary>
     public int Fences { get; init; }
 
     /// <summary>An announced stop of its agent.</summary>
     public AnnouncedStop? Announced { get; init; }
 
-    /// <summary>It is being shut down in an orderly way: gives its VMs up and gets none.</summary>
+    /// <summary>It is being shut down cleanly: it releases its VMs and gets no new ones.</summary>
     public bool Leaving { get; init; }
 
-    /// <summary>Who keeps it free of VMs; null = nobody. VMs run there only where no other host can take them.</summary>
+    /// <summary>The operator who put it in standby; null = it is not. VMs run there only if no other host can take them.</summary>
     public string? Standby { get; init; }
 
-    /// <summary>Members whose request this life has refuted and that asked last: deaf to it until they hear it again, or start anew.</summary>
+    /// <summary>
+    /// Members whose last request this boot has refuted. They count as missing its heartbeats until they hear it again or restart.
+    /// </summary>
     public ImmutableSortedDictionary<MemberName, long> Refuted { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
-    /// <summary>Entry by which this life refuted or disputed a request last, a sign that its agent lived; 0 = none.</summary>
+    /// <summary>
+    /// The entry with which this boot last refuted or disputed a request, which shows that its agent was running; 0 = none.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Spoke { get; init; }
 
@@ -224,22 +231,22 @@ public sealed record HostState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Reported { get; init; }
 
-    /// <summary>Fingerprint of the mapping host → plugs when it was last proven; fencing is armed while it is still the same.</summary>
+    /// <summary>The fingerprint of its plugs when they were last verified. Fencing is armed while the current one is the same.</summary>
     public string Armed { get; init; } = "";
 
     /// <summary>Entry that armed or disarmed it last; 0 = none.</summary>
     public long ArmingChanged { get; init; }
 
-    /// <summary>Its promise about its watchdog in its newest life; null = its watchdog proves nothing.</summary>
+    /// <summary>Its armed watchdog in its newest boot; null = its watchdog proves nothing.</summary>
     public ArmedWatchdog? Watchdog { get; init; }
 
-    /// <summary>An order to switch it on, not yet carried out.</summary>
+    /// <summary>A power-on order that has not been executed yet.</summary>
     public PowerOnOrder? PowerOn { get; init; }
 
-    /// <summary>Its newest life was ended by our fence device, and it has not been switched on since.</summary>
+    /// <summary>Set if its fence device ended its newest boot, and it has not been powered on since.</summary>
     public SwitchedOff? SwitchedOff { get; init; }
 
-    /// <summary>Entry of the newest proof by its fence device: that the device may switch it is known since then; 0 = never.</summary>
+    /// <summary>The entry of the newest proof by its fence device, which also shows that the device can power it off; 0 = never.</summary>
     public long LastFenced { get; init; }
 
     /// <summary>A fence drill under way.</summary>
@@ -267,37 +274,39 @@ public sealed record HostState
     /// <summary>False for a host that is known to be only configured so far.</summary>
     internal bool Counts => !WasNotJoined || Joined > Incarnation.None;
 
-    /// <summary>Closed: has an open fence request.</summary>
+    /// <summary>Whether it has a fence pending.</summary>
     [JsonIgnore]
     public bool IsClosed => Request is not null;
 
     /// <summary>Whether its pending fence counts against the number that may be pending at once.</summary>
     internal bool TakesFenceSlot => Request is { IsStalled: false } && Counts;
 
-    /// <summary>Its newest life is not over (as far as the journal knows).</summary>
+    /// <summary>Whether its newest boot is still running, according to the journal.</summary>
     [JsonIgnore]
     public bool IsLiving => Joined > Over;
 
     /// <summary>Whether its present boot is in a watchdog drill.</summary>
     internal bool IsInWatchdogDrill => WatchdogDrill?.Incarnation == Joined;
 
-    /// <summary>Kernel rules 8 and 10: may own VMs, ask and execute: admitted in its newest life, living, not closed.</summary>
+    /// <summary>
+    /// Whether it is eligible to own VMs and to fence (rules 8 and 10): its newest boot is running and admitted, with no fence pending.
+    /// </summary>
     [JsonIgnore]
     public bool IsFit => IsLiving && !IsClosed && Admitted == Joined && Joined > Incarnation.None;
 }
 
 /// <summary>An open fence request.</summary>
 /// <param name="Number">Its epoch; readings, proofs and orders repeat it.</param>
-/// <param name="Incarnation">The life it is about; a newer join resolves it.</param>
-/// <param name="Asker">The member that asked.</param>
-/// <param name="Operator">Who ordered it, when a person did: it is not refuted by the host.</param>
+/// <param name="Incarnation">The boot that it is about; a newer join resolves it.</param>
+/// <param name="Asker">The member that made the request.</param>
+/// <param name="Operator">The operator who ordered it, if any. The host cannot refute such a request.</param>
 /// <param name="Index">Entry of the request.</param>
-/// <param name="Executor">The one member that may send SETs, since the newest <c>FenceSwitching</c>.</param>
+/// <param name="Executor">The only member that may send power-off commands, since the newest <c>FenceSwitching</c>.</param>
 /// <param name="ExecutorRun">Its agent process.</param>
 /// <param name="SwitchIndex">Entry of the newest <c>FenceSwitching</c>; 0 = none.</param>
-/// <param name="ProgressIndex">Entry of the newest progress: take-over counts from when it was learned.</param>
+/// <param name="ProgressIndex">The entry of the latest progress. The takeover delay runs from when it was learned.</param>
 /// <param name="Level">Fencing level that is tried.</param>
-/// <param name="Switches">How often it was switched: take-overs come ever more slowly.</param>
+/// <param name="Switches">The number of <c>FenceSwitching</c> entries. Each doubles the takeover delay.</param>
 /// <param name="Half">The first of two proofs, where two are required.</param>
 public sealed record FenceRequest(
     Epoch Number,
@@ -313,11 +322,11 @@ public sealed record FenceRequest(
     int Switches,
     Proof? Half = null)
 {
-    /// <summary>Whether somebody may have sent a SET.</summary>
+    /// <summary>Whether a power-off command may have been sent.</summary>
     [JsonIgnore]
     public bool EverSwitched => SwitchIndex > 0;
 
-    /// <summary>Entry by which a host that has disputed this request was last asked again; 0 = never.</summary>
+    /// <summary>The entry that last challenged the host after a dispute; 0 = never.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Challenged { get; init; }
 
@@ -325,11 +334,11 @@ public sealed record FenceRequest(
     [Since("0.4.0")]
     public bool IsStalled { get; init; }
 
-    /// <summary>Where it is in its life.</summary>
+    /// <summary>The request's phase.</summary>
     /// <param name="host">What is known of the host that it is about.</param>
     public FencePhase Phase(HostState host)
     {
-        // Nobody disputes a person's order. A new switching ends what was said before.
+        // An operator's request cannot be disputed. A new FenceSwitching ends an earlier dispute.
         if (Operator is null && host.Spoke > Index && host.Spoke > SwitchIndex)
             return host.Spoke > Challenged ? FencePhase.Disputed : FencePhase.ChallengedAnew;
         if (Half is not null) return FencePhase.HalfProven;
@@ -342,22 +351,22 @@ public sealed record FenceRequest(
 /// <param name="Index">Entry of the announcement.</param>
 public sealed record AnnouncedStop(TimeSpan Within, long Index);
 
-/// <summary>An order to switch a host on.</summary>
+/// <summary>An order to power a host on.</summary>
 public sealed record PowerOnOrder(MemberName Executor, AgentRun Run, string Operator, long Index);
 
-/// <summary>A host that we switched off.</summary>
-/// <param name="Level">The fencing level that proved it: that is where it is switched on again.</param>
-/// <param name="ByOperator">A person ordered it (or a drill did): policy leaves it off.</param>
-/// <param name="Tries">Orders to switch it on that failed.</param>
+/// <summary>A host that ActorHa has powered off.</summary>
+/// <param name="Level">The fencing level that proved it off, which is also used to power it on.</param>
+/// <param name="ByOperator">An operator or a drill ordered it, so the policy leaves it off.</param>
+/// <param name="Tries">The number of failed power-on orders.</param>
 /// <param name="TriedIndex">Entry of the newest of them, or of the proof.</param>
 public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long TriedIndex);
 
-/// <summary>Hands off: nothing is started, stopped or fenced.</summary>
+/// <summary>Maintenance: nothing is started, stopped or fenced.</summary>
 /// <param name="Operator">Who set it.</param>
 /// <param name="For">Ends by itself after this, measured from when the entry was learned; null = until switched off.</param>
 /// <param name="Index">Entry that began it.</param>
 public sealed record Maintenance(string Operator, TimeSpan? For, long Index)
 {
-    /// <summary>What a command that would act is told.</summary>
+    /// <summary>The refusal for a command that would act.</summary>
     internal string Refusal => $"maintenance, set by {Operator}: end it first (actorha maintenance off)";
 }

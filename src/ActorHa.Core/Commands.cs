@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>An order of a person (or of the system that stops the agent), with the name of who gave it.</summary>
+/// <summary>A command from an operator, or from the system that stops the agent, with the name of who gave it.</summary>
 public abstract record Command(string Operator);
 
 /// <summary>Starts a VM, or stops it for good.</summary>
@@ -22,29 +22,29 @@ public sealed record MoveVm(VmName Vm, MemberName? Target, string Operator) : Co
     public bool Force { get; init; }
 }
 
-/// <summary>Hands off, or on again.</summary>
+/// <summary>Begins or ends maintenance.</summary>
 public sealed record SetMaintenance(bool On, TimeSpan? For, string Operator) : Command(Operator);
 
-/// <summary>Switches a host off or on, through the same proof as a fence.</summary>
+/// <summary>Powers a host on, or off with the same proof as a fence.</summary>
 public sealed record PowerHost(MemberName Host, bool On, bool Force, string Operator) : Command(Operator);
 
-/// <summary>Switches a host without VMs off and on again, through the proof, and measures it.</summary>
+/// <summary>Powers a host without VMs off and on again, with the usual proof, and measures each step.</summary>
 public sealed record DrillHost(MemberName Host, string Operator) : Command(Operator)
 {
     /// <summary>Unmanaged guests that run on the host lose their power with it.</summary>
     public bool Force { get; init; }
 }
 
-/// <summary>A person states that the host's power is physically removed.</summary>
+/// <summary>An operator states that the host's power is physically removed.</summary>
 public sealed record ConfirmFence(MemberName Host, string TypedName, string Operator) : Command(Operator);
 
-/// <summary>Forgets a host's fences: it may be admitted again.</summary>
+/// <summary>Resets a host's fence count, so that it may be admitted again.</summary>
 public sealed record ReleaseHost(MemberName Host, string Operator) : Command(Operator);
 
-/// <summary>Applies a configuration that was checked at the door.</summary>
+/// <summary>Applies a configuration that has already been validated.</summary>
 public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Config, long? Expected, string Operator) : Command(Operator)
 {
-    /// <summary>New keys that the text sets, to whatever: the file, too, is read on every member.</summary>
+    /// <summary>New keys that the text sets, even to their defaults, because the text is also parsed on every member.</summary>
     public IReadOnlyList<SchemaAddition> NewKeys { get; init; } = [];
 
     /// <summary>VMs that get the disks which the file names, also where they have written to newer ones.</summary>
@@ -60,7 +60,7 @@ public sealed record LeaveHost(string Operator) : Command(Operator);
 /// <summary>What an operator's command records, or why it is refused. Pure, as everything that decides.</summary>
 public static class CommandDecider
 {
-    /// <summary>Decides. A decision without events is a refusal, its sentence the reason.</summary>
+    /// <summary>Decides a command. A decision without events is a refusal, and its explanation is the reason.</summary>
     public static Decision Decide(ClusterState s, View v, Command command)
     {
         var decision = Choose(s, v, command);
@@ -72,15 +72,15 @@ public static class CommandDecider
     private static string? WhyUnread(ClusterState s, Command command, IEnumerable<SchemaAddition> words)
     {
         if (command is not ApplyConfig c) return Readers.WhyNot(s, words);
-        // To take a member out is the way on without it.
-        // The text itself is read by people's actorha only: where no agent has run, nobody waits.
+        // A member that is being removed need not read the entry. Only the actorha command parses the text, so members that have never
+        // started do not block its keys.
         bool Stays(MemberName m) => c.Config.Hosts.ContainsKey(m) || c.Config.Witnesses.Contains(m);
         return Readers.WhyNot(s, words, Stays) ?? Readers.WhyNot(s, c.NewKeys, m => Stays(m) && s.Agents.ContainsKey(m));
     }
 
     private static Decision Choose(ClusterState s, View v, Command command) => command switch
     {
-        // Also its stop: it would be announced in the name of the other.
+        // This includes an agent stop, which would be announced in the other machine's name.
         _ when MemberRules.OtherMachine(s, v) is { } other => Decision.Refused(other),
         _ when Membership.HasMembers(s) && Membership.WhyNoMember(s, v) is { } stranger => Decision.NotHere(stranger.Because),
         ApplyConfig c => ConfigCommand.Apply(s, v, c),

@@ -17,7 +17,7 @@ internal static class ConfigCommand
         var removed = s.Config.Hosts.Keys.Where(host => !c.Config.Hosts.ContainsKey(host)).ToList();
         foreach (var host in removed)
             if (Membership.WhyNotRemove(s, v, host) is { } why) return Decision.Refused(why);
-        // The request against a host that has never joined ends only with its join, or with a person's word.
+        // A request against a host that has never joined ends only with its join, or with an operator's confirmation.
         foreach (var (host, h) in s.Derived.Configured)
             if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait");
         var disks = new DiskChanges(s, v, c);

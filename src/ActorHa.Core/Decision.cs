@@ -2,20 +2,20 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>Remember first, then do, and always say why.</summary>
-/// <param name="Rule">The rule's name: the same in the decider, its story, its mutant and the protocol model.</param>
-/// <param name="Because">The sentence for the operator: log line, status page, the test's expectation, the runbooks' index.</param>
+/// <summary>What to record in the journal, and why. Actions follow only once it is committed.</summary>
+/// <param name="Rule">The rule's name, which its scenario, its mutant and the protocol model also use.</param>
+/// <param name="Because">The explanation for the operator. It appears in the log, the status, tests and runbooks.</param>
 /// <param name="Events">Facts to append; effects follow from the committed state.</param>
 /// <param name="Evidence">What was heard and read.</param>
 public sealed record Decision(string Rule, string Because, ImmutableArray<Event> Events, ImmutableArray<string> Evidence)
 {
-    /// <summary>Of a command without events: what it asks for is so already, which is no error.</summary>
+    /// <summary>For a command without events: the requested state already holds, which is not an error.</summary>
     public bool IsAlreadySo { get; private init; }
 
-    /// <summary>Of a refused command: the reason is this member's, and another member may take it.</summary>
+    /// <summary>For a refused command: the reason applies only to this member, so another may accept it.</summary>
     public bool IsForAnotherMember { get; private init; }
 
-    /// <summary>Of a refused command: the reason usually passes within seconds.</summary>
+    /// <summary>For a refused command: the reason usually passes within seconds.</summary>
     public bool IsTemporary { get; private init; }
 
     /// <summary>A command is refused.</summary>
@@ -38,10 +38,10 @@ public sealed record Decision(string Rule, string Because, ImmutableArray<Event>
     public Decision On(params IEnumerable<string> evidence) => this with { Evidence = [.. Evidence, .. evidence.Where(e => e.Length > 0)] };
 }
 
-/// <summary>A refusal to act that stands at this moment: about whom, and why. Logged when it changes, shown in the status.</summary>
+/// <summary>A current reason not to act. It is shown in the status, and logged when it changes.</summary>
 /// <param name="Subject">A host, a VM, or the member itself.</param>
-/// <param name="Because">The sentence.</param>
-/// <param name="Kind">The alarm that it raises; null if it passes by itself, or is as it should be.</param>
+/// <param name="Because">The explanation.</param>
+/// <param name="Kind">The alarm that it raises; null if it is temporary or expected.</param>
 public sealed record Refusal(string Subject, string Because, AlarmKind? Kind = null)
 {
     /// <summary>Whether the operator should look.</summary>

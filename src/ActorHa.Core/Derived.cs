@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What follows from one state, or from it and one part of a view: worked out when first asked for and kept beside the state.
-/// The rules ask at each turn of the mind, a state changes only with an entry. Nothing is decided here.
+/// Caches values that are derived from one state, or from it and a part of a view. They are computed on first use, because the rules run
+/// often and a state changes only with an entry. Nothing is decided here.
 /// </summary>
-/// <remarks>Whatever is kept is one unchangeable object, put down whole: asked by two threads it is at worst worked out twice.</remarks>
+/// <remarks>Each cached value is one immutable object that is assigned atomically. At worst, two threads both compute it.</remarks>
 internal sealed class Derived(ClusterState state)
 {
     private string? _hash;
@@ -33,7 +33,7 @@ internal sealed class Derived(ClusterState state)
     private PlanFor? _plan;
     private ClusterState? _trial;
 
-    /// <summary>The state that all of this is about.</summary>
+    /// <summary>The state that the values are derived from.</summary>
     public ClusterState State => state;
 
     /// <summary>
@@ -56,7 +56,7 @@ internal sealed class Derived(ClusterState state)
     /// <summary>Configured hosts, in the order of their names.</summary>
     public ConfiguredHost[] Configured => _configured ??= [.. state.Config.Hosts.Keys.Select(h => Arming.Work(state, h))];
 
-    /// <summary>A configured host; nothing is known of another.</summary>
+    /// <summary>A configured host; null for any other name.</summary>
     public ConfiguredHost? Find(MemberName host)
     {
         foreach (var h in Configured)
@@ -64,13 +64,13 @@ internal sealed class Derived(ClusterState state)
         return null;
     }
 
-    /// <summary>Those other than this member.</summary>
+    /// <summary>The configured hosts other than this member.</summary>
     public ConfiguredHost[] Others(MemberName self) => (_others is { } o && o.Self == self ? o : _others = WorkOthers(self)).Hosts;
 
     /// <summary>Witnesses.</summary>
     public MemberName[] Witnesses => _witnesses ??= [.. state.Config.Witnesses];
 
-    /// <summary>VMs that were taken out of the configuration, and whose host has not given them up yet.</summary>
+    /// <summary>VMs that were removed from the configuration, and that their host has not released yet.</summary>
     public VmName[] Leaving => _leaving ??= [.. state.Vms.Keys.Where(vm => !state.Config.Vms.ContainsKey(vm) && state.IsOwned(vm))];
 
     /// <summary>VMs for which a search is open.</summary>
@@ -118,13 +118,13 @@ internal sealed class Derived(ClusterState state)
     public bool AnyHomeless => _anyHomeless ??= state.Config.Vms.Keys.Any(vm => Placer.IsHomeless(state, vm));
 
     /// <summary>
-    /// Whether others start VMs here, too (<see cref="VmConfig.HasOtherStarters"/>), or did so when one came: it waits for each host to
-    /// look for it, whatever starts it now.
+    /// Whether others can start any VM (<see cref="VmConfig.HasOtherStarters"/>), or could when one was added. Such a VM waits for each
+    /// host to look for it, even if its driver has changed since.
     /// </summary>
     public bool AnyOtherStarters => _anyOtherStarters ??=
         state.Config.Vms.Values.Any(vm => vm.HasOtherStarters) || state.Vms.Values.Any(vm => vm.Added > 0);
 
-    /// <summary>VMs that a member sees on its host, beside what is known of them.</summary>
+    /// <summary>The VMs that a member sees on its host, each with its recorded state.</summary>
     public SeenVm[] Seen(View v) => SeenOn(v).All;
 
     /// <summary>Those of them that it owns.</summary>
@@ -136,7 +136,7 @@ internal sealed class Derived(ClusterState state)
 
     private SeenBy SeenOn(View v) => _seen is { } seen && seen.Self == v.Self && ReferenceEquals(seen.Vms, v.Vms) ? seen : _seen = WorkSeen(v);
 
-    // Apart from who asks for them: what their lambdas hold is made as the method is entered, also where it is known already.
+    // Separate methods, because a lambda's closure is allocated on entering its method, even if the value is already cached.
     private OthersOf WorkOthers(MemberName self) => new(self, Array.FindAll(Configured, h => h.Host != self));
 
     private SeenBy WorkSeen(View v)
@@ -152,8 +152,8 @@ internal sealed class Derived(ClusterState state)
     }
 
     /// <summary>
-    /// An adopted process carries no epoch, or the one that it had before it was migrated: its owner knows it by its number, which the
-    /// journal has. Another host may have a process of that number, too.
+    /// An adopted process carries no epoch, or the one from before its migration, so its owner identifies it by the process ID in the
+    /// journal. Another host may have a process with the same ID.
     /// </summary>
     private static VmObservation AsKnown(VmState vm, VmObservation seen) =>
         seen.Pid > 0 && seen.Pid == vm.Adopted ? seen with { Epoch = vm.Epoch } : seen;
@@ -165,12 +165,14 @@ internal sealed class Derived(ClusterState state)
     private sealed record PlanFor(HashSet<MemberName> Usable, Plan Plan);
 }
 
-/// <summary>Holds <see cref="Derived"/> in a state, and is no part of it: states are equal whatever was worked out about them.</summary>
+/// <summary>Holds a state's <see cref="Derived"/> without affecting the state's equality.</summary>
 internal struct Beside : IEquatable<Beside>
 {
     private Derived? _derived;
 
-    /// <summary>What follows from this state. A copy by <c>with</c> takes over what was about another: so it is asked whose it is.</summary>
+    /// <summary>
+    /// The derived values of this state. A <c>with</c> copy inherits the original's cache, so the cache's owner is checked.
+    /// </summary>
     public Derived Of(ClusterState s) => _derived is { } d && ReferenceEquals(d.State, s) ? d : _derived = new Derived(s);
 
     /// <inheritdoc/>
@@ -197,7 +199,7 @@ internal readonly record struct ConfiguredHost(MemberName Host, HostState State)
 /// <param name="Vm">Its name.</param>
 /// <param name="State">What is known of it.</param>
 /// <param name="Seen">What is seen of it here.</param>
-/// <param name="Owned">Whether this host owns it in its newest life.</param>
+/// <param name="Owned">Whether this host owns it in its newest boot.</param>
 internal readonly record struct SeenVm(VmName Vm, VmState State, VmObservation Seen, bool Owned)
 {
     /// <summary>Its configuration; null where it is no longer configured.</summary>
@@ -211,10 +213,10 @@ internal readonly record struct SeenVm(VmName Vm, VmState State, VmObservation S
 /// <summary>Where VMs go, and which make room.</summary>
 internal sealed record Plan(ImmutableArray<Placed> Placed, ImmutableSortedDictionary<VmName, VmName> Displaced);
 
-/// <summary>Look-ups without the way over an interface.</summary>
+/// <summary>Lookups that avoid an interface call.</summary>
 internal static class Lookup
 {
-    /// <summary>The value, or nothing.</summary>
+    /// <summary>The value, or the default.</summary>
     public static TValue? GetValueOrDefault<TKey, TValue>(this ImmutableSortedDictionary<TKey, TValue> among, TKey key) where TKey : notnull =>
         among.TryGetValue(key, out var value) ? value : default;
 }

@@ -1,8 +1,8 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// What no entry may ever do, checked by every member on every entry, in the simulator and in production. A breach means
-/// that we are wrong: the member turns read-only and raises an alarm.
+/// Conditions that no entry may violate. Every member checks every entry, in the simulator and in production. A violation means a bug: the
+/// member becomes read-only and raises an alarm.
 /// </summary>
 public static class Invariants
 {
@@ -15,7 +15,7 @@ public static class Invariants
             if (Breach(s, e) is { } breach) return breach;
             s = e.Apply(s, entry.Index);
         }
-        // I4: never two open requests in opposite directions; of two hosts at most one is closed.
+        // I4: never two open requests in opposite directions; of two hosts, at most one has a fence pending.
         var closed = after.Config.Hosts.Keys.Count(h => after.Host(h).TakesFenceSlot);
         return closed > FenceBrake.MostClosed(after) ? $"I4: {closed} hosts are closed at once" : null;
     }
@@ -28,7 +28,7 @@ public static class Invariants
 
     private static string? Breach(ClusterState s, Event e) => e switch
     {
-        // Observe mode: nothing is owned, permitted or promised.
+        // Observe mode: nothing is owned, permitted or armed.
         _ when s.IsObserving && Acts(e) => $"{e.GetType().Name} is recorded in observe mode",
         VmAssigned or VmStarting or VmStartGranted or FenceRequested { Operator: null } when s.IsStopped =>
             $"{e.GetType().Name} is recorded while the cluster is stopped",
@@ -58,22 +58,22 @@ public static class Invariants
         HostAdmitted a when s.Host(a.Host).Reported < s.Restored =>
             $"I2: {a.Host} is admitted, and has not reported since the journal was restored",
         VmAssigned a when a.Epoch.Number <= s.LastEpoch.Number => $"I2: epoch {a.Epoch} is not new",
-        // I2: a start belongs to the owner, in its life, under its epoch.
+        // I2: only the owner starts a VM, in its current boot and under its epoch.
         VmStarting t when s.Vm(t.Vm).Owner is not { } o || s.Vm(t.Vm).Epoch != t.Epoch || o.Incarnation != t.Incarnation || s.IsOver(o.Host, o.Incarnation) => $"I2: {t.Vm} is started without being owned",
-        // I2: what is started or taken by a host with a watchdog stands under its promise.
+        // I2: a host with a watchdog takes or starts a VM only while it is armed.
         VmAssigned a when Unarmed(s, a.Host) => $"I2: {a.Vm} is assigned to {a.Host}, whose watchdog is not armed",
         VmStarting t when Unarmed(s, s.Vm(t.Vm).Owner!.Host) => $"I2: {t.Vm} is started on {s.Vm(t.Vm).Owner!.Host}, whose watchdog is not armed",
-        // I2: a watchdog proves only the life that promised, and frees VMs only beside the device where two proofs are required.
+        // I2: a watchdog is proof only for the boot that armed it. If two proofs are required, the device's is needed too.
         HostFenced { Proof.Method: WatchdogRules.Method } f when s.Host(f.Host).Watchdog?.Incarnation != f.Incarnation => $"I2: {f.Host} is proven off by a watchdog that was not armed",
         HostFenced { Proof.Method: not Proof.Person } f when WatchdogRules.NeedsTwo(s, f.Host) && (s.Host(f.Host).Request?.Half is null || s.Host(f.Host).Watchdog is null) => $"I2: {f.Host} is proven off by one proof, two are required",
-        // I3: nothing is switched without a request.
+        // I3: no host is powered off without a request.
         FenceSwitching w when s.Host(w.Host).Request?.Number != w.Request => $"I3: {w.Host} is powered off without an open request",
         HostFenced f when s.Host(f.Host).Request?.Number != f.Request => $"I3: {f.Host} is proven off for no open request",
-        // I4: who asks must leave another host that may take over.
+        // I4: a request must leave another host that can take over.
         FenceRequested r when FenceBrake.WhyNot(s, r.Host, r.LeavesHalf) is { } brake => $"I4: {brake}",
         _ => null,
     };
 }
 
-/// <summary>We are wrong: the actor restarts or the member stops, and the peers do the rest.</summary>
+/// <summary>An invariant is broken, which is a bug. The agent exits, and the other members carry on.</summary>
 public sealed class InvariantException(string message) : Exception(message);

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What this member should be doing now: follows from the committed state, never from the memory of having decided.
-/// An order with a permission appears only while that permission is an entry that this very process committed.
+/// What this member should be doing now. It follows from the committed state, never from remembering a decision. An order that needs a
+/// permission appears only if this agent process has committed that permission itself.
 /// </summary>
 public sealed record Orders(
     ImmutableSortedDictionary<VmName, VmOrder> Vms,
@@ -19,14 +19,14 @@ public sealed record Orders(
     {
         // No VM has an owner or a permission then, so each is only watched.
         if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v) };
-        // A host that finds its own life declared over kills all its VMs at once: somebody else may be running them.
+        // A host that finds its own boot recorded as ended kills all its VMs at once, because they may be running elsewhere.
         var over = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
         if (over || v.Replaced) return Nothing with { KillAll = true };
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
 
     /// <summary>
-    /// Whether they may change without an entry: an order to switch on waits for its time, and a migration follows the quorum.
+    /// Whether the orders can change without an entry: a power-on waits for its time, and a migration depends on the quorum.
     /// </summary>
     internal static bool GoByTheClock(ClusterState s, View v)
     {
@@ -65,7 +65,7 @@ public sealed record Orders(
         if (!s.Owns(v.Self, vm)) return watch;
         if (state.Stop is { } stop && Mine(v, stop.Run, stop.Index))
             return new(VmMode.Stop, state.Epoch, stop.Index, "", s.StopGraceOf(vm));
-        // A closed host starts nothing.
+        // A host with a fence pending starts nothing.
         if (s.Config.Vms.GetValueOrDefault(vm) is not { } config || s.Host(v.Self).IsClosed) return watch;
         if (state.Start is not { } start || !Mine(v, start.Run, start.Index)) return watch;
         var order = new VmOrder(VmMode.Start, state.Epoch, start.Index, config.Definition, config.StopGrace) { Driver = config.Driver };
@@ -88,31 +88,31 @@ public sealed record Orders(
         return orders.ToImmutable();
     }
 
-    /// <summary>Kernel rule 9. Nothing else gives the right to cut a power.</summary>
+    /// <summary>Rule 9. Nothing else authorises a power-off.</summary>
     private static bool MaySwitchOff(ClusterState s, View v, MemberName host, HostState h)
     {
         if (h.Request is not { } request) return false;
-        // The switching entry names this very process, which knows that it is committed.
+        // The FenceSwitching entry names this agent process, which knows that it is committed.
         if (request.Executor != v.Self || !Mine(v, request.ExecutorRun, request.SwitchIndex)) return false;
-        // The host has said in the journal that it lives: it is challenged anew first (rule 13).
+        // The host has recorded that it is alive, so it must be challenged again first (rule 13).
         if (request.Phase(h) is FencePhase.Disputed or FencePhase.ChallengedAnew) return false;
         // Its plugs may have turned out to be another host's since.
         if (Arming.WhyNot(s, host).Length > 0) return false;
         if (s.Maintenance is not null) return false;
-        // Without a majority nobody could record the proof, and the host may be with that majority.
+        // Without quorum the proof could not be recorded, and the host may be part of the majority.
         return v.Quorate;
     }
 
     private static bool MaySwitchOn(ClusterState s, View v, MemberName host, HostState h)
     {
         if (h.PowerOn is not { } on || on.Executor != v.Self || !Mine(v, on.Run, on.Index)) return false;
-        // Who is being switched off is not switched on.
+        // A host with a fence pending is not powered on.
         if (h.IsClosed) return false;
         if (PowerRules.IsOvertaken(v, host, on)) return false;
         return !PendingPowerOff.MayCome(s, v, host);
     }
 
-    /// <summary>The one order that rests on no entry: the host may be what is missing for a majority.</summary>
+    /// <summary>The only order that needs no entry, because the host may be the missing vote.</summary>
     private static bool MaySwitchOnAlone(ClusterState s, View v, MemberName host) =>
         !v.Quorate
         && v.OnWithoutQuorum.ContainsKey(host)
@@ -125,14 +125,16 @@ public sealed record Orders(
         request.Incarnation,
         request.Level,
         SwitchOn: false,
-        // What a person has ordered is carried out whatever is heard.
+        // An operator's power-off is executed despite any sign of life.
         StandDown: request.Operator is null,
         Listen: v.DeafEntries.Contains(request.SwitchIndex));
 
     private static FenceOrder On(long index, HostState h) =>
         new(index, Epoch.None, h.Joined, h.SwitchedOff?.Level ?? 0, SwitchOn: true, StandDown: false, Listen: false);
 
-    /// <summary>An agent permits itself something by this event; it is an order only when the append is answered (rule 2).</summary>
+    /// <summary>
+    /// Whether an agent authorises itself with this event. It becomes an order only when the append is acknowledged (rule 2).
+    /// </summary>
     internal static bool IsPermission(Event e) =>
         e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered or VmMigrationAdvanced or VmStartGranted;
 
@@ -140,7 +142,7 @@ public sealed record Orders(
 }
 
 /// <summary>What the supervisor of a VM is to do.</summary>
-/// <param name="Mode">What.</param>
+/// <param name="Mode">What to do.</param>
 /// <param name="Epoch">Number of the ownership; every answer repeats it.</param>
 /// <param name="Index">Entry of the permission; an order is carried out once.</param>
 /// <param name="Definition">The driver's own text.</param>
@@ -171,14 +173,14 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
     /// <summary>See <see cref="Core.ClearHosts"/>; null = any host counts as clear.</summary>
     public ImmutableSortedSet<MemberName>? ClearHosts { get; init; }
 
-    /// <summary>Look, report, touch nothing.</summary>
+    /// <summary>Only monitor and report.</summary>
     public static VmOrder Watch(Epoch epoch) => new(VmMode.Watch, epoch, 0, "", TimeSpan.Zero);
 }
 
 /// <summary>What to do with a VM.</summary>
 public enum VmMode
 {
-    /// <summary>Look and report; start and stop nothing.</summary>
+    /// <summary>Monitor and report; start and stop nothing.</summary>
     Watch,
 
     /// <summary>Start it once, then watch.</summary>
@@ -194,9 +196,11 @@ public enum VmMode
 /// <summary>What the fencer of a host is to do.</summary>
 /// <param name="Switch">The entry that ordered it; every report repeats it.</param>
 /// <param name="Request">The request's epoch.</param>
-/// <param name="Incarnation">The life it is about.</param>
-/// <param name="Level">The level to try (counts on over the last; the fencer takes it modulo).</param>
-/// <param name="SwitchOn">Switch on instead of off.</param>
+/// <param name="Incarnation">The boot that it is about.</param>
+/// <param name="Level">The level to try. It counts on past the last level, and the fencer takes it modulo their number.</param>
+/// <param name="SwitchOn">Power on instead of off.</param>
 /// <param name="StandDown">Whether a sign of life stops it.</param>
-/// <param name="Listen">Decided by a member that had heard nobody until just now: it listens for signs of life before it switches.</param>
+/// <param name="Listen">
+/// It was decided by a member that had heard nobody until just now, so the fencer first waits for signs of life.
+/// </param>
 public sealed record FenceOrder(long Switch, Epoch Request, Incarnation Incarnation, int Level, bool SwitchOn, bool StandDown, bool Listen);

@@ -4,15 +4,15 @@ using System.Text;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Text of others (devices, guests, programs, people) as it may stand in the journal, in a log and on a terminal: it is read, and moves no
-/// cursor, turns no text round, begins no line of its own, and has an end.
+/// Sanitises text from devices, guests, programs and operators for the journal, logs and terminals. The result has no control characters,
+/// direction overrides or line breaks, and can be limited in length.
 /// </summary>
 public static class PlainText
 {
-    /// <summary>Longest text that somebody else says at once.</summary>
+    /// <summary>The default length limit for external text.</summary>
     public const int Most = 400;
 
-    /// <summary>The text with a blank in the place of each character that is not read but obeyed.</summary>
+    /// <summary>The text with each control or formatting character replaced by a space.</summary>
     public static string Of(string? text)
     {
         StringBuilder? plain = null;
@@ -30,7 +30,7 @@ public static class PlainText
         return plain?.ToString() ?? text ?? "";
     }
 
-    /// <summary>The same, cut where it is too long to be read.</summary>
+    /// <summary>The same, truncated to a maximum length.</summary>
     public static string Short(string? text, int most = Most)
     {
         if (text is null || text.Length <= most) return Of(text);
@@ -38,7 +38,7 @@ public static class PlainText
         return $"{Of(text[..end])}…";
     }
 
-    /// <summary>Two characters without a form of their own are kept: words of some scripts are joined by them.</summary>
+    /// <summary>The zero-width joiner and non-joiner are kept, because some scripts need them.</summary>
     private static bool IsObeyed(string text, int at) => CharUnicodeInfo.GetUnicodeCategory(text, at) switch
     {
         UnicodeCategory.Control or UnicodeCategory.Surrogate => true,

@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// <summary>A rule: adds its refusals, and returns what to record, or null.</summary>
 internal delegate Decision? Rule(ClusterState s, View v, Refusals no);
 
-/// <summary>The modes of the cluster in which a rule is asked.</summary>
+/// <summary>The modes of the cluster in which a rule is evaluated.</summary>
 [Flags]
 internal enum Modes
 {
@@ -18,17 +18,17 @@ internal enum Modes
     All = Protected | Observing,
 }
 
-/// <summary>Collects the refusals of one round.</summary>
+/// <summary>Collects the refusals of one run of the rules.</summary>
 internal sealed class Refusals
 {
     private ImmutableArray<Refusal>.Builder? _all;
 
     public ImmutableArray<Refusal> All => _all?.ToImmutable() ?? [];
 
-    /// <summary>What passes by itself, or is as it should be. Returns null so that a rule can end with it.</summary>
+    /// <summary>Adds a refusal that is temporary or expected. Returns null, so that a rule can return the result.</summary>
     public Decision? Say(string subject, string because) => Add(new(subject, because));
 
-    /// <summary>What the operator should look at, and the page that explains it.</summary>
+    /// <summary>Adds a refusal that raises an alarm.</summary>
     public Decision? Alarm(AlarmKind page, string subject, string because) => Add(new(subject, because, page));
 
     /// <summary>Adds a refusal.</summary>

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace ActorHa.Core;
 
-/// <summary>Lengths of time as people say them.</summary>
+/// <summary>Formats durations for messages.</summary>
 public static class Spans
 {
-    /// <summary><c>12 s</c>, <c>90 s</c>, <c>30 min</c>, <c>2 h</c>, <c>3 days</c>: the largest unit that says it whole.</summary>
+    /// <summary><c>12 s</c>, <c>90 s</c>, <c>30 min</c>, <c>2 h</c>, <c>3 days</c>: the largest unit that gives a whole number.</summary>
     public static string Of(TimeSpan time)
     {
         if (time.Ticks >= TimeSpan.TicksPerDay && time.Ticks % TimeSpan.TicksPerDay == 0)

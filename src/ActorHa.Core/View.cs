@@ -3,12 +3,12 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What one member hears and sees at this moment, beside the journal: verdicts about peers, what runs here, what its own
-/// fencers report, what it knows of its own appends. It is never stored; after a restart it is formed anew.
+/// What one member currently knows besides the journal: verdicts about peers, its running VMs, its fencers' reports, and the outcomes of
+/// its own appends. It is never stored, and is rebuilt after a restart.
 /// </summary>
 public sealed record View
 {
-    /// <summary>A message that waits longer for us says that this machine slept, or its agent is behind: more than a busy machine's hiccup.</summary>
+    /// <summary>A message that waits longer than this means that the machine was paused or the agent is stalled, not merely busy.</summary>
     public static readonly TimeSpan TooLate = TimeSpan.FromSeconds(1);
 
     /// <summary>This member.</summary>
@@ -38,22 +38,22 @@ public sealed record View
     /// <summary>This member's clock.</summary>
     public Instant Now { get; init; }
 
-    /// <summary>A majority accepted a write of ours lately, and we have read the journal up to where it stands.</summary>
+    /// <summary>A majority recently accepted a write of this member, and it has read the journal up to that point.</summary>
     public bool Quorate { get; init; }
 
-    /// <summary>Why the journal's store has little room left, for people; empty = it has enough, or nobody knows.</summary>
+    /// <summary>Why etcd is nearly full, for the operator; empty = it has enough space, or that is unknown.</summary>
     public string NearlyFull { get; init; } = "";
 
-    /// <summary>The store takes no writes at all: it is full.</summary>
+    /// <summary>etcd is full, and rejects all writes.</summary>
     public bool Full { get; init; }
 
-    /// <summary>What each voter answered to our newest write, where no majority took it; empty while one does.</summary>
+    /// <summary>Each voter's response to the newest write, if no majority accepted it; otherwise empty.</summary>
     public string VotersSay { get; init; } = "";
 
-    /// <summary>Hosts that are to be switched on without quorum; kept until it could be recorded.</summary>
+    /// <summary>Hosts to be powered on without quorum; kept until that is recorded.</summary>
     public ImmutableSortedDictionary<MemberName, UnrecordedOn> OnWithoutQuorum { get; init; } = ImmutableSortedDictionary<MemberName, UnrecordedOn>.Empty;
 
-    /// <summary>What is heard of the others.</summary>
+    /// <summary>The view of each other member.</summary>
     public ImmutableSortedDictionary<MemberName, PeerView> Peers { get; init; } = ImmutableSortedDictionary<MemberName, PeerView>.Empty;
 
     /// <summary>What runs here; empty until the hypervisor was searched once.</summary>
@@ -99,28 +99,32 @@ public sealed record View
     /// <summary>What it answered instead; empty while it answers.</summary>
     public string WhyUnwell { get; init; } = "";
 
-    /// <summary>What own fencers report.</summary>
+    /// <summary>The reports of this member's fencers.</summary>
     public ImmutableSortedDictionary<MemberName, FencerReport> Fencers { get; init; } = ImmutableSortedDictionary<MemberName, FencerReport>.Empty;
 
-    /// <summary>What own checks say of the fencing of each host.</summary>
+    /// <summary>The results of this member's checks of each host's fencing.</summary>
     public ImmutableSortedDictionary<MemberName, Protection> Protections { get; init; } = ImmutableSortedDictionary<MemberName, Protection>.Empty;
 
-    /// <summary>Kernel rule 2: indices of entries that this very process appended and knows to be committed.</summary>
+    /// <summary>Rule 2: the indices of entries that this agent process has appended and knows to be committed.</summary>
     public ImmutableSortedSet<long> OwnEntries { get; init; } = [];
 
-    /// <summary>Own entries that became permissions when this member had heard nobody, or had slept, until just before: who carries them out listens first.</summary>
+    /// <summary>
+    /// Own entries that were committed just after this member had heard nobody or was stalled. Their executor first waits for heartbeats.
+    /// </summary>
     public ImmutableSortedSet<long> DeafEntries { get; init; } = [];
 
     /// <summary>When entries were learned by this process, by index.</summary>
     public LearnedAt Learned { get; init; } = LearnedAt.Nothing;
 
-    /// <summary>The entry that ended the newest request against a host, whichever way, of those that this process has read.</summary>
+    /// <summary>
+    /// For each host, the entry that ended the newest request against it in any way, among those that this process has read.
+    /// </summary>
     public ImmutableSortedDictionary<MemberName, long> RequestEnded { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
-    /// <summary>What the thread that holds this host's watchdog says of it.</summary>
+    /// <summary>The watchdog thread's report.</summary>
     public WatchdogReport Watchdog { get; init; } = WatchdogReport.Closed;
 
-    /// <summary>Members whose name another machine has, too, and when that was last heard of it.</summary>
+    /// <summary>Members whose name another machine also uses, and when that was last noticed.</summary>
     public ImmutableSortedDictionary<MemberName, Instant> Namesakes { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;
 
     /// <summary>The hosts' silences, measured in observe mode only.</summary>
@@ -129,48 +133,48 @@ public sealed record View
     /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>
     public GiveBackSaid? GiveBack { get; init; }
 
-    /// <summary>This boot had joined, and another one has joined in its place while it lived.</summary>
+    /// <summary>Another boot has joined under this host's name while this one was running.</summary>
     public bool Replaced { get; init; }
 
-    /// <summary>The agent is stopping: it decides nothing new but its own leave.</summary>
+    /// <summary>The agent is stopping, and decides nothing new except its own departure.</summary>
     public bool Stopping { get; init; }
 
-    // Where a peer is silent, that may be our own doing. These moments say whether it is.
+    // A peer's silence may be this member's own fault. The following times help to tell.
 
-    /// <summary>We had not listened before: an agent listens when it has read a configuration, which names whom it listens to.</summary>
+    /// <summary>When this agent began to listen: after it had read a configuration, which names its peers.</summary>
     public Instant Started { get; init; }
 
-    /// <summary>Our host came up then, and joined, by an entry of this very process; null where the process found it joined.</summary>
+    /// <summary>When this process recorded its host's join; null if the host had already joined.</summary>
     public Instant? CameUp { get; init; }
 
-    /// <summary>We slept, or were behind: a message had waited too long. What is believed of others is old. Null = never.</summary>
+    /// <summary>When this member was last stalled, so that a message waited too long and its view was stale; null = never.</summary>
     public Instant? LateAt { get; init; }
 
-    /// <summary>We have been awake, and have heard somebody at all times, since then; null while we hear nobody, and may be deaf.</summary>
+    /// <summary>Since when this member has run without a stall and always heard some member; null while it hears nobody.</summary>
     public Instant? HearsSince { get; init; }
 
     /// <summary>
-    /// Until then we had heard nobody at all, for <see cref="Timers.SuspectAfter"/> or longer: cut off, or deaf. Others may have been, too.
-    /// Null = that never was.
+    /// The end of the last period of at least <see cref="Timers.SuspectAfter"/> in which this member heard nobody; null = never. Others may
+    /// have been cut off too.
     /// </summary>
     public Instant? CutOffUntil { get; init; }
 
     /// <summary>No majority has accepted a write of ours since then; null while it does.</summary>
     public Instant? NotQuorateSince { get; init; }
 
-    /// <summary>What is heard of a peer.</summary>
+    /// <summary>The view of a peer.</summary>
     public PeerView Peer(MemberName peer) => Peers.GetValueOrDefault(peer) ?? PeerView.Unheard;
 
-    /// <summary>Rule 2: whether this very agent process has committed the permission.</summary>
+    /// <summary>Rule 2: whether this agent process has itself committed the permission.</summary>
     internal bool Permits(StartPermission? permission) => permission?.Run == Run && OwnEntries.Contains(permission.Index);
 
     /// <summary>
-    /// When a peer's agent was last known to live: heard; where it was not, its join, or when we began to listen. Of a life that has just
-    /// joined nobody may say that it has been silent for as long as we have listened.
+    /// When a peer's agent was last known to be running: its last heartbeat, or else its join, or when this member began to listen. A boot
+    /// that has just joined must not count as silent since before its join.
     /// </summary>
     public Instant HeardOf(PeerView peer) => peer.HeardAt ?? (peer.LifeLearned > Started ? peer.LifeLearned.Value : Started);
 
-    /// <summary>This process learns at that moment of the entry that leads from one state to the other.</summary>
+    /// <summary>The view after this process has learned of the entry that leads from one state to the other.</summary>
     public View Learn(ClusterState before, ClusterState after, Instant now)
     {
         var ended = RequestEnded;
@@ -186,13 +190,15 @@ public sealed record View
         };
     }
 
-    /// <summary>Time since this process learned of the entry (at least; a restart begins anew).</summary>
+    /// <summary>
+    /// The time since this process learned of the entry. It is a lower bound on the entry's age, and starts again at a restart.
+    /// </summary>
     public TimeSpan SinceLearned(long index) => Now - Learned.Of(index, Now);
 
     /// <summary>Whether a peer has given a sign of life since this process learned of the entry.</summary>
     public bool HasSignOf(PeerView peer, long since) => peer.LivedAt > Learned.Of(since, Now);
 
-    /// <summary>It slept, or is behind, and has not listened for long enough since: others may live without its having heard.</summary>
+    /// <summary>Whether this member was stalled so recently that it may have missed signs of life.</summary>
     public bool IsLate(Timers timers) => IsLate(timers, Now);
 
     /// <summary>The same at that time.</summary>
@@ -201,13 +207,11 @@ public sealed record View
     /// <summary>Whether any other member is heard.</summary>
     public bool HearsAnyone => Peers.Values.Any(p => p.IsHeard);
 
-    /// <summary>Whether somebody has been heard at all times for so long: then it was not deaf.</summary>
+    /// <summary>Whether this member has heard some member without interruption for that long.</summary>
     public bool HasHeardFor(TimeSpan time, Instant now) => now - HearsSince > time;
 }
 
-/// <summary>
-/// What a peer seems to be, with the evidence. A host gives signs of life in several ways, and each says something else: see its moments.
-/// </summary>
+/// <summary>The verdict about a peer, with its evidence and the times of its different signs of life.</summary>
 public sealed record PeerView
 {
     /// <summary>Nothing was heard yet.</summary>
@@ -216,19 +220,21 @@ public sealed record PeerView
     /// <summary>The verdict.</summary>
     public required Verdict Verdict { get; init; }
 
-    /// <summary>For the record: last beat, answers, readings.</summary>
+    /// <summary>For the record: the last heartbeat, probe responses and readings.</summary>
     public required string Evidence { get; init; }
 
-    /// <summary>Key of the boot that all this is about, see <see cref="BootKeys"/>; null = of any (a witness joins nothing).</summary>
+    /// <summary>
+    /// Key of the boot that this view is about, see <see cref="BootKeys"/>; null = any boot, because a witness does not join.
+    /// </summary>
     public ulong? Life { get; init; }
 
-    /// <summary>A valid beat of that life was heard in this agent's run, direct or by another's sighting.</summary>
+    /// <summary>This agent process has received a valid heartbeat of that boot, directly or through another member.</summary>
     public bool EverHeard { get; init; }
 
-    /// <summary>Its own beats reach us, or it has begun to be heard just now; false = only others hear it.</summary>
+    /// <summary>Its heartbeats arrive directly, or it was first heard only just now; false = only other members receive them.</summary>
     public bool Direct { get; init; }
 
-    /// <summary>Newest reading of its power, asked since the gap began; Unknown when not asked.</summary>
+    /// <summary>The newest reading of its power since the silence began; Unknown if there is none.</summary>
     public Power Power { get; init; }
 
     /// <summary>Configuration that it decides by.</summary>
@@ -237,37 +243,40 @@ public sealed record PeerView
     /// <summary>The newest journal entry that it has seen, see <see cref="JournalHead.Position"/>.</summary>
     public long JournalPosition { get; init; }
 
-    // Moments, all on our clock.
+    // All times are on this member's clock.
 
-    /// <summary>We learned of its life by its join, which is the first sign of it.</summary>
+    /// <summary>When this member learned of its join, which is the first sign of life of a boot.</summary>
     public Instant? LifeLearned { get; init; }
 
-    /// <summary>Its agent lived: its newest beat, heard by us, or at first hand by another.</summary>
+    /// <summary>Its newest heartbeat, received by this member or directly by another.</summary>
     public Instant? HeardAt { get; init; }
 
-    /// <summary>It heard us: it (or anybody) echoed a fresh beat of ours.</summary>
+    /// <summary>When it last received a heartbeat of this member, according to its echo.</summary>
     public Instant? HearsUs { get; init; }
 
-    /// <summary>Its host lived, whatever its agent did: another process of it answered a question that was asked then.</summary>
+    /// <summary>
+    /// When the last probe was sent that another of its processes answered. The host was then running, even if its agent was not.
+    /// </summary>
     public Instant? AnsweredAt { get; init; }
 
-    /// <summary>It was in reach again: for <see cref="Timers.SuspectAfter"/> such questions had been asked in vain. Null = never.</summary>
+    /// <summary>When it became reachable again, after probes had failed for <see cref="Timers.SuspectAfter"/>; null = never.</summary>
     public Instant? ReachedAt { get; init; }
 
     /// <summary>
-    /// Since when its agent is known to be away, where it is: not heard since, and the host in reach. While that was cut off its agent may
-    /// have lived. Null = neither was.
+    /// Since when its agent is known to be down: its last heartbeat, or when the host became reachable again if that is later. The agent
+    /// may have been running while the host was cut off. Null = neither has happened.
     /// </summary>
     public Instant? AgentAwaySince => ReachedAt > HeardAt || HeardAt is null ? ReachedAt : HeardAt;
 
-    /// <summary>The newest sign that its kernel and a process of it live: a beat, or an answer; null = none yet.</summary>
+    /// <summary>The newest sign that its kernel and a process are running: a heartbeat or a probe response; null = none yet.</summary>
     public Instant? LivedAt => AnsweredAt > HeardAt || HeardAt is null ? AnsweredAt : HeardAt;
 
-    /// <summary>Whether its beats come, well or not.</summary>
+    /// <summary>Whether its heartbeats arrive, healthy or not.</summary>
     public bool IsHeard => Verdict is Verdict.Alive or Verdict.Degraded;
 
     /// <summary>
-    /// Whether the two say the same, but for when the peer was heard, heard us, or answered last; that it ever did is more than that.
+    /// Whether the two views differ at most in the times of the last heartbeat, echo and probe response. The first of each counts as a
+    /// difference.
     /// </summary>
     public bool IsButLater(PeerView other) =>
         HeardAt.HasValue == other.HeardAt.HasValue
@@ -285,87 +294,87 @@ public sealed record PeerView
         && Evidence == other.Evidence;
 }
 
-/// <summary>What we hear of a peer; never what it is.</summary>
+/// <summary>What this member observes of a peer, which may differ from the peer's real state.</summary>
 public enum Verdict
 {
     /// <summary>Never heard in this run, and no reason yet to judge.</summary>
     Unheard,
 
-    /// <summary>Beats come, directly or seen by another.</summary>
+    /// <summary>Heartbeats arrive, directly or through another member.</summary>
     Alive,
 
-    /// <summary>Beats come and say that the host is sick.</summary>
+    /// <summary>Heartbeats arrive, and report that the host is unhealthy.</summary>
     Degraded,
 
-    /// <summary>A gap: its power and its other processes are being asked.</summary>
+    /// <summary>Heartbeats are missing; the host is being probed and its power state read.</summary>
     Looking,
 
-    /// <summary>No beats, nothing answers, and its power reads off.</summary>
+    /// <summary>No heartbeats, no probe responses, and the device reports power off.</summary>
     PoweredOff,
 
-    /// <summary>No beats for the suspicion time and nothing answers; the power is on or unknown.</summary>
+    /// <summary>No heartbeats for the suspicion time, and no probe responses; the power is on or unknown.</summary>
     Silent,
 
-    /// <summary>No beats, but another process of the host answers.</summary>
+    /// <summary>No heartbeats, but another process of the host responds.</summary>
     AgentSilent,
 
-    /// <summary>Another process of the host answers while its power reads off: the device is not believed.</summary>
+    /// <summary>Another process of the host responds although the device reports power off, so the device is not trusted.</summary>
     Contradiction,
 }
 
-/// <summary>What the own fencer of a host reports about the switching it was ordered to carry out.</summary>
+/// <summary>A fencer's report on the order that it was given.</summary>
 /// <param name="Switch">The entry that ordered it.</param>
 /// <param name="Level">The fencing level it reports on.</param>
 /// <param name="Outcome">How far it is.</param>
-/// <param name="Sent">SETs sent so far.</param>
-/// <param name="AllAnswered">Every SET sent was answered (or refused): none can take effect later.</param>
+/// <param name="Sent">Power commands sent so far.</param>
+/// <param name="AllAnswered">Every command was acknowledged or refused, so none can take effect later.</param>
 /// <param name="Proof">The proof, when proven.</param>
-/// <param name="Detail">For people.</param>
+/// <param name="Detail">Text for the operator.</param>
 public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome, int Sent, bool AllAnswered, Proof? Proof, string Detail)
 {
-    /// <summary>For so long after the proof an answered order may still cut the power: the device is slow, and got several.</summary>
+    /// <summary>How long after the proof an answered command may still cut the power, because a slow device got several.</summary>
     public TimeSpan StrikesFor { get; init; }
 }
 
-/// <summary>What the own check says of the fencing of a host.</summary>
-/// <param name="Ready">Credentials, mapping and readable state are proven.</param>
+/// <summary>The result of this member's check of a host's fencing.</summary>
+/// <param name="Ready">The credentials and the mapping are verified, and the power state is readable.</param>
 /// <param name="Wrong">The mapping is positively wrong: the plug belongs to another host.</param>
 /// <param name="Fingerprint">Of the mapping that was checked; see <see cref="Arming.Fingerprint"/>.</param>
-/// <param name="Detail">For people.</param>
+/// <param name="Detail">Text for the operator.</param>
 /// <param name="At">When it was checked.</param>
 public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, string Detail, Instant At)
 {
-    /// <summary>Duration of the power question.</summary>
+    /// <summary>How long the power reading took.</summary>
     public TimeSpan? RoundTrip { get; init; }
 
-    /// <summary>When the newest check that found all well was made.</summary>
+    /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }
 }
 
-/// <summary>An order to switch a host on that no entry stands behind.</summary>
+/// <summary>A power-on order without a journal entry.</summary>
 /// <param name="Operator">Who gave it.</param>
-/// <param name="Number">Stands where an order has its entry's index: -1, and one less with each further try.</param>
+/// <param name="Number">Takes the place of the entry's index: -1, and one less with each further attempt.</param>
 public sealed record UnrecordedOn(string Operator, long Number);
 
-/// <summary>How far a switching is.</summary>
+/// <summary>The progress of a fencer's order.</summary>
 public enum FencerOutcome
 {
-    /// <summary>At work.</summary>
+    /// <summary>In progress.</summary>
     Working,
 
-    /// <summary>Two readings off: proven.</summary>
+    /// <summary>Proven by two "off" readings.</summary>
     Proven,
 
     /// <summary>The level cannot prove it.</summary>
     LevelFailed,
 
-    /// <summary>The target showed life before the first SET or after unanswered ones; nothing more is sent.</summary>
+    /// <summary>The target showed a sign of life before the first command or after unanswered ones; nothing more is sent.</summary>
     StoodDown,
 }
 
 /// <summary>
-/// When entries were learned. Several entries read at once share a moment; what was there at the start counts from the
-/// start, so that a restarted agent waits the whole time again (never less).
+/// When entries were learned. Entries that are read together share one time. Those that existed at the agent's start count from that start,
+/// so a restarted agent waits the whole time again.
 /// </summary>
 public sealed record LearnedAt(ImmutableArray<(long UpTo, Instant At)> Marks)
 {

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Core;
 
-// The words of the house, as types. One meaning each; docs/architecture.md says which ("Words").
+// The basic terms of the manual's glossary, as types.
 
 /// <summary>A value with one text or number inside, written bare in JSON (also as a dictionary key).</summary>
 public interface ITextValue<TSelf> where TSelf : ITextValue<TSelf>
@@ -65,8 +65,8 @@ public readonly record struct BootId(string Value) : ITextValue<BootId>
 }
 
 /// <summary>
-/// One life of one agent process. Permissions die with it. Its name begins with the agent's version, so that the state knows what
-/// each member reads: members of 0.1.0 keep the name, and would not keep a field of its own.
+/// One run of an agent process; its permissions end with it. Its name begins with the agent's version, so the state shows what each member
+/// can read. Members of 0.1.0 preserve the name, but would not preserve a separate field.
 /// </summary>
 [JsonConverter(typeof(TextValueConverter<AgentRun>))]
 public readonly record struct AgentRun(string Value) : ITextValue<AgentRun>
@@ -146,7 +146,7 @@ public readonly record struct Epoch(long Number) : INumberValue<Epoch>, ICompara
 /// </summary>
 public readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
-    /// <summary>Seconds since the clock's own beginning, for stories.</summary>
+    /// <summary>Seconds since the clock's origin, for scenarios.</summary>
     public double Seconds => Ticks / (double)TimeSpan.TicksPerSecond;
 
     /// <summary>A moment later.</summary>
@@ -170,7 +170,7 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
     /// <summary>After or at.</summary>
     public static bool operator >=(Instant a, Instant b) => a.Ticks >= b.Ticks;
 
-    /// <summary>After that, or that never was.</summary>
+    /// <summary>Whether this is later than <paramref name="known"/>, or that is null.</summary>
     public bool IsNewerThan(Instant? known) => !(this <= known);
 
     /// <inheritdoc/>

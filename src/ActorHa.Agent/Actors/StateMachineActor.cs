@@ -5,11 +5,11 @@ using Akka.Dispatch;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// An actor that is a trade, not a thinker: its logic is a pure state machine, here are the hands. A message knows how long it waited, for
-/// who was late decides nothing. An exception out of <see cref="Take"/> ends the agent: what a trade has sent, heard and been told would be
-/// forgotten by a fresh one, and nobody would tell it again.
+/// Base class for actors that feed messages to a pure state machine and execute its effects. Each message records how long it waited,
+/// because a stalled member must not act on a stale view. An exception from <see cref="Take"/> ends the agent: a restarted actor would have
+/// lost what it had sent and received, and nothing would send that again.
 /// </summary>
-/// <typeparam name="TMessage">What it takes; anything else is a mistake of ours, and fails it.</typeparam>
+/// <typeparam name="TMessage">The type of its messages. Any other message is a bug, and fails the actor.</typeparam>
 #pragma warning disable CA1001 // The token has neither timer nor wait handle, and effects may still look at it when the actor is gone.
 public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQueue<TimestampingQueue>
     where TMessage : class
@@ -22,10 +22,10 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     /// <summary>The monotonic clock, now.</summary>
     protected Instant Now => _room.Clock.Now;
 
-    /// <summary>How long the message at hand has waited: since it was told, or since its timer was due.</summary>
+    /// <summary>How long the current message has waited since it was sent, or since its timer was due.</summary>
     protected TimeSpan Waited => Now - _since is { Ticks: > 0 } waited ? waited : TimeSpan.Zero;
 
-    /// <summary>Takes one message.</summary>
+    /// <summary>Processes one message.</summary>
     protected abstract void Take(TMessage message);
 
     /// <summary>
@@ -37,7 +37,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         var scheduler = Context.System.Scheduler;
         var timer = new Cancelable(scheduler);
         var pause = delay > TimeSpan.Zero ? delay : TimeSpan.Zero;
-#pragma warning disable AK1004 // Akka's own timers do not say when they were due. The trade ends with its system, and all timers with it.
+#pragma warning disable AK1004 // Akka's own timers do not say when they were due. The actor and its timers end with the system.
         scheduler.ScheduleTellOnce(pause, Self, new TimestampedMessage(message, Now + pause, timer), ActorRefs.NoSender, timer);
 #pragma warning restore AK1004
         return timer;
@@ -100,15 +100,15 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         {
             return await effect(ended);
         }
-        catch (Exception refusal) // the world refused: that is a message
+        catch (Exception refusal) // A failed effect is reported as a message.
         {
             return failed(refusal);
         }
     }
 }
 
-/// <summary>A message on its way to a trade.</summary>
+/// <summary>A message on its way to a state machine's actor.</summary>
 /// <param name="Message">The message.</param>
-/// <param name="Since">When it was told, or when its timer was due.</param>
+/// <param name="Since">When it was sent, or when its timer was due.</param>
 /// <param name="Timer">The timer that it came from.</param>
 internal sealed record TimestampedMessage(object Message, Instant Since, ICancelable? Timer);

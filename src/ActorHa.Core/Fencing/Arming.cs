@@ -1,20 +1,20 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// Before fencing is armed the mapping host → plugs is proven: a wrong slot would kill the survivor. The proof is in the
-/// journal, so that a member that restarts after a host has died need not ask the dead host's slot again.
+/// Fencing is armed only after the mapping from host to plugs has been verified, because a wrong slot would power off the survivor. The
+/// result is in the journal, so a member that restarts after a host has died need not query the dead host's slot again.
 /// </summary>
 public static class Arming
 {
     private const string NoDevice = "no fence device is configured";
 
-    /// <summary>What was proven: the host's own addresses and its configured plugs. Any change asks for a new proof.</summary>
+    /// <summary>What was verified: the host's network addresses and its configured plugs. Any change requires a new verification.</summary>
     public static string Fingerprint(ClusterState s, MemberName host) => s.Derived.Find(host)?.Fingerprint ?? "";
 
     /// <summary>Empty when fencing of the host is armed, else why it is not.</summary>
     public static string WhyNot(ClusterState s, MemberName host) => s.Derived.Find(host)?.Unarmed ?? NoDevice;
 
-    /// <summary>Works both out.</summary>
+    /// <summary>Computes <see cref="Fingerprint"/> and <see cref="WhyNot"/>.</summary>
     internal static ConfiguredHost Work(ClusterState s, MemberName host)
     {
         var h = s.Host(host);
@@ -41,20 +41,20 @@ public static class Arming
 
     private static string Plug(ClusterState s, FencePlug plug) =>
         s.Config.Devices.GetValueOrDefault(plug.Device) is { } d
-            // A device without an address is known by all that is told about it.
+            // A device without an address is identified by all of its options.
             ? $"{d.Driver} {d.Options.GetValueOrDefault("address") ?? string.Join(",", d.Options.Select(o => $"{o.Key}={o.Value}"))} {plug.Plug}"
                 + (d.IsSmartPlug() ? $" {d.Options.GetValueOrDefault("mac")}" : "")
             : $"{plug.Device} {plug.Plug}";
 }
 
-/// <summary>The plugs of a host are proven to be its own: fencing is armed.</summary>
+/// <summary>The plugs were verified to be the host's own, so fencing is armed.</summary>
 public sealed record FencingArmed(MemberName Host, string Fingerprint, string Detail) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Armed = Fingerprint, ArmingChanged = index });
 }
 
-/// <summary>The plugs of a host are another's: fencing is off until it is mended.</summary>
+/// <summary>The configured plugs belong to another host, so fencing is disarmed until that is fixed.</summary>
 public sealed record FencingDisarmed(MemberName Host, string Detail) : Event
 {
     /// <inheritdoc/>

@@ -5,10 +5,12 @@ namespace ActorHa.Core;
 /// <summary>Decides <c>actorha fence confirm</c>.</summary>
 public static class ConfirmCommand
 {
-    /// <summary>A person's confirmation is refused within this time of a sign of life (docs/safety.md, "What counts as proof").</summary>
+    /// <summary>
+    /// An operator's confirmation is refused within this time of a sign of life (docs/safety.md, "What counts as proof").
+    /// </summary>
     public static readonly TimeSpan ConfirmSilence = TimeSpan.FromSeconds(60);
 
-    /// <summary>A person's word is a proof (docs/safety.md): refused while anything says that he may be wrong.</summary>
+    /// <summary>An operator's confirmation counts as proof (docs/safety.md), so it is refused while any evidence contradicts it.</summary>
     internal static Decision Confirm(ClusterState s, View v, ConfirmFence c)
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
@@ -16,7 +18,7 @@ public static class ConfirmCommand
             return Decision.Refused($"there is no open fence request against {c.Host}: nothing to confirm");
         if (c.TypedName != c.Host.Value)
             return Decision.Refused($"you typed \"{c.TypedName}\", the host is {c.Host}: nothing is confirmed");
-        // Whoever confirms his own host's death at that host is wrong: an agent lives there, and so may VMs.
+        // A host cannot be confirmed off from itself: its agent is running, and its VMs may be too.
         if (c.Host == v.Self) return Decision.Refused($"{c.Host} is this host, and its agent is running: nothing is confirmed here");
         var peer = v.Peer(c.Host);
         if (peer.Power == Power.On) return Decision.Refused($"the fence device reports that {c.Host} is on: remove its power first");
@@ -34,7 +36,7 @@ public static class ConfirmCommand
             [peer.Evidence]);
     }
 
-    /// <summary>Only hosts read the device: another one that lives may know what a witness cannot. Null = nobody knows more.</summary>
+    /// <summary>Another running host that may know the power state, which a witness does not read; null = none.</summary>
     private static MemberName? ReaderBeside(ClusterState s, View v, MemberName target)
     {
         if (v.IsHost) return null;
@@ -43,14 +45,15 @@ public static class ConfirmCommand
         return null;
     }
 
-    /// <summary>What says that a host may live, and is too young for a person's word against it; null = nothing.</summary>
+    /// <summary>A sign of life that is too recent for an operator to confirm the host off; null = none.</summary>
     private static string? WhyItMayLive(ClusterState s, View v, MemberName host, FenceRequest request)
     {
         static string Seconds(TimeSpan time) => $"{time.TotalSeconds:0} s";
         var peer = v.Peer(host);
         if (peer.HeardAt is { } at && v.Now - at < ConfirmSilence)
             return $"{host} was heard {Seconds(v.Now - at)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life";
-        // A living host takes its request back when no SET can take effect any more; where it said that it lives, it is asked again before.
+        // A running host withdraws the request once no power-off command can take effect. If it has disputed the request, it is challenged
+        // again first.
         var spoke = v.SinceLearned(s.Host(host).Spoke);
         var lifetime = s.Config.Timers.SetLifetime;
         if (request.Phase(s.Host(host)) == FencePhase.Disputed && spoke < lifetime)
@@ -58,11 +61,11 @@ public static class ConfirmCommand
                 + "unless it is challenged again and does not answer";
         if (peer.HeardAt is null)
         {
-            // It has joined, and was not heard yet: that is a sign of life, too.
+            // A join is a sign of life too, even if no heartbeat has arrived yet.
             var joined = v.Now - v.HeardOf(peer);
             if (peer.LifeLearned > v.Started && joined < ConfirmSilence)
                 return $"{host} joined {Seconds(joined)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life";
-            // An agent that has just started has heard nothing because it was not there.
+            // An agent that has just started has not listened for long enough to judge a silence.
             var listened = v.Now - v.Started;
             if (listened < ConfirmSilence)
                 return $"{v.Self} has listened for only {Seconds(listened)} since it could first read the journal: "

@@ -1,6 +1,8 @@
 namespace ActorHa.Core;
 
-/// <summary>A fence drill under way: off, proven, on, joined, admitted; each step by its entry, 0 = not yet.</summary>
+/// <summary>
+/// A fence drill in progress: off, proven, on, joined, admitted. Each step holds its entry's index, or 0 until it happens.
+/// </summary>
 /// <param name="Operator">Who ordered it.</param>
 /// <param name="Executor">The member that carries it out and measures it.</param>
 /// <param name="Request">Its fence request.</param>
@@ -10,16 +12,16 @@ public sealed record Drill(string Operator, MemberName Executor, Epoch Request, 
     /// <summary>Proven off.</summary>
     public long Off { get; init; }
 
-    /// <summary>Switching on was ordered.</summary>
+    /// <summary>The power-on was ordered.</summary>
     public long On { get; init; }
 
-    /// <summary>The host booted anew.</summary>
+    /// <summary>The host has booted again.</summary>
     public long Joined { get; init; }
 
     /// <summary>It may own VMs again.</summary>
     public long Admitted { get; init; }
 
-    /// <summary>From the end of the order to the first reading "off"; the device's refresh time is at most this.</summary>
+    /// <summary>From the end of the power-off command to the first "off" reading: an upper bound on the device's refresh time.</summary>
     public TimeSpan? Visible { get; init; }
 
     /// <summary>What went wrong.</summary>
@@ -32,7 +34,7 @@ public enum DrillGrade
     /// <summary>Off, proven within <see cref="DrillRules.GoodWithin"/>, back and admitted.</summary>
     Good,
 
-    /// <summary>All of it, but the proof took longer.</summary>
+    /// <summary>All steps succeeded, but the proof took longer.</summary>
     Slow,
 
     /// <summary>A step did not happen.</summary>
@@ -44,7 +46,7 @@ public enum DrillGrade
 /// <param name="Grade">How well it went.</param>
 public sealed record DrillResult(long Index, DrillGrade Grade);
 
-/// <summary>A drill begins, in one entry with its request and switching.</summary>
+/// <summary>A drill begins, in one entry with its fence request and <see cref="FenceSwitching"/>.</summary>
 public sealed record DrillBegan(MemberName Host, Epoch Request, MemberName Executor, string Operator) : Event
 {
     /// <inheritdoc/>
@@ -55,7 +57,7 @@ public sealed record DrillBegan(MemberName Host, Epoch Request, MemberName Execu
 /// <param name="Host">The host.</param>
 /// <param name="Grade">How well it went.</param>
 /// <param name="Detail">The times, or what failed.</param>
-/// <param name="Settle">The least <c>settle</c> that the device's own slowness asks for; null when it was not measured.</param>
+/// <param name="Settle">The minimum <c>settle</c> that the device's measured delay requires; null when it was not measured.</param>
 public sealed record DrillEnded(MemberName Host, DrillGrade Grade, string Detail, TimeSpan? Settle) : Event
 {
     /// <inheritdoc/>
@@ -63,8 +65,8 @@ public sealed record DrillEnded(MemberName Host, DrillGrade Grade, string Detail
 }
 
 /// <summary>
-/// The drill proves what no check can: that the credentials may switch, that the plug is the host's, that the host comes back.
-/// It goes through the very request, proof and admission of a real fence.
+/// A drill shows what no check can: that the credentials allow a power-off, that the plug is the host's, and that the host comes back. It
+/// uses the same request, proof and admission as a real fence.
 /// </summary>
 internal static class DrillRules
 {
@@ -96,7 +98,7 @@ internal static class DrillRules
         ]);
     }
 
-    /// <summary>What speaks against any kind of drill of this host; null = nothing.</summary>
+    /// <summary>Why no drill of any kind may run on this host now; null = it may.</summary>
     public static string? WhyNotNow(ClusterState s, View v, MemberName host, bool isForced)
     {
         if (s.Hosts.FirstOrDefault(h => h.Value.Drill is not null || h.Value.WatchdogDrill is not null) is { Value: not null } other)
@@ -145,7 +147,7 @@ internal static class DrillRules
         return null;
     }
 
-    /// <summary>Not if another level or a person gave the proof, or the fencing was armed anew since the drill began.</summary>
+    /// <summary>Does not apply if another level or an operator gave the proof, or if fencing was rearmed since the drill began.</summary>
     private static Decision? PlugsHaveCut(ClusterState s, MemberName host, HostState h, Drill d)
     {
         if (HardwareRules.SmartPlugLevel(s.Config, host) is not { } level || h.SmartPlugsDrilled == h.Armed) return null;
@@ -164,7 +166,7 @@ internal static class DrillRules
             : $"; it was seen off {visible.TotalMilliseconds:0} ms after the power-off command: "
                 + $"settle = {s.Config.Timers.Settle.TotalMilliseconds:0}ms "
             + (settle > s.Config.Timers.Settle ? $"is too short, set it to {settle.Value.TotalMilliseconds:0}ms" : "is enough");
-        // Another order may be on its way by then, and a host that boots is let in too soon.
+        // By then a second command may be in flight, and a booting host would be admitted too early.
         if (d.Visible > s.Config.Timers.DevicePatience)
             device += $"; its device cuts the power {d.Visible.Value.TotalSeconds:0.0} s after it has answered: "
                 + $"set device-patience higher than that; each failover takes that much longer";

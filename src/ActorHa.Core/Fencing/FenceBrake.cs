@@ -6,7 +6,7 @@ internal static class FenceBrake
     private static readonly FenceRequested LeavingHalf = new(Epoch.None, default, Incarnation.None, default, null) { LeavesHalf = true };
 
     /// <summary>
-    /// Kernel rule 8: of two hosts at most one is closed; of more, a majority stays admitted and open (the mass-fence brake).
+    /// Rule 8: of two hosts, at most one has a fence pending. Of more, a majority stays eligible, which prevents mass fencing.
     /// </summary>
     /// <param name="s">Committed state.</param>
     /// <param name="host">The host to be fenced.</param>

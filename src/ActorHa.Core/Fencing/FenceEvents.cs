@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Core;
 
-/// <summary>A challenge to a host that seems gone. It closes the host; a host that can append refutes it.</summary>
+/// <summary>
+/// Challenges a host that seems to have failed. The host has a fence pending from here on, and refutes it if it can append.
+/// </summary>
 public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation Incarnation, MemberName Asker, string? Operator) : Event
 {
     /// <summary>Only half of the hosts stay eligible. Earlier versions require a majority of them.</summary>
@@ -17,7 +19,7 @@ public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation 
             .With(Host, h => h with { Request = new FenceRequest(Request, Incarnation, Asker, Operator, index, null, null, 0, index, 0, 0) });
 }
 
-/// <summary>Kernel rule 9: committed before the first SET by the one member that may send it; taking over is the same entry.</summary>
+/// <summary>Rule 9: the executor commits this before its first power-off command. A takeover is recorded with the same event.</summary>
 public sealed record FenceSwitching(Epoch Request, MemberName Host, MemberName Executor, AgentRun Run) : Event
 {
     /// <inheritdoc/>
@@ -30,7 +32,7 @@ public sealed record FenceSwitching(Epoch Request, MemberName Host, MemberName E
         });
 }
 
-/// <summary>The executor sends nothing more. With <paramref name="AllAnswered"/> none of its SETs can take effect later.</summary>
+/// <summary>The executor sends nothing more. With <paramref name="AllAnswered"/>, none of its commands can take effect later.</summary>
 public sealed record FenceEnded(Epoch Request, MemberName Host, long Switch, bool AllAnswered, string Reason) : Event
 {
     /// <inheritdoc/>
@@ -53,11 +55,14 @@ public sealed record FenceLevelFailed(Epoch Request, MemberName Host, int Level,
         : s.With(Host, h => h with { Request = r with { Level = Level + 1, ProgressIndex = index } });
 }
 
-/// <summary>The request is taken back: by the host itself (it lives and says so), or before switching by one that sees it.</summary>
-/// <param name="Request">Which.</param>
-/// <param name="Host">About whom.</param>
-/// <param name="By">Who takes it back.</param>
-/// <param name="ByAnswer">false: its own agent says so; true: its agent is away, another process of it answers; who asked, and heard neither, asks no more before it does.</param>
+/// <summary>The request is withdrawn by the host itself or, until a power-off is authorised, by any member that sees it alive.</summary>
+/// <param name="Request">The request's epoch.</param>
+/// <param name="Host">Its target.</param>
+/// <param name="By">The member that withdraws it.</param>
+/// <param name="ByAnswer">
+/// False: the host's own agent withdraws it. True: its agent is down, but another of its processes responds. In both cases the requester
+/// does not ask again until it gets a sign of life itself.
+/// </param>
 public sealed record FenceWithdrawn(Epoch Request, MemberName Host, MemberName By, bool? ByAnswer = null) : Event
 {
     /// <inheritdoc/>
@@ -66,7 +71,7 @@ public sealed record FenceWithdrawn(Epoch Request, MemberName Host, MemberName B
         : s.With(Host, h => h with
         {
             Request = null,
-            // Refuted before it was switched says nothing of SETs of a request before.
+            // A withdrawal before any power-off says nothing about the commands of an earlier request.
             OpenSwitches = By == Host && r.EverSwitched ? [] : h.OpenSwitches,
             Refuted = By == Host || ByAnswer == true ? h.Refuted.SetItem(r.Asker, index) : h.Refuted,
             Spoke = By == Host && ByAnswer == false ? index : h.Spoke,
@@ -74,8 +79,8 @@ public sealed record FenceWithdrawn(Epoch Request, MemberName Host, MemberName B
 }
 
 /// <summary>
-/// The host says in the journal that it lives, where it may not take the request back yet (rule 13): what was ordered
-/// against it ends, and it is challenged anew before it is switched again, also by who is deaf to it.
+/// The host records that it is alive while it may not withdraw the request yet (rule 13). The executor stops, and the host must be
+/// challenged again before another power-off, also by members that do not hear it.
 /// </summary>
 public sealed record FenceDisputed(Epoch Request, MemberName Host) : Event
 {
@@ -85,7 +90,7 @@ public sealed record FenceDisputed(Epoch Request, MemberName Host) : Event
         : s.With(Host, h => h with { Spoke = index });
 }
 
-/// <summary>A host that has disputed the request seems gone again: it is given the time of a challenge to say that it is not.</summary>
+/// <summary>A host that has disputed the request seems to have failed again. It gets the time of a challenge to answer.</summary>
 public sealed record FenceChallenged(Epoch Request, MemberName Host) : Event
 {
     /// <inheritdoc/>
@@ -94,7 +99,9 @@ public sealed record FenceChallenged(Epoch Request, MemberName Host) : Event
         : s.With(Host, h => h with { Request = r with { Challenged = index } });
 }
 
-/// <summary>Proof that the life is over: what was read, when, for which request. Stored before any start.</summary>
+/// <summary>
+/// Proof that a boot has ended: what was read, when, and for which request. Recorded before any of its VMs starts elsewhere.
+/// </summary>
 public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Incarnation, Proof Proof) : Event
 {
     /// <inheritdoc/>
@@ -105,7 +112,7 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             Request = null,
             Reported = s.Restored > 0 || s.Vms.Any(vm => vm.Value.Added > h.Reported) ? index : h.Reported,
             Over = Incarnation > h.Over ? Incarnation : h.Over,
-            // A person's order is no fault of the host.
+            // A power-off by an operator does not count against the host.
             Fences = h.Fences + (r.Operator is null ? 1 : 0),
             Announced = null,
             Leaving = false,
@@ -117,22 +124,22 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
 
 /// <summary>What proves that a host is off.</summary>
 /// <param name="Method">How: <see cref="Device"/>, <see cref="Person"/>.</param>
-/// <param name="Says">The readings or the person's statement, for people.</param>
-/// <param name="Visible">From the end of the switching order to the question whose answer was the first "off"; null when nothing was switched.</param>
+/// <param name="Says">The readings or the operator's statement, as text.</param>
+/// <param name="Visible">From the end of the power-off command to the request that first read "off"; null when no command was sent.</param>
 public sealed record Proof(string Method, ImmutableArray<string> Says, TimeSpan? Visible = null)
 {
     /// <summary>Two readings of a fence device.</summary>
     public const string Device = "fence device";
 
-    /// <summary>A person's statement.</summary>
+    /// <summary>An operator's confirmation.</summary>
     public const string Person = "person";
 
-    /// <summary>The device switched it off, whatever else was proven beside that.</summary>
+    /// <summary>Whether the device powered it off, with or without a second proof.</summary>
     [JsonIgnore]
     public bool ByDevice => Method == Device || Method.StartsWith($"{Device} and ", StringComparison.Ordinal);
 }
 
-/// <summary>An operator wants a host switched on; one member does it.</summary>
+/// <summary>Orders a host to be powered on, and names the member that does it.</summary>
 public sealed record PowerOnOrdered(MemberName Host, MemberName Executor, AgentRun Run, string Operator) : Event
 {
     /// <inheritdoc/>
@@ -143,14 +150,14 @@ public sealed record PowerOnOrdered(MemberName Host, MemberName Executor, AgentR
     });
 }
 
-/// <summary>The order to switch on was carried out, or could not be.</summary>
+/// <summary>The power-on was executed, or has failed.</summary>
 public sealed record PowerOnEnded(MemberName Host, bool Done, string Detail) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with
     {
         PowerOn = null,
-        // On, as the device says: the host has only to boot. Not on: tried again later, where policy wants it.
+        // If the device reports power on, the host only has to boot. Otherwise the policy may retry later.
         SwitchedOff = Done ? null : h.SwitchedOff is { } off ? off with { Tries = off.Tries + 1, TriedIndex = index } : null,
         Drill = h.Drill is { } d && !Done ? d with { Fault = $"it could not be switched on: {Detail}" } : h.Drill,
     });

@@ -2,21 +2,23 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What the Fencer of one host hears.</summary>
+/// <summary>An input to the fencer of one host.</summary>
 public abstract record FenceMessage;
 
-/// <summary>The order that follows from the journal now; null = none.</summary>
+/// <summary>The order that currently follows from the journal; null = none.</summary>
 public sealed record FenceOrdered(FenceOrder? Order) : FenceMessage;
 
-/// <summary>The host's newest life according to the journal; readings asked before it was learned prove nothing about it.</summary>
-/// <param name="Incarnation">That life.</param>
-/// <param name="Levels">Levels that are configured.</param>
+/// <summary>The host's newest boot according to the journal. Readings requested before it was learned prove nothing about it.</summary>
+/// <param name="Incarnation">That boot.</param>
+/// <param name="Levels">The number of configured fencing levels.</param>
 /// <param name="Timers">The timers in force.</param>
-/// <param name="AgentLost">Whether a host that answers, and whose agent has been away for <c>agent-grace</c>, is switched off all the same. No part of
-/// the order: a changed policy must not have it carried out once more.</param>
+/// <param name="AgentLost">
+/// Whether a host that responds is powered off anyway once its agent has been down for <c>agent-grace</c>. This is not part of the order,
+/// so that a changed policy does not execute the order again.
+/// </param>
 public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Timers, bool AgentLost) : FenceMessage
 {
-    /// <summary>What the fencer of a host is told when the state has changed.</summary>
+    /// <summary>The message for a host's fencer after the state has changed.</summary>
     public static FenceTarget Of(ClusterState s, MemberName host)
     {
         var levels = s.Config.Hosts.GetValueOrDefault(host)?.Fencing.Length ?? 0;
@@ -27,22 +29,22 @@ public sealed record FenceTarget(Incarnation Incarnation, int Levels, Timers Tim
 /// <summary>A reading of all plugs of the level: off only when all are off.</summary>
 public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessage;
 
-/// <summary>A SET was answered, refused, or not.</summary>
-/// <param name="Answered">It can take no effect later: acknowledged, refused, or never sent.</param>
-/// <param name="Refused">The device said no, or it was not sent.</param>
-/// <param name="Detail">For people.</param>
+/// <summary>The outcome of a power command.</summary>
+/// <param name="Answered">It cannot take effect later: it was acknowledged, refused, or never sent.</param>
+/// <param name="Refused">The device refused it, or it was not sent.</param>
+/// <param name="Detail">Text for the operator.</param>
 public sealed record SetDone(bool Answered, bool Refused, string Detail) : FenceMessage;
 
-/// <summary>What the NodeWatcher sees of the host.</summary>
+/// <summary>The failure detector's view of the host.</summary>
 public sealed record TargetSeen(PeerView View) : FenceMessage;
 
 /// <summary>Time has passed.</summary>
 public sealed record FenceTick : FenceMessage;
 
-/// <summary>What the Fencer's shell is to do.</summary>
+/// <summary>An effect for the fencer's actor to execute.</summary>
 public abstract record FenceEffect;
 
-/// <summary>Force the level's plugs off, under the stamp of the switching.</summary>
+/// <summary>Force the level's plugs off, with the timestamp of the <see cref="FenceSwitching"/> entry.</summary>
 public sealed record SendPowerOff(int Level, long Switch) : FenceEffect;
 
 /// <summary>Switch the level's plugs on.</summary>
@@ -51,30 +53,32 @@ public sealed record SendPowerOn(int Level) : FenceEffect;
 /// <summary>Read the level's plugs.</summary>
 public sealed record ReadPower(int Level) : FenceEffect;
 
-/// <summary>Come back after this time.</summary>
+/// <summary>Send a <see cref="FenceTick"/> after this time.</summary>
 public sealed record WakeFencer(TimeSpan After) : FenceEffect;
 
-/// <summary>Tell Quorum.</summary>
+/// <summary>Report to the decision loop.</summary>
 public sealed record SayFence(FencerReport Report) : FenceEffect;
 
 /// <summary>
-/// The Fencer's logic for one host: SET, then two readings off, the second asked after the SET ended and at least
-/// <c>settle</c> after the first. A time-out is failure; unknown is never off. It decides nothing: orders come from the
-/// journal, its reports go there.
+/// The state machine of one host's fencer. It sends a power-off command, then needs two "off" readings: the second requested after the
+/// command has ended, and at least <c>settle</c> after the first. A timeout is a failure, and unknown never counts as off. It decides
+/// nothing: its orders come from the journal, and its reports are recorded there.
 /// </summary>
 public sealed class FenceExecutor(Timers timers, Instant started)
 {
-    /// <summary>A level that proves nothing within so many patiences with one answer has failed.</summary>
+    /// <summary>A level has failed if it gives no proof within this many device timeouts.</summary>
     private const int Patiences = 10;
 
     private const int RoundsBeforeNextSet = 3;
     private const string OnlyItsAgent = "it responds, only its agent is down";
 
-    /// <summary>A power supply goes down within tenths of a second: so long after a SET it is asked again soon.</summary>
+    /// <summary>
+    /// A power supply shuts down within tenths of a second, so the device is polled faster for this long after a command.
+    /// </summary>
     private static readonly TimeSpan Eager = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan EagerPause = TimeSpan.FromMilliseconds(50);
 
-    // The target, as the journal and its watcher know it.
+    // The target, as the journal and the failure detector know it.
     private Timers _timers = timers;
     private int _levels = 1;
     private bool _agentLost;
@@ -82,59 +86,63 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private Instant _lifeLearned = started;
     private PeerView _seen = PeerView.Unheard;
 
-    /// <summary>The order that stands, and since when.</summary>
+    /// <summary>The current order, and when it began.</summary>
     private FenceOrder? _order;
     private Instant _ordered;
 
-    /// <summary>It is carried out, or given up: nothing more is sent. What was told of the newest one that ended so.</summary>
+    /// <summary>The order is finished or abandoned, so nothing more is sent; and the report on the last order that ended.</summary>
     private bool _done;
     private FencerReport? _told;
 
-    /// <summary>An order that came while a SET was on its way; it may be that nothing is ordered any more.</summary>
+    /// <summary>An order that arrived while a command was in flight. Null can mean that the order was revoked.</summary>
     private FenceOrder? _next;
     private bool _waits;
 
-    /// <summary>When we slept, were behind, or took an order over from a mind that had been deaf: we listen before we send.</summary>
+    /// <summary>
+    /// When this member was last stalled, or got an order decided while it heard nobody. It then waits for heartbeats before it sends.
+    /// </summary>
     private Instant? _lateAt;
 
-    /// <summary>The entry whose SETs are counted: all levels of one switching together.</summary>
+    /// <summary>The <see cref="FenceSwitching"/> entry whose commands are counted, over all levels.</summary>
     private long _switch;
     private int _sent;
     private bool _unanswered;
 
-    /// <summary>A SET is on its way; when the newest one ended.</summary>
+    /// <summary>Whether a command is in flight, and when the last one ended.</summary>
     private bool _setOut;
     private Instant _setEnded;
 
-    /// <summary>A reading is on its way; when the next one is due.</summary>
+    /// <summary>Whether a reading is in flight, and when the next one is due.</summary>
     private bool _reading;
     private Instant _readAt;
 
-    /// <summary>The first of two readings "off".</summary>
+    /// <summary>The first of two "off" readings.</summary>
     private (Instant Asked, Instant Ended, PowerReading Reading)? _off;
 
-    /// <summary>Rounds of readings since the newest SET, when the next one counts, and after how many it is SET again.</summary>
+    /// <summary>
+    /// Rounds of readings since the last command, when the next round begins, and after how many the command is repeated.
+    /// </summary>
     private int _rounds;
     private Instant _nextRound;
     private int _untilSet = RoundsBeforeNextSet;
 
-    /// <summary>For people: the newest answer, and how long after a SET the device showed it.</summary>
+    /// <summary>For reports: the last answer, and how long after a command the device showed its effect.</summary>
     private string _last = "";
     private TimeSpan? _visible;
 
-    /// <summary>The first order of this switching had ended then: what is dark later may be its doing.</summary>
+    /// <summary>When the first command of this entry ended. Any later loss of power may be its effect.</summary>
     private Instant? _firstEnded;
 
-    /// <summary>The newest order was taken, and nothing was seen of it yet.</summary>
+    /// <summary>The device has accepted the last command, but its effect has not been seen yet.</summary>
     private bool _isOnItsWay;
 
-    /// <summary>Takes a message in; returns what to do.</summary>
-    /// <param name="message">What was heard.</param>
+    /// <summary>Processes a message, and returns the effects.</summary>
+    /// <param name="message">The message.</param>
     /// <param name="now">This member's clock.</param>
-    /// <param name="waited">How long the message waited for us.</param>
+    /// <param name="waited">How long the message waited in the mailbox.</param>
     /// <param name="newest">
-    /// What the target's watcher has seen by now: a sign of life that still lies behind an order in the mailbox is older than its SET
-    /// would be (found by the simulation). Null: only what was told.
+    /// The failure detector's current view of the target. A sign of life that is still queued behind an order must count before the command
+    /// is sent. Null = use only the views received as messages.
     /// </param>
     public IReadOnlyList<FenceEffect> Receive(FenceMessage message, Instant now, TimeSpan waited = default, PeerView? newest = null)
     {
@@ -173,7 +181,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
                     if (todo.Count > before || !Working) break;
                 }
                 if (!Working) break;
-                // A SET that the device refuses (its time window has passed) needs a new switching entry with a new stamp.
+                // A command that the device refuses (its timestamp has expired) needs a new FenceSwitching entry with a new timestamp.
                 if (d.Refused && !_order!.SwitchOn) { StandDown(todo, $"the device refused: {d.Detail}"); break; }
                 Read(now, todo);
                 break;
@@ -184,7 +192,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             case FenceTick:
                 if (!Working || _setOut || _reading) break;
                 if (now >= _readAt) Read(now, todo);
-                // A clock that wakes us early would else never wake us again.
+                // Without this, a timer that fires early would be the last one.
                 else todo.Add(new WakeFencer(_readAt - now));
                 break;
         }
@@ -197,16 +205,16 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     private void Order(FenceOrder? order, Instant now, List<FenceEffect> todo)
     {
-        // What a SET on its way will do is not known before it has ended: the new order waits for that.
+        // The effect of a command in flight is unknown until it ends, so the new order waits for that.
         if (_setOut) { (_next, _waits) = (order, true); return; }
         if (order == _order) return;
         if (Working && order?.Switch != _order!.Switch) StandDown(todo, "the command no longer applies");
-        // Given anew, not a next level of what it was doing.
+        // Only for a new order, not for the next level of the current one.
         if (order is { Listen: true } && order.Switch != _order?.Switch) _lateAt = now;
         _order = order;
         if (order is null) return;
-        // It is taken back while there is no quorum, and comes again before its end is recorded: a SET that is sent after "all were
-        // answered" would be known to nobody (rule 15). To go on takes a new entry.
+        // An order is revoked while there is no quorum, and may return before its end is recorded. Nobody would know of a command sent
+        // after "all were answered" (rule 15), so continuing needs a new entry.
         if (!order.SwitchOn && _told is { } told && (told.Switch, told.Level) == (order.Switch, order.Level)) { Tell(todo, told); return; }
         Begin(order, now);
         if (_seen.Verdict is Verdict.Alive && order is { StandDown: true, SwitchOn: false })
@@ -214,14 +222,14 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         else if (Spares(now)) StandDown(todo, OnlyItsAgent);
         else if (Listens(now))
         {
-            // One round says enough: it is SET as soon as we have listened.
+            // One round is enough: the command is sent as soon as the wait for heartbeats is over.
             _untilSet = 1;
             Later(_timers.Settle, now, todo);
         }
         else Set(todo);
     }
 
-    /// <summary>An order begins, or its next level does.</summary>
+    /// <summary>Begins an order, or its next level.</summary>
     private void Begin(FenceOrder order, Instant now)
     {
         _ordered = now;
@@ -232,7 +240,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         var goesOn = order.Switch == _switch;
         if (goesOn)
         {
-            // What was sent at the level before stays sent; what was read there is about other plugs.
+            // Commands of the previous level still count, but its readings were about other plugs.
             _off = null;
             return;
         }
@@ -254,7 +262,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private void Read(Instant now, List<FenceEffect> todo)
     {
         if (_reading || _setOut) return;
-        // The second reading is asked no sooner than settle after the first.
+        // The second reading is requested no sooner than settle after the first.
         var due = _off is { } first ? first.Ended + _timers.Settle : now;
         if (now < due) { Later(due - now, now, todo); return; }
         _reading = true;
@@ -267,7 +275,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         var off = r.Reading.Power == Power.Off && r.Asked >= _lifeLearned && !(_seen.HeardAt >= r.Asked);
         if (!Working)
         {
-            // Asked by the NodeWatcher in a gap: may be the first of two, if it is younger than the life it is about.
+            // The failure detector requested this reading during a silence. It can be the first of two if it is newer than the host's join.
             _off = off ? Keep(r, now) : null;
             return;
         }
@@ -278,7 +286,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             else Again(now, todo);
             return;
         }
-        // Before its first SET nothing is proven, whatever is read: what is off may be switched on by anybody.
+        // No reading is proof before the first command, because anybody could be powering the host on.
         if (!off || _sent == 0) { _off = off ? Keep(r, now) : null; Again(now, todo); return; }
         if (_off is { } first && first.Reading.Source == r.Reading.Source && r.Asked >= first.Ended + _timers.Settle && r.Asked >= _setEnded)
         {
@@ -301,7 +309,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         Read(now, todo);
     }
 
-    /// <summary>Of several orders each may need as long as the first.</summary>
+    /// <summary>If several commands were sent, each may take as long as the first.</summary>
     private TimeSpan StrikesFor => _sent > 1 ? _visible.GetValueOrDefault() : TimeSpan.Zero;
 
     private (Instant, Instant, PowerReading) Keep(PowerRead r, Instant now) =>
@@ -317,7 +325,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     private void Again(Instant now, List<FenceEffect> todo)
     {
-        // Readings closer together than settle are one round: however often it is read, it is SET no sooner than before.
+        // Readings less than settle apart count as one round, so faster polling does not repeat the command sooner.
         if (now >= _nextRound) (_rounds, _nextRound) = (_rounds + 1, now + _timers.Settle);
         if (Listens(now)) { Later(_timers.Settle, now, todo); return; }
         if (now - _ordered > _timers.DevicePatience * Patiences * (1 + Math.Min(_order!.Level, 8)))
@@ -325,16 +333,16 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             Say(todo, FencerOutcome.LevelFailed, $"{_sent} power command(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
             return;
         }
-        // An order that was taken is given its time: another would strike after the proof.
+        // An accepted command is given time to work, because a second one could take effect after the proof.
         if (_rounds >= _untilSet && !(_isOnItsWay && !_order.SwitchOn && now - _setEnded < PendingPowerOff.Sluggish))
         {
-            // Answered and without effect: what is heard so long afterwards lives on, and can speak for itself.
+            // The command was acknowledged but had no effect. A host that is heard this much later is alive, and can dispute the request.
             if (_order.StandDown && LivesSince(_setEnded + _timers.DevicePatience))
             {
                 StandDown(todo, "it is seen alive long after the device acknowledged the power-off");
                 return;
             }
-            // A blade that powers itself on, a SET that was lost: SET again, each time after twice as many rounds.
+            // The blade may have powered itself on, or the command was lost. Repeat it, each time after twice as many rounds.
             (_rounds, _nextRound, _untilSet) = (0, now, _sent == 0 ? RoundsBeforeNextSet : _untilSet * 2);
             Set(todo);
             return;
@@ -352,7 +360,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     {
         if (_off is { } off)
         {
-            // It heard us after we read it off: the device lies, or the slot is another's.
+            // The host received our heartbeat after it was read as off: the device is wrong, or the slot is another host's.
             if (_seen.HearsUs > off.Ended) _off = null;
             if (_off is null && Working && !_order!.SwitchOn)
             {
@@ -369,12 +377,14 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         else if (Working && Spares(now)) StandDown(todo, OnlyItsAgent);
     }
 
-    /// <summary>It slept, is behind, or was deaf: what it has not heard yet may say that the target lives. It only reads until it has listened.</summary>
+    /// <summary>
+    /// Whether the fencer only reads for now. After a stall or a loss of all heartbeats, a sign of life may still be about to arrive.
+    /// </summary>
     private bool Listens(Instant now) => _order is { StandDown: true, SwitchOn: false } && now - _lateAt < _timers.SuspectAfter;
 
     /// <summary>
-    /// Before the first SET: another process of it answers, and its agent is not lost by policy. Who decides would not have it switched now
-    /// (LostHosts.IsGone), and what was decided may be older than a sleep (found by the simulation).
+    /// Whether to hold back the first command because another process of the host responds, and the policy does not fence for its lost
+    /// agent. The rules would not order it now (LostHosts.IsGone), and the order may date from before a stall.
     /// </summary>
     private bool Spares(Instant now) => _order is { StandDown: true } && _sent == 0 && _seen.Verdict == Verdict.AgentSilent
         && !(_agentLost && now - (_seen.AgentAwaySince ?? _lifeLearned) > _timers.AgentGrace);

@@ -1,18 +1,20 @@
 namespace ActorHa.Core;
 
-/// <summary>Where a fence request is in its life (docs/architecture.md, "Life of a fence request").</summary>
+/// <summary>The phase of a fence request (docs/architecture.md, "Life of a fence request").</summary>
 public enum FencePhase
 {
-    /// <summary>Asked for, and not switched: the host has its time to answer, and whoever sees it alive takes the request back.</summary>
+    /// <summary>
+    /// No power-off is authorised yet. The host has time to answer, and any member that sees it alive withdraws the request.
+    /// </summary>
     Challenged,
 
-    /// <summary>A member switches it off, or somebody will try again. From here on the host alone may take the request back.</summary>
+    /// <summary>A member is powering it off, or will retry. From here on, only the host itself may withdraw the request.</summary>
     Switching,
 
-    /// <summary>The host says in the journal that it lives: what was ordered against it ends, and nobody sends more unasked.</summary>
+    /// <summary>The host has recorded that it is alive. The executor stops, and no command is sent without a new challenge.</summary>
     Disputed,
 
-    /// <summary>It said so, seems gone again, and has its time for another answer.</summary>
+    /// <summary>It has disputed the request, seems to have failed again, and has time for another answer.</summary>
     ChallengedAnew,
 
     /// <summary>The device has proven it off, and two proofs are required.</summary>

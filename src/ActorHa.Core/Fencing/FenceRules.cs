@@ -3,14 +3,17 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// The life of a fence request: challenge, switching, proof; withdrawal where the host turns out to live. Each rule here
-/// has its story, its mutant and its line in the protocol model under the same name.
+/// The rules for a fence request: challenge, power-off and proof, or withdrawal if the host is alive. Each has a scenario, a mutant and a
+/// part of the protocol model under the same name.
 /// </summary>
 internal static class FenceRules
 {
     private static readonly TimeSpan StallsAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>A host that can append is not silent: it refutes the challenge. After switching only when no SET can take effect (kernel rule 11).</summary>
+    /// <summary>
+    /// A host that can append refutes the challenge. Once a power-off is authorised, it may do so only when no command can still take
+    /// effect (rule 11).
+    /// </summary>
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me || me.Boot != v.Boot || r.Incarnation != me.Joined) return null;
@@ -20,7 +23,7 @@ internal static class FenceRules
                 AlarmKind.Degraded, v.Self.Value, $"{v.Self} is unhealthy, so it does not contest the fence request against it");
         if (r.EverSwitched && !MemberRules.Quiet(s, v, v.Self))
         {
-            // Said before anybody switches it once more, who may be deaf to it (found by the simulation).
+            // Recorded so that a member that does not hear this host sends no further power-off.
             return r.Phase(me) == FencePhase.Disputed
                 ? no.Say(v.Self.Value, $"{v.Self} is alive, but a power-off command may still take effect: request {r.Number} stays open")
                 : Decision.Record(
@@ -36,8 +39,9 @@ internal static class FenceRules
     }
 
     /// <summary>
-    /// Before switching any member that sees the host alive takes the request back; so does one that a process of it answers,
-    /// where an agent that is away is no reason to ask (found by the simulation: it cannot refute, and the asker may have been deaf).
+    /// Until a power-off is authorised, any member that sees the host alive withdraws the request. So does a member that gets a response
+    /// from another of its processes, unless the policy fences for a lost agent: that host cannot refute the request, and the requester may
+    /// have missed its responses.
     /// </summary>
     public static Decision? WithdrawSeen(ClusterState s, View v, Refusals no)
     {
@@ -62,13 +66,13 @@ internal static class FenceRules
     }
 
     /// <summary>
-    /// Who heard nobody, now or a moment ago, cannot know since when an agent is away: it takes a request back once, so that the asker
-    /// finds out (found by the simulation). Asked again, it lets it be.
+    /// A member that recently heard nobody cannot know how long an agent has been down. It withdraws the request once, so that the
+    /// requester checks again, but not a second time.
     /// </summary>
     private static bool CannotSay(ClusterState s, View v, HostState h, FenceRequest r) =>
         r.Asker != v.Self && !v.HasHeardFor(s.Config.Timers.AgentGrace, v.Now) && !(h.Refuted.TryGetValue(r.Asker, out var taken) && v.SinceLearned(taken) < s.Config.Timers.AgentGrace * 2);
 
-    /// <summary>The executor has stopped, or its level cannot prove anything: it says so.</summary>
+    /// <summary>Records that the executor has stopped, or that its level has failed.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
@@ -85,7 +89,7 @@ internal static class FenceRules
         return null;
     }
 
-    /// <summary>Kernel rule 4: proof is stored; in the same entry the survivor takes the VMs that are free now.</summary>
+    /// <summary>Rule 4: records the proof. In the same entry, the survivor takes the VMs that it frees.</summary>
     public static Decision? Prove(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in Others(s, v))
@@ -116,12 +120,12 @@ internal static class FenceRules
         return null;
     }
 
-    /// <summary>Kernel rule 9: one executor, committed before its first SET; taking over is the same entry.</summary>
+    /// <summary>Rule 9: commits one executor before its first power-off command. A takeover uses the same entry.</summary>
     public static Decision? Switch(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in Others(s, v))
         {
-            // What the device has proven off needs no switching any more: the second proof is waited for.
+            // A host that the device has proven off needs no further power-off; only the second proof is missing.
             if (h.Request is not { Half: null } request) continue;
             var fence = new OpenFence(s, v, host, h, request);
             if (fence.WhyItsVmsWait() is { } stands) no.Add(stands);
@@ -148,7 +152,9 @@ internal static class FenceRules
         return null;
     }
 
-    /// <summary>A host that is silent, or whose power is off, is challenged; where it reads off both entries are one.</summary>
+    /// <summary>
+    /// Requests the fencing of a host that is silent or off. If it reports power off, the same entry authorises the power-off.
+    /// </summary>
     public static Decision? Request(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in Others(s, v))
@@ -177,7 +183,7 @@ internal static class FenceRules
 
             var request = s.LastEpoch.Next();
             var asked = FenceBrake.Requested(s, request, host, v.Self, null);
-            // A host that is not protected is asked for, too: it may refute, join anew, or a person may confirm. Nobody switches it.
+            // An unprotected host gets a request too: it may refute it or rejoin, or an operator may confirm. It is not powered off.
             return peer.Verdict == Verdict.PoweredOff && v.IsHost && Arming.WhyNot(s, host).Length == 0
                 ? Decision.Record(
                     "request",
@@ -192,7 +198,7 @@ internal static class FenceRules
         return null;
     }
 
-    /// <summary>The mapping host → plugs was proven, or is wrong: armed, or not.</summary>
+    /// <summary>Arms fencing when the mapping from host to plugs is verified, and disarms it when the mapping is wrong.</summary>
     public static Decision? Arm(ClusterState s, View v, Refusals no)
     {
         foreach (var configured in s.Derived.Configured)
@@ -209,14 +215,14 @@ internal static class FenceRules
             var why = configured.Unarmed;
             if (v.Protections.GetValueOrDefault(host) is { } p && p.Fingerprint == configured.Fingerprint)
             {
-                // An older look than the one that was recorded last says nothing new: two members would overrule each other for ever.
+                // A check older than the last recorded one is ignored, or two members would overrule each other forever.
                 var newer = h.ArmingChanged == 0 || p.At > v.Learned.Of(h.ArmingChanged, v.Now);
                 if (newer && p is { Ready: true } && h.Armed != p.Fingerprint)
                     return Decision.Record("arm", $"fencing of {host} is armed: {p.Detail}", new FencingArmed(host, p.Fingerprint, p.Detail));
                 if (newer && p is { Wrong: true } && h.Armed.Length > 0)
                     return Decision.Record("disarm", $"fencing of {host} is off: {p.Detail}", new FencingDisarmed(host, p.Detail));
                 if (!p.Ready) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
-                // The device is well, and yet: the host could sleep, its map is not proven (docs/cases.md, 54).
+                // The device works, but the host could sleep, or its plug is not verified (docs/cases.md, 54).
                 else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
             }
             else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");

@@ -36,7 +36,9 @@ public static class HardwareRules
         return null;
     }
 
-    /// <summary>What tells this host's machine from those of all other hosts: cheap boards have one UUID, and blades one serial.</summary>
+    /// <summary>
+    /// What distinguishes this host's machine from all others. Cheap boards can share a UUID, and blades a serial number.
+    /// </summary>
     public static HostHardware? Distinguishing(ClusterState s, MemberName host)
     {
         if (s.Host(host).Hardware is not { } own) return null;

@@ -1,25 +1,23 @@
 namespace ActorHa.Core;
 
-/// <summary>Whether another host counts as lost by what this member hears, and how messages say so.</summary>
+/// <summary>Whether another host counts as lost in this member's view, and how messages describe it.</summary>
 internal static class LostHosts
 {
-    /// <summary>Gone, as far as we hear: the verdicts that may end in a fence.</summary>
+    /// <summary>Whether the verdict is one that may lead to a fence.</summary>
     public static bool IsGone(ClusterState s, View v, HostState h, PeerView peer) => peer.Verdict switch
     {
         Verdict.PoweredOff or Verdict.Silent => true,
-        // An agent that crashed is back within seconds, and finds its VMs (found by the simulation: it had no grace).
+        // A crashed agent gets a grace period: it is usually back within seconds, and finds its VMs running.
         Verdict.AgentSilent => s.Config.Policies.FenceWhenAgentLost && v.Now - SpokeAt(v, h, peer) > s.Config.Timers.AgentGrace,
         _ => false,
     };
 
-    /// <summary>
-    /// A witness that hears no other host has nobody to fence for, or is deaf, perhaps to the target, too (found by the simulation).
-    /// </summary>
+    /// <summary>A witness that hears no other host has nobody to fence for, or may be missing heartbeats, including the target's.</summary>
     public static bool NobodyToTakeOver(ClusterState s, View v, MemberName host) =>
         !v.IsHost
         && !s.Derived.Others(v.Self).Any(o => o.Host != host && o.State.IsFit && v.Peer(o.Host).Verdict == Verdict.Alive);
 
-    /// <summary>When its agent may have lived last: heard, out of reach, or refuting a request, where we are deaf to it.</summary>
+    /// <summary>The last time its agent may have been running: it was heard, the host was unreachable, or it refuted a request.</summary>
     private static Instant SpokeAt(View v, HostState h, PeerView peer)
     {
         var heard = peer.AgentAwaySince ?? v.HeardOf(peer);
@@ -29,7 +27,7 @@ internal static class LostHosts
     public static string AgentIsAway(MemberName host) =>
         $"the agent of {host} is silent, but the host responds: its VMs are not monitored";
 
-    /// <summary>How a host seems that is gone.</summary>
+    /// <summary>Describes a lost host's verdict for messages.</summary>
     public static string Say(Verdict verdict) => verdict switch
     {
         Verdict.PoweredOff => "silent and reports power off",

@@ -1,8 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// An open request against another host, as this member sees it: whether it switches that host off now, and what it waits for where it
-/// does not (kernel rule 9).
+/// An open fence request against another host, as this member sees it: whether it powers that host off now, or what it waits for (rule 9).
 /// </summary>
 internal readonly struct OpenFence(ClusterState s, View v, MemberName host, HostState h, FenceRequest request)
 {
@@ -10,7 +9,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     private readonly FencePhase _phase = request.Phase(h);
     private readonly Timers _timers = s.Config.Timers;
 
-    /// <summary>Why its VMs wait, where that takes long: said whoever is at work.</summary>
+    /// <summary>Why the host's VMs wait, if that takes long. Reported whichever member is the executor.</summary>
     public Refusal? WhyItsVmsWait()
     {
         if (_phase == FencePhase.Disputed)
@@ -26,25 +25,25 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             + $"its VMs wait for that, {OrForWhom}");
     }
 
-    /// <summary>This very process may switch it by an entry of its own: its fencer is at it.</summary>
+    /// <summary>Whether this agent process has committed the power-off itself, so that its fencer is executing it.</summary>
     public bool IsInOurHands =>
         request.Executor == v.Self
         && request.ExecutorRun == v.Run
         && v.OwnEntries.Contains(request.SwitchIndex)
-        // The host has said since that it lives: that entry permits nothing any more.
+        // A later dispute by the host voids that entry's permission.
         && _phase is not (FencePhase.Disputed or FencePhase.ChallengedAnew);
 
-    /// <summary>Why this member may not switch it at all; null when it may.</summary>
+    /// <summary>Why this member may not power it off at all; null when it may.</summary>
     public Refusal? WhyNotUs()
     {
         if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not powered off: maintenance is on");
         if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it is not admitted, or has a fence pending");
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]) && WatchdogProtection.WhyNot(s, host) is null)
             return Waits($"{host} has no fence device: its VMs wait for its watchdog");
-        // A wrong plug would cut the power of who survives.
+        // A wrong plug would cut the survivor's power.
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
             return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
-        // A person who orders it has looked: what is heard here does not matter.
+        // An operator's request does not depend on this member's verdict.
         if (request.Operator is not null) return null;
         if (_peer.Verdict == Verdict.AgentSilent && LostHosts.NobodyToTakeOver(s, v, host))
             return Waits(
@@ -54,7 +53,9 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         return IsGone ? null : Waits($"{host} is not powered off as {request.Asker} requested: this member sees it as {_peer.Verdict}");
     }
 
-    /// <summary>Why it is not switched yet: another is at it, or the host has time left to answer; null when it is our turn.</summary>
+    /// <summary>
+    /// Why it is not powered off yet: another member is doing it, or the host still has time to answer. Null when it is our turn.
+    /// </summary>
     public Refusal? WhyNotYet()
     {
         if (IsInOthersHands) return Waits($"{host} is being fenced by {request.Executor}");
@@ -66,12 +67,12 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
             return v.SinceLearned(request.Challenged) < Challenge
                 ? Waits($"{host} is challenged again (request {request.Number}): not powered off yet")
                 : null;
-        // Who has heard it since it spoke may say that it is gone again. Who has not is deaf to it, and asks later.
+        // A member that has heard the host since its dispute may challenge it at once. Any other may be missing its heartbeats, and waits.
         if (v.HasSignOf(_peer, since: h.Spoke) || v.SinceLearned(h.Spoke) >= _timers.AgentGrace) return null;
         return Waits($"{v.Self} receives no heartbeats from {host}, which reports that it is alive: not challenged again yet");
     }
 
-    /// <summary>What follows when nothing speaks against it: the host is switched off, or first asked again whether it lives.</summary>
+    /// <summary>The next step when nothing prevents it: the power-off, or first a new challenge.</summary>
     public Decision Next() => HasSpoken && _phase == FencePhase.Disputed
         ? Decision.Record(
             "challenge",
@@ -91,64 +92,66 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
 
     private bool IsGone => LostHosts.IsGone(s, v, h, _peer);
 
-    /// <summary>Another member has switched it, and made progress not long ago.</summary>
+    /// <summary>Another member is the executor, and has made progress recently.</summary>
     private bool IsInOthersHands =>
         request.Executor is { } other
         && other != v.Self
         && v.SinceLearned(request.ProgressIndex) < Patience;
 
-    /// <summary>The last try ended without proof a moment ago.</summary>
+    /// <summary>The last attempt ended without proof a moment ago.</summary>
     private bool HasPause =>
         request is { EverSwitched: true, Executor: null }
         && v.SinceLearned(request.ProgressIndex) < Pause;
 
-    /// <summary>The host has said in the journal that it lives, and may say so again: it is never switched unasked.</summary>
+    /// <summary>The host has recorded that it is alive, so it is never powered off without a new challenge.</summary>
     private bool HasSpoken =>
-        // Nobody disputes a person's order.
+        // An operator's request cannot be disputed.
         request.Operator is null
         && h.Spoke > request.Index
-        // The device's "off" needs no ears.
+        // An "off" reading does not depend on receiving heartbeats.
         && _peer.Verdict != Verdict.PoweredOff;
 
-    /// <summary>From when on we switch: the host has its time to answer, and others may come first.</summary>
+    /// <summary>
+    /// How long after the request this member powers the host off: the host has time to answer, and other members may go first.
+    /// </summary>
     private TimeSpan OurTurn
     {
         get
         {
-            // A person has looked, and what reads off gives no answer.
+            // No answer is awaited for an operator's request, or from a host that reports power off.
             var needsNoAnswer = request.Operator is not null || _peer.Verdict == Verdict.PoweredOff;
             var challenge = needsNoAnswer ? TimeSpan.Zero : Challenge;
-            // The surviving host executes; the witness, and hosts that did not ask, come in only on a stall.
+            // The surviving host executes. The witness, and hosts that did not make the request, step in only if it stalls.
             var isFirst = v.IsHost && (request.Asker == v.Self || s.Config.Witnesses.Contains(request.Asker));
             return isFirst ? challenge : challenge + _timers.TakeoverAfter;
         }
     }
 
-    /// <summary>The time that the host, or who speaks for it, has to refute the request.</summary>
+    /// <summary>The time that the host, or a member that sees it alive, has to refute the request.</summary>
     private TimeSpan Challenge
     {
         get
         {
-            // Since when an agent is away cannot be known by who was deaf a moment ago: it has its grace from the question.
+            // A member that recently heard nobody cannot know how long an agent has been down, so the grace period runs from the request.
             if (_peer.Verdict == Verdict.AgentSilent)
                 return v.HasHeardFor(_timers.AgentGrace, v.Now) ? _timers.Challenge : _timers.AgentGrace;
-            // Where the agent was away before the host fell silent nobody there can refute: whomever a process of it answers still is given
-            // the time to learn of the request, also where its watch on the journal says nothing.
+            // If the agent was down before the host fell silent, the host cannot refute the request. Members that still get a response from
+            // it need time to learn of the request, even if their watch on the journal has failed.
             var wasAway = _peer.LivedAt != _peer.HeardAt;
-            // Whether it was cannot be known by who has been deaf since it last heard the host.
+            // A member that has lost all heartbeats at some point since it last heard the host cannot rule that out.
             var deafSince = !(v.HearsSince <= _peer.HeardAt);
             return deafSince || wasAway ? _timers.Challenge + _timers.Reread : _timers.Challenge;
         }
     }
 
-    /// <summary>Pause after a try that ended without proof; doubles with each.</summary>
+    /// <summary>The pause after an attempt that ended without proof. It doubles with each attempt.</summary>
     private TimeSpan Pause =>
         TimeSpan.FromTicks(Math.Min(_timers.RetryMost.Ticks, _timers.RetryFirst.Ticks << Math.Clamp(request.Switches - 1, 0, 20)));
 
-    /// <summary>Time without progress before somebody else takes over; doubles with each switching, to at most 16 times.</summary>
+    /// <summary>The time without progress before another member takes over. It doubles with each attempt, up to 16 times.</summary>
     private TimeSpan Patience => _timers.TakeoverAfter * (1 << Math.Clamp(request.Switches - 1, 0, 4));
 
-    /// <summary>What else ends the waiting of its VMs than its fence device.</summary>
+    /// <summary>What else, besides the fence device, can end its VMs' wait.</summary>
     private string OrForWhom
     {
         get

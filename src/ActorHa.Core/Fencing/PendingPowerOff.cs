@@ -1,36 +1,36 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// For how long an order to switch off that a device has taken may still cut the power. Darkness does not say that it has: the host may
-/// have been dark before, or have gone dark by itself. So time is waited for, however the fence has ended (decision 0048).
+/// How long a power-off command that a device has accepted may still take effect. An "off" reading does not show that it has, because the
+/// host may have lost power for another reason. So members wait a fixed time, however the fence has ended (decision 0048).
 /// </summary>
 internal static class PendingPowerOff
 {
-    /// <summary>A chassis may cut the power seconds after it has answered: so much is granted to any, before a drill has told.</summary>
+    /// <summary>A chassis may cut the power seconds after it has answered. Every device is allowed at least this long.</summary>
     public static readonly TimeSpan Sluggish = TimeSpan.FromSeconds(5);
 
-    /// <summary>The longest time from a device's answer to darkness.</summary>
+    /// <summary>The longest time from a device's answer to the loss of power.</summary>
     public static TimeSpan AfterAnswer(Timers timers) => timers.DevicePatience > Sluggish ? timers.DevicePatience : Sluggish;
 
     /// <summary>
-    /// Whether an order of anybody's may cut the power of a host that comes on now. One that was lost on its way may strike for much
-    /// longer: a host comes on meanwhile, and waits with its VMs (rule 12).
+    /// Whether any member's command could cut the power of a host that is powered on now. A command that is delayed in the network may take
+    /// effect much later: the host may boot meanwhile, but gets no VMs (rule 12).
     /// </summary>
     public static bool MayCome(ClusterState s, View v, MemberName host) => Left(s, v, host) > TimeSpan.Zero;
 
-    /// <summary>For how long that is still so.</summary>
+    /// <summary>How much longer <see cref="MayCome"/> holds.</summary>
     public static TimeSpan Left(ClusterState s, View v, MemberName host)
     {
         var h = s.Host(host);
         var timers = s.Config.Timers;
         var wait = AfterAnswer(timers);
-        // Who proved the host off may have seen that its device is slower still.
+        // The member that proved the host off may have measured an even slower device.
         if (v.Fencers.GetValueOrDefault(host)?.StrikesFor is { } seen && seen > wait) wait = seen;
         var last = h.SwitchEnded;
         if (!h.OpenSwitches.IsEmpty)
         {
-            // An executor that recorded no end may not know that the request is over. It sends for as long as it takes itself for
-            // quorate, and its last order is on its way then.
+            // An executor that recorded no end may not know that the request is over. It keeps sending while it considers itself quorate,
+            // and its last command may still be in flight then.
             wait += timers.QuorumTimeout + timers.DevicePatience;
             last = Math.Max(last, Math.Max(h.OpenSwitches.Max, v.RequestEnded.GetValueOrDefault(host)));
         }

@@ -31,7 +31,7 @@ internal static class PowerCommands
         return Decision.Record("power on", $"{c.Operator} powers {c.Host} on{when}", order);
     }
 
-    /// <summary>Why a person may not have a host switched off through this member; null when he may.</summary>
+    /// <summary>Why an operator may not power a host off through this member; null if that is allowed.</summary>
     public static Decision? RefuseOff(ClusterState s, View v, MemberName host)
     {
         if (!s.Config.Hosts.ContainsKey(host)) return Decision.Refused($"there is no host {host}");
@@ -51,7 +51,9 @@ internal static class PowerCommands
         ? $"{host} runs guests that ActorHa does not manage: {guests}. Shut them down first, or use --force (they lose their power)"
         : null;
 
-    /// <summary>Why a host without a life in the journal may have power all the same; null while its proof is the last word.</summary>
+    /// <summary>
+    /// Why a host that the journal does not show as running may have power anyway; null if nothing contradicts its proof.
+    /// </summary>
     private static string? WhyNotOff(ClusterState s, View v, MemberName host)
     {
         const string Help = "power it off at its fence device, or from here after it has joined";
@@ -59,12 +61,12 @@ internal static class PowerCommands
         if (h.Joined == Incarnation.None) return $"{host} has never joined: {Help}";
         var endedByDevice = v.RequestEnded.TryGetValue(host, out var ended) && ended == h.LastFenced;
         var wasSwitchedOn = endedByDevice && h.SwitchedOff is null;
-        // For a moment the watcher's reading is older than the proof.
+        // For a moment, the failure detector's reading is older than the proof.
         var readsOn = v.Peer(host).Power == Power.On && v.SinceLearned(h.LastFenced) > s.Config.Timers.DevicePatience;
         return wasSwitchedOn || readsOn ? $"{host} has been powered on since it was proven off: {Help}" : null;
     }
 
-    /// <summary>A proof tells of its own time. A witness, or a host whose device is silent, knows nothing newer, and says so.</summary>
+    /// <summary>A proof shows only that the host was off then. A member that cannot read the power state now says so.</summary>
     private static string OffAlready(View v, MemberName host) => v.Peer(host).Power is Power.On or Power.Off
         ? $"{host} is already proven off"
         : $"{host} is already proven off, unless it was powered on manually since: {v.Self} cannot read its power state";

@@ -1,43 +1,46 @@
 namespace ActorHa.Core;
 
-/// <summary>Switching hosts on: when it is allowed, how an order ends, what policy does, and the way out when the majority itself is off.</summary>
+/// <summary>Powering hosts on: when it is allowed, how an order ends, the policy, and power-on without quorum.</summary>
 internal static class PowerRules
 {
     /// <summary>
-    /// Without quorum a host that we switched off may be switched on after this (docs/safety.md, "Beside the rules"); off never.
+    /// After this time without quorum, a host that ActorHa powered off may be powered on (docs/safety.md, "Further safeguards"). A
+    /// power-off always needs quorum.
     /// </summary>
     public static readonly TimeSpan WithoutQuorumAfter = TimeSpan.FromSeconds(60);
 
-    /// <summary>A fence has come and gone since the order: what was looked at before it was given holds no more.</summary>
+    /// <summary>Whether a fence has ended since the order was given, so that the checks made for the order are out of date.</summary>
     public static bool IsOvertaken(View v, MemberName host, PowerOnOrder order) => v.RequestEnded.GetValueOrDefault(host) > order.Index;
 
-    /// <summary>Why a host may not be ordered on; null when it may.</summary>
+    /// <summary>Why a host may not be powered on; null when it may.</summary>
     public static string? WhyNot(ClusterState s, View v, MemberName host)
     {
         if (WhyNever(s, v, host) is { } never) return never;
-        // Power-on only after the recovery is recorded: each VM running, waiting with its reason, or refused.
+        // Power on only after the failover is recorded: each VM is running, waiting with a reason, or refused.
         var open = s.Vms.FirstOrDefault(vm => vm.Value.Owner?.Host == host && !s.IsOwned(vm.Key) && vm.Value.Wanted && vm.Value.Waiting is null);
         return open.Value is not null ? $"the failover of {open.Key} is not recorded yet" : null;
     }
 
-    /// <summary>Why its power is held back for some seconds; null when it is not.</summary>
+    /// <summary>Why the power-on is delayed by some seconds; null when it is not.</summary>
     private static string? WhyNotYet(ClusterState s, View v, MemberName host) =>
         PendingPowerOff.MayCome(s, v, host)
             ? $"a power-off command for {host} may still take effect: it can be powered on after that"
             : null;
 
-    /// <summary>Why a host may not be switched on without quorum; null when it may: it only brings a member back, which starts nothing by itself.</summary>
+    /// <summary>
+    /// Why a host may not be powered on without quorum; null when it may. That only brings back a member, which starts nothing by itself.
+    /// </summary>
     public static string? WhyNotWithoutQuorum(ClusterState s, View v, MemberName host)
     {
         if (WhyNever(s, v, host) is { } never) return never;
         if (s.Host(host).SwitchedOff is null) return $"not quorate, and {host} was not powered off by ActorHa: nothing can be recorded";
-        // What it has not read yet may be the answer of a majority (found by the simulation).
+        // A majority's answer may be among the messages that it has not processed yet.
         if (v.IsLate(s.Config.Timers)) return $"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} on";
         var since = v.Now - (v.NotQuorateSince ?? v.Now);
         if (since < WithoutQuorumAfter)
             return $"not quorate for {since.TotalSeconds:0} s: "
                 + $"{host} may be powered on without a majority after {WithoutQuorumAfter.TotalSeconds:0} s";
-        // Who cannot write may still read. What others record is recorded by a majority, and the host is theirs to switch on (found by the simulation).
+        // A member that cannot write may still read. New entries show that others have a majority, so the power-on is up to them.
         return v.SinceLearned(s.Index) < WithoutQuorumAfter
             ? $"others have a majority, and recorded something {v.SinceLearned(s.Index).TotalSeconds:0} s ago: "
                 + $"power {host} on from one of them"
@@ -50,7 +53,7 @@ internal static class PowerRules
         var h = s.Host(host);
         if (h.IsClosed) return $"{host} is being fenced: it cannot be powered on until that has finished";
         if (v.Peer(host).Verdict == Verdict.Alive || host == v.Self) return $"{host} is alive";
-        // Its hypervisor starts at boot what is configured there: a second copy.
+        // Its hypervisor would start a second copy of a VM that is still configured there.
         var there = s.Vms.FirstOrDefault(vm => HomeOf(s, v, vm.Key) == host && s.IsOwned(vm.Key) && !s.Owns(host, vm.Key));
         if (there.Value is not null)
             return $"{there.Key} runs on {there.Value.Owner!.Host}, and is still configured on {host}, which would also start it: "
@@ -59,8 +62,8 @@ internal static class PowerRules
     }
 
     /// <summary>
-    /// The host that a VM's hypervisor would start it on by itself. Its configuration follows it seconds after a recovery. Where the
-    /// majority is lost before that is recorded, only the host that runs it knows.
+    /// The host on which a VM's hypervisor would start it by itself. The configuration follows the VM seconds after a failover. If quorum
+    /// is lost before that is recorded, only the host that runs the VM knows.
     /// </summary>
     private static MemberName? HomeOf(ClusterState s, View v, VmName vm)
     {
@@ -68,7 +71,7 @@ internal static class PowerRules
         return v.Described.TryGetValue(vm, out var told) ? told.Home : s.Vm(vm).Home;
     }
 
-    /// <summary>An order to switch a host on was carried out, or could not be.</summary>
+    /// <summary>Records that a power-on was executed, or has failed.</summary>
     public static Decision? End(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
@@ -77,7 +80,7 @@ internal static class PowerRules
             var done = report.Outcome == FencerOutcome.Proven;
             if (h.PowerOn is { } order && order.Executor == v.Self && order.Run == v.Run && report.Switch == order.Index)
                 return Decision.Record("power-on", $"{host}: {report.Detail}", new PowerOnEnded(host, done, report.Detail));
-            // What was done without a majority is told as soon as there is one.
+            // A power-on without quorum is recorded as soon as quorum returns.
             if (v.OnWithoutQuorum.TryGetValue(host, out var on) && report.Switch == on.Number)
                 return Decision.Record(
                     "power-on",
@@ -87,29 +90,29 @@ internal static class PowerRules
         return null;
     }
 
-    /// <summary>An order of this member's that is not carried out says why: it waits, or it never will be.</summary>
+    /// <summary>Explains why this member's power-on is waiting, or drops it if it will never be executed.</summary>
     public static Decision? Lapse(ClusterState s, View v, Refusals no)
     {
         foreach (var (host, h) in s.EachHost())
         {
             if (h.PowerOn is not { } order || order.Executor != v.Self) continue;
-            // A drill gives its own order in that place.
+            // A drill replaces the order with its own.
             if (h.Drill is not null) continue;
             if (IsOvertaken(v, host, order)) return Drop(host, order, "a fence has superseded it");
-            // Nobody knows how old it is: somebody may have their hands in the machine by now.
+            // The order's age is unknown, and somebody may be working on the machine by now.
             if (order.Run != v.Run) return Drop(host, order, $"the agent of {v.Self} has restarted");
             if (WhyNotYet(s, v, host) is { } why) no.Say(host.Value, why);
         }
         return null;
     }
 
-    /// <summary>Nothing more is sent by that order.</summary>
+    /// <summary>Cancels a power-on order.</summary>
     public static Decision Drop(MemberName host, PowerOnOrder order, string why) => Decision.Record(
         "power-on",
         $"the request of {order.Operator} to power {host} on is dropped: {why}",
         new PowerOnEnded(host, false, why));
 
-    /// <summary>Policy: a host that was fenced gets its power back once its recovery is recorded; not one that is fenced again and again.</summary>
+    /// <summary>The policy that powers a fenced host on once its failover is recorded, unless it has been fenced too often.</summary>
     public static Decision? Again(ClusterState s, View v, Refusals no)
     {
         if (s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff) return null;
@@ -127,7 +130,7 @@ internal static class PowerRules
                 continue;
             }
             if ((WhyNot(s, v, host) ?? WhyNotYet(s, v, host)) is { } why) { no.Say(host.Value, why); continue; }
-            // The surviving host switches; the witness comes in when nobody did.
+            // The surviving host powers it on. The witness steps in if no host does.
             var turn = v.IsHost ? TimeSpan.Zero : s.Config.Timers.TakeoverAfter;
             var waits = PendingPowerOff.MayCome(s, v with { Now = v.Now - turn }, host)
                 || v.SinceLearned(h.SwitchedOff!.TriedIndex) < Pause(s.Config.Timers, h.SwitchedOff) + turn;
@@ -141,21 +144,21 @@ internal static class PowerRules
         return null;
     }
 
-    /// <summary>Hosts that policy switches on although nobody has a majority: without them there may never be one again.</summary>
+    /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>
         s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff || s.Maintenance is not null
             ? []
             : s.Hosts.Where(e => StaysOff(e.Value) && e.Value.Fences < s.Config.Policies.MaxFences && IsDue(v, e.Key) && WhyNotWithoutQuorum(s, v, e.Key) is null).Select(e => e.Key);
 
-    /// <summary>The first try at once, later ones after twice the time without quorum.</summary>
+    /// <summary>The first attempt is immediate. Each later one waits until the time without quorum has doubled.</summary>
     private static bool IsDue(View v, MemberName host) => !v.OnWithoutQuorum.TryGetValue(host, out var on)
         || (v.Fencers.GetValueOrDefault(host) is { Outcome: FencerOutcome.LevelFailed } report && report.Switch == on.Number
             && v.Now - (v.NotQuorateSince ?? v.Now) >= WithoutQuorumAfter * Math.Pow(2, Math.Min(-on.Number, 10)));
 
-    /// <summary>Switched off by us, not by a person's order, and not back.</summary>
+    /// <summary>Fenced by ActorHa rather than powered off by an operator, and not back yet.</summary>
     private static bool StaysOff(HostState h) => h is { IsLiving: false, IsClosed: false, SwitchedOff.ByOperator: false };
 
-    /// <summary>None before the first try; then doubling.</summary>
+    /// <summary>No pause before the first attempt; after that it doubles.</summary>
     private static TimeSpan Pause(Timers t, SwitchedOff off) => off.Tries == 0
         ? TimeSpan.Zero
         : TimeSpan.FromTicks(Math.Min(t.RetryMost.Ticks, t.RetryFirst.Ticks << Math.Clamp(off.Tries - 1, 0, 20)));

@@ -1,8 +1,9 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// Another host that seems gone, and why it is not asked for yet (docs/architecture.md, "Why a silent host is not switched off at once").
-/// First what makes a request wrong whoever makes it, then why it is not ours to make, and last what we may not have heard.
+/// Another host that seems to have failed, and why its fencing is not requested yet (docs/architecture.md, "Why a silent host is not
+/// switched off at once"). The checks are in this order: reasons against any request, reasons against a request by this member, and reasons
+/// why this member may have missed its heartbeats.
 /// </summary>
 internal readonly struct SilentHost(ClusterState s, View v, MemberName host, HostState h, PeerView peer)
 {
@@ -24,7 +25,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
     }
 
     /// <summary>
-    /// It holds no VM. It is still proven off where a start elsewhere waits for its search, or for its vote at the hypervisor.
+    /// A host without VMs is still fenced if a start elsewhere waits for its search, or for its vote in the hypervisor's cluster.
     /// </summary>
     private Refusal? WhyNotForOthers()
     {
@@ -67,9 +68,9 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     private Refusal? WhyItMayLive()
     {
-        // The device's "off" needs no ears.
+        // An "off" reading does not depend on receiving heartbeats.
         if (_readsOff) return null;
-        // Who hears nobody is more likely deaf than alone in a dead world.
+        // If no member is heard, the fault is more likely here than on all the others.
         if (!v.HearsAnyone && v.Now - Heard < _timers.AgentGrace)
             return Alarm(AlarmKind.Deaf, $"{v.Self} receives no heartbeats from any member: the fault may be its own, so it waits");
         if (h.Refuted.TryGetValue(v.Self, out var refuted))
@@ -79,16 +80,16 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
                     AlarmKind.Deaf,
                     $"{host} was alive at the last fence request of {v.Self}, which receives no heartbeats from it: "
                     + "no new request until it does");
-            // The graces of two members do not end at the same moment.
+            // Two members' grace periods do not end at the same moment.
             if (peer.Verdict == Verdict.AgentSilent && v.SinceLearned(refuted) < _timers.SuspectAfter)
                 return Waits($"{host} is running without its agent, and {v.Self}'s last fence request was just withdrawn");
         }
-        // It may still boot.
+        // It may still be booting.
         if (!peer.EverHeard && v.Now - v.Started < _timers.StartupGrace)
             return Waits(
                 $"{v.Self} has not heard {host} since it could first read the journal: "
                 + "it does not fence a host that it has never seen alive");
-        // A switch that restarts has no port up at the same moment as the others (decision 0037).
+        // A restarting switch brings its ports up at different times (decision 0037).
         if (v.CutOffUntil > Lived && v.Now - v.CutOffUntil < _timers.PortGrace)
             return Waits(
                 $"{host} was last heard before {v.Self} lost contact with all members: "
@@ -100,25 +101,25 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         return null;
     }
 
-    /// <summary>Its agent lived then.</summary>
+    /// <summary>When its agent was last known to be running.</summary>
     private Instant Heard => v.HeardOf(peer);
 
-    /// <summary>It lived then, by its agent or by another process that answered.</summary>
+    /// <summary>Its last sign of life, from its agent or from another process.</summary>
     private Instant Lived => peer.AnsweredAt > Heard ? peer.AnsweredAt.Value : Heard;
 
-    /// <summary>Somebody waits for the end of this life.</summary>
+    /// <summary>Whether anything waits for proof that this boot has ended.</summary>
     private bool IsNeededOff
     {
         get
         {
-            // After a restore all wait for it to report, or to be proven off.
+            // After a restore, everything waits until it has reported or is proven off.
             if (HostReports.IsAwaited(s, h)) return true;
             foreach (var (vm, _) in s.Config.Vms)
             {
                 if (Placer.IsHeld(s, vm, host)) return true;
                 if (s.Vm(vm).Operation is { IsMigration: true } migration && migration.Involves(s, host)) return true;
                 if (Placer.IsHomeless(s, vm) && IsWrittenHere(vm)) return true;
-                // One that runs elsewhere waits for nobody to look for it.
+                // A VM that runs elsewhere does not wait for this host to look for it.
                 if (!s.IsOwned(vm) && HostReports.IsToLook(s, h, vm)) return true;
             }
             return false;
@@ -134,12 +135,12 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         return conflict.Host == host || (conflict.Unmanaged is null && s.Vm(conflict.Other).Search?.Awaits(host) == true);
     }
 
-    /// <summary>Its agent was stopped on purpose, for a time that is not over.</summary>
+    /// <summary>Whether its agent has announced a stop whose time is not over yet.</summary>
     private bool IsToBeBack => h.Announced is { } stop && v.SinceLearned(stop.Index) <= stop.Within;
 
     /// <summary>
-    /// Whoever could take its VMs has come up since it was last heard: they went down together, and a host that boots more slowly is not
-    /// to be switched off by the quicker one (decision 0035).
+    /// Whether every host that could take its VMs has booted since it was last heard. They then went down together, and the faster host
+    /// must not power off one that is still booting (decision 0035).
     /// </summary>
     private bool WentDownTogether
     {

@@ -9,14 +9,14 @@ public sealed record DrillWatchdog(MemberName Host, string Operator) : Command(O
 
 /// <summary>
 /// The watchdog drill: the host stops feeding its timer, another member measures when it falls silent, and its next boot shows that it was
-/// reset. No fence request is made, so no device powers it off, and no VM is freed on the word of an untested timer.
+/// reset. No fence request is made, so no device powers it off, and no VM is freed on the strength of an untested timer.
 /// </summary>
 internal static class WatchdogDrillRules
 {
-    /// <summary>What the measurement may add: the two members learn of the entry at slightly different times.</summary>
+    /// <summary>How much too long the measured time may be: the two members learn of the entry at slightly different times.</summary>
     private static readonly TimeSpan LaterBy = TimeSpan.FromSeconds(1);
 
-    /// <summary>What it may lack: the last feeding and the last heartbeat are earlier, and chips round their timeout.</summary>
+    /// <summary>How much too short it may be: the last feeding and the last heartbeat are earlier, and chips round their timeout.</summary>
     private static readonly TimeSpan EarlierBy = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan StartsWithin = TimeSpan.FromMinutes(1);

@@ -1,16 +1,18 @@
 namespace ActorHa.Core;
 
-/// <summary>What a host promised about its timer in its newest life.</summary>
-/// <param name="Incarnation">The life.</param>
-/// <param name="Timeout">Time-out as the device read it back.</param>
-/// <param name="FeedFor">It feeds for at most this after the start of a committed write; kept here, since a later configuration
-/// may say otherwise while the host still goes by this.</param>
-/// <param name="Index">Entry of the promise.</param>
+/// <summary>The terms on which a host has armed its watchdog in its newest boot.</summary>
+/// <param name="Incarnation">The boot.</param>
+/// <param name="Timeout">The timeout, as read back from the device.</param>
+/// <param name="FeedFor">
+/// The host feeds for at most this long after the start of a committed write. It is stored here because the host keeps using this value
+/// even if a later configuration changes it.
+/// </param>
+/// <param name="Index">The entry that armed it.</param>
 public sealed record ArmedWatchdog(Incarnation Incarnation, TimeSpan Timeout, TimeSpan FeedFor, long Index);
 
 /// <summary>
-/// The host's timer runs and is fed only on the strength of committed writes from now on. Recorded before any VM may start
-/// there: a life without it is never proven over by the watchdog.
+/// The host's timer runs, and from now on is fed only after committed writes. Recorded before any VM may start there. Without this event,
+/// the watchdog never proves that a boot has ended.
 /// </summary>
 public sealed record WatchdogArmed(MemberName Host, Incarnation Incarnation, TimeSpan Timeout, TimeSpan FeedFor, string Detail) : Event
 {
@@ -20,7 +22,9 @@ public sealed record WatchdogArmed(MemberName Host, Incarnation Incarnation, Tim
         : s.With(Host, h => h with { Watchdog = new ArmedWatchdog(Incarnation, Timeout, FeedFor, index) });
 }
 
-/// <summary>The host takes its promise back: it has no VM, its agent stops, or the device failed. From here it may feed as it likes.</summary>
+/// <summary>
+/// The host disarms its watchdog: it has no VM, its agent stops, or the device has failed. It may now feed unconditionally.
+/// </summary>
 public sealed record WatchdogDisarmed(MemberName Host, Incarnation Incarnation, string Reason) : Event
 {
     /// <inheritdoc/>
@@ -30,8 +34,8 @@ public sealed record WatchdogDisarmed(MemberName Host, Incarnation Incarnation, 
 }
 
 /// <summary>
-/// Where two proofs are required: the device has proven the host off. Kept, since another member may hold the second proof,
-/// and the executor may be gone by then. It frees nothing.
+/// The first of two required proofs: the device has proven the host off. It frees no VM. It is recorded because another member may provide
+/// the second proof, and the executor may be gone by then.
 /// </summary>
 public sealed record FenceHalfProven(Epoch Request, MemberName Host, Incarnation Incarnation, Proof Proof) : Event
 {

@@ -1,12 +1,12 @@
 namespace ActorHa.Core;
 
-/// <summary>What the thread that holds the timer's device is to do.</summary>
+/// <summary>What the watchdog thread is to do.</summary>
 public enum WatchdogMode
 {
-    /// <summary>Touch nothing: what is open stays as it is, and is not fed.</summary>
+    /// <summary>Leave the device as it is, and do not feed it.</summary>
     Leave,
 
-    /// <summary>Open and feed without a condition: nobody relies on it yet.</summary>
+    /// <summary>Open and feed it unconditionally: nobody relies on it yet.</summary>
     Hold,
 
     /// <summary>Open and feed while the clock has not reached <see cref="WatchdogOrder.Until"/>.</summary>
@@ -15,26 +15,28 @@ public enum WatchdogMode
     /// <summary>Never feed again.</summary>
     Starve,
 
-    /// <summary>Switch it off where the device lets us, else give it its longest time-out and feed it without a condition.</summary>
+    /// <summary>Stop the timer if the device allows that. Otherwise set its longest timeout and feed it unconditionally.</summary>
     Release,
 }
 
-/// <summary>What the thread that holds the timer's device is to do now. It looks at this before each act that restarts the timer.</summary>
-/// <param name="Mode">What.</param>
+/// <summary>The current order for the watchdog thread, which checks it before each action that restarts the timer.</summary>
+/// <param name="Mode">What to do.</param>
 /// <param name="Config">The device; null where none is configured any more.</param>
-/// <param name="Timeout">Time-out to set; in mode <see cref="WatchdogMode.Feed"/> what was promised: up to twice the device's.</param>
-/// <param name="Until">End of the right to feed, in mode <see cref="WatchdogMode.Feed"/>.</param>
-/// <param name="Because">Why, for people.</param>
+/// <param name="Timeout">
+/// The timeout to set. In mode <see cref="WatchdogMode.Feed"/> it is the armed one, which may be twice the device's.
+/// </param>
+/// <param name="Until">When the permission to feed ends, in mode <see cref="WatchdogMode.Feed"/>.</param>
+/// <param name="Because">The reason, for the operator.</param>
 public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, TimeSpan Timeout, Instant Until, string Because)
 {
     /// <summary>Nothing is known yet.</summary>
     public static readonly WatchdogOrder Nothing = new(
         WatchdogMode.Leave, null, TimeSpan.Zero, default, "the journal has not been read yet");
 
-    /// <summary>How often the timer was released up to and with this order. Reports say it back.</summary>
+    /// <summary>How often the timer has been released, including by this order. Reports echo it.</summary>
     public long Releases { get; init; }
 
-    /// <summary>This order, given after that one.</summary>
+    /// <summary>This order as the successor of <paramref name="before"/>.</summary>
     public WatchdogOrder After(WatchdogOrder before)
     {
         var releases = Mode == WatchdogMode.Release && before.Mode != WatchdogMode.Release;
@@ -42,13 +44,13 @@ public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, Ti
     }
 
     /// <summary>
-    /// What a report is worth under this order. A timer that was live before its last release may be off by now, or have its longest
-    /// time-out: nothing is promised on that word.
+    /// The report as it counts under this order. A timer that was live before its last release may since have been stopped or given its
+    /// longest timeout, so such a report must not arm it.
     /// </summary>
     public WatchdogReport Believe(WatchdogReport report) =>
         report.Condition == WatchdogCondition.Live && report.Releases != Releases ? WatchdogReport.Closed : report;
 
-    /// <summary>Whether the timer may be restarted at this moment: by opening the device, setting its time-out, or feeding it.</summary>
+    /// <summary>Whether the timer may be restarted at this moment: by opening the device, setting its timeout, or feeding it.</summary>
     public bool MayFeed(Instant now) => Mode switch
     {
         WatchdogMode.Hold => true,
@@ -57,13 +59,13 @@ public sealed record WatchdogOrder(WatchdogMode Mode, WatchdogConfig? Config, Ti
     };
 }
 
-/// <summary>What the thread says of the device.</summary>
-/// <param name="Condition">How it stands.</param>
+/// <summary>The watchdog thread's report on the device.</summary>
+/// <param name="Condition">Its condition.</param>
 /// <param name="Timeout">Time after which it resets the host, when open: as read back, or twice that where it must run out twice.</param>
-/// <param name="Detail">For people: identity, or what is wrong.</param>
+/// <param name="Detail">Its identity, or what is wrong, for the operator.</param>
 public sealed record WatchdogReport(WatchdogCondition Condition, TimeSpan Timeout, string Detail)
 {
-    /// <summary>The time-out that the device keeps.</summary>
+    /// <summary>The timeout that is set on the device.</summary>
     public TimeSpan Set { get; init; } = Timeout;
 
     /// <summary>The path of the device that is open, which a newer configuration does not change.</summary>
@@ -75,7 +77,7 @@ public sealed record WatchdogReport(WatchdogCondition Condition, TimeSpan Timeou
     /// <summary>The kernel switches it off at a reboot.</summary>
     public bool StopsAtReboot { get; init; }
 
-    /// <summary>Of a live one: <see cref="WatchdogOrder.Releases"/> of the order under which it was found so.</summary>
+    /// <summary>For a live timer: <see cref="WatchdogOrder.Releases"/> of the order under which it was checked.</summary>
     public long Releases { get; init; }
 
     /// <summary>Not opened, or released.</summary>
@@ -88,10 +90,10 @@ public enum WatchdogCondition
     /// <summary>Not open, or released.</summary>
     Closed,
 
-    /// <summary>Open, checked, and its last feeding was taken.</summary>
+    /// <summary>Open and checked, and the last feeding succeeded.</summary>
     Live,
 
-    /// <summary>Missing, refused, or it no longer takes feedings.</summary>
+    /// <summary>Missing, refused, or feeding it fails.</summary>
     Failed,
 }
 
@@ -100,10 +102,10 @@ public enum WatchdogCondition
 /// of its last committed write on a state without a request against it.
 /// </summary>
 /// <remarks>
-/// A write counts when it was ordered in the journal no later than the entry up to which this member has folded: an own
-/// append, or a pulse whose answer shows that very head. With no request open in the folded state, every request that is
-/// still to come stands behind it, so the write began before that request was committed. A pulse on a newer head waits
-/// until the fold has come to it: what lies between may be a request against us.
+/// A write counts if it was ordered no later than the last entry that this member has applied: its own append, or a quorum probe that saw
+/// exactly that head. If no request is open in that state, any future request comes after it, so the write began before that request was
+/// committed. A probe that saw a newer head counts only when the member has read that far, because an unread entry may be a request against
+/// it.
 /// </remarks>
 public sealed record WatchdogFeed
 {
@@ -117,21 +119,24 @@ public sealed record WatchdogFeed
 
     private (Instant Sent, JournalHead Head)? Ahead { get; init; }
 
-    /// <summary>An own append is committed. It counts from its <b>first</b> sending: that may be the one which committed, with a request behind it.</summary>
+    /// <summary>
+    /// This member's append is committed. It counts from the <b>first</b> attempt, which may be the one that committed, before a fence
+    /// request.
+    /// </summary>
     public WatchdogFeed Appended(Instant firstSent) => Wrote(firstSent);
 
-    /// <summary>A pulse sent at that time was accepted, on this head.</summary>
+    /// <summary>A quorum probe sent at that time was accepted, and saw the head <paramref name="on"/>.</summary>
     public WatchdogFeed Pulsed(Instant sent, JournalHead? on, JournalHead folded) => on is null ? this
         : on == folded ? Wrote(sent)
         : on.Index > folded.Index ? this with { Ahead = (sent, on) } : this;
 
-    /// <summary>The fold has come to this head.</summary>
+    /// <summary>The member has applied the journal up to this head.</summary>
     public WatchdogFeed Folded(JournalHead head) => Ahead is { } a && a.Head == head ? (this with { Ahead = null }).Wrote(a.Sent) : this;
 
     /// <summary>What the thread is to do.</summary>
-    /// <param name="s">The folded state.</param>
-    /// <param name="v">What is seen here.</param>
-    /// <param name="arming">The promise in an append whose outcome is not known yet: it binds from its sending.</param>
+    /// <param name="s">The committed state.</param>
+    /// <param name="v">This member's view.</param>
+    /// <param name="arming">The arming in an append whose outcome is not known yet. It is binding from the moment it is sent.</param>
     public WatchdogOrder Order(ClusterState s, View v, WatchdogArmed? arming)
     {
         var config = s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog;
@@ -143,9 +148,9 @@ public sealed record WatchdogFeed
         if (promise is null && arming is null)
         {
             if (config is null) return NoneConfigured;
-            // A timer that runs is somebody else's.
+            // A timer that is running belongs to another program.
             if (s.Observation is { WasProtected: false }) return new(WatchdogMode.Leave, config, config.Timeout, default, "observe mode");
-            // A promise of the agent before us may still be on its way to the journal, and would bind; behind our own entry it is void.
+            // The previous agent's WatchdogArmed may still be in flight, and would be binding. After our own entry it can no longer commit.
             if (s.Agents.GetValueOrDefault(v.Self) != v.Run) return new(WatchdogMode.Leave, config, config.Timeout, default, "the start of this agent is not recorded yet");
             return WatchdogRules.Needed(s, v)
                 ? new(WatchdogMode.Hold, config, config.Timeout, default, "to be armed")

@@ -23,7 +23,7 @@ public static class WatchdogProtection
         return s.Vms.Keys.Any(vm => s.Owns(host, vm)) ? "its watchdog is not armed" : null;
     }
 
-    /// <summary>Why no drill vouches for the host's watchdog; null = one does.</summary>
+    /// <summary>Why no drill has validated the host's watchdog; null = one has.</summary>
     public static string? WhyNotProven(ClusterState s, MemberName host)
     {
         var h = s.Host(host);

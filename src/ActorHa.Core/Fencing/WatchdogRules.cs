@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>The watchdog level: this host's own promise, and the proof about another that its promise gives.</summary>
+/// <summary>Fencing by watchdog: arming this host's own, and using another host's armed watchdog as proof.</summary>
 internal static class WatchdogRules
 {
-    /// <summary>The promise about this host's timer is recorded before VMs may start here, and taken back when none is.</summary>
+    /// <summary>Records that this host's watchdog is armed before VMs may start here, and disarms it when there are none.</summary>
     public static Decision? Arm(ClusterState s, View v, Refusals no)
     {
         var config = s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog;
@@ -44,7 +44,7 @@ internal static class WatchdogRules
             : no.Say(v.Self.Value, $"the watchdog of {v.Self} is being opened");
     }
 
-    /// <summary>It is armed all the same: what it is worth less for people must know.</summary>
+    /// <summary>Raises alarms for weaknesses that do not prevent arming.</summary>
     private static void SayWhatIsOdd(View v, WatchdogConfig config, ArmedWatchdog promise, Refusals no)
     {
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
@@ -76,7 +76,10 @@ internal static class WatchdogRules
         return Array.Exists(s.Derived.Others(v.Self), static h => h.State.IsClosed) || Takeover.WouldTake(s, v);
     }
 
-    /// <summary>Proof 4: the other host's timer has reset it. Counted on a host's clock, never on a witness's, which may be a VM that was paused.</summary>
+    /// <summary>
+    /// Records the proof that another host's watchdog has reset it. The wait is measured on a host's clock, never on a witness's, which may
+    /// be a VM that was paused.
+    /// </summary>
     public static Decision? Expired(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
@@ -112,10 +115,10 @@ internal static class WatchdogRules
         return null;
     }
 
-    /// <summary>Whether the policy asks for two proofs: only the VMs that they would free need them.</summary>
+    /// <summary>Whether two proofs are required. The policy applies only to a host that owns VMs.</summary>
     public static bool NeedsTwo(ClusterState s, MemberName host) => s.Config.Policies.RequireTwoProofs && s.Vms.Values.Any(vm => vm.Owner?.Host == host);
 
-    /// <summary>Where two proofs are required, what the device says is kept as the first of them.</summary>
+    /// <summary>Records the device's proof as the first of two.</summary>
     public static Decision? Half(MemberName host, FenceRequest r, FencerReport report, Proof proof) => r.Half is not null ? null
         : Decision.Record("half-proof", $"{host} is off according to its fence device: the first of two proofs",
             [
@@ -125,7 +128,7 @@ internal static class WatchdogRules
                 new FenceHalfProven(r.Number, host, r.Incarnation, proof),
             ]).On(proof.Says);
 
-    /// <summary>How proofs of this level are called in the journal.</summary>
+    /// <summary>The name of this kind of proof in the journal.</summary>
     internal const string Method = "watchdog";
 
     private static Refusal? WhyNotExpired(ClusterState s, View v, MemberName host, FenceRequest r)
@@ -150,7 +153,7 @@ internal static class WatchdogRules
         var wait = WatchdogTiming.Wait(promise.FeedFor, promise.Timeout);
         if (v.SinceLearned(Math.Max(r.Index, promise.Index)) < wait)
             return Waits($"{host} is reset by its watchdog within {wait.TotalSeconds:0.#} s of request {r.Number}: waiting");
-        // It has been silent to all at the end, or the timer did not do what it promised.
+        // The host must be completely silent by now. Otherwise its watchdog has not worked.
         return v.Peer(host).Verdict is Verdict.Silent or Verdict.PoweredOff ? null
             : Alarm(
                 AlarmKind.DeviceNotBelieved,

@@ -13,14 +13,14 @@ internal static class HostReports
     }
 
     /// <summary>
-    /// Whether the cluster waits for this host. One that had not joined yet where the journal was put back to may never come: it is asked
-    /// for like one that has a life, so that a person can say that it is off (found by the simulation).
+    /// Whether the cluster waits for this host's report. A host that had not joined at the time of the backup may never come. It gets a
+    /// fence request like a running one, so that an operator can confirm that it is off.
     /// </summary>
     public static bool IsAwaited(ClusterState s, HostState h) => h.Reported < s.Restored;
 
     /// <summary>
-    /// A host that has not looked for a VM since the configuration brought it, where it may run already: into a journal that had been put
-    /// back, or because others start it, too; null = none.
+    /// A host that has not looked for a VM since it was configured; null = none. The VM may already be running if the journal was restored,
+    /// or if others can start it.
     /// </summary>
     public static MemberName? Unlooked(ClusterState s, VmName vm)
     {
@@ -31,8 +31,8 @@ internal static class HostReports
     }
 
     /// <summary>
-    /// A host whose life is over and that has power again, as its device reads now, without an agent that has looked: since then people may
-    /// have started there what a configuration brought later (found by the simulation). Null = none.
+    /// A host that was proven off and now reports power on, but whose agent has not looked for the VM; null = none. An operator may have
+    /// started the VM there before it was configured.
     /// </summary>
     public static MemberName? UpAndUnlooked(ClusterState s, View v, VmName vm)
     {
@@ -47,7 +47,7 @@ internal static class HostReports
     {
         if (h.Reported >= s.Vm(vm).Added) return false;
         if (h.IsLiving) return true;
-        // No agent has ever run there; its hypervisor may.
+        // No agent has ever run there, but its hypervisor may be running.
         return h.Joined == Incarnation.None && CountsFor(s, h, vm) && s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters == true;
     }
 
@@ -59,7 +59,9 @@ internal static class HostReports
         return false;
     }
 
-    /// <summary>Whether a host has power although no boot of it is known to live: people may be running the VM there.</summary>
+    /// <summary>
+    /// Whether a host has power although the journal shows no running boot of it. An operator may be running the VM there.
+    /// </summary>
     public static bool IsUpWithoutAgent(ClusterState s, View v, MemberName host, VmName vm) =>
         !s.Host(host).IsLiving && v.Peer(host).Power == Power.On && CountsFor(s, s.Host(host), vm);
 

@@ -17,10 +17,10 @@ public static class JournalCodec
         .Where(t => t.IsSubclassOf(typeof(Event)) && !t.IsAbstract)
         .ToImmutableSortedDictionary(t => t.Name, t => t, StringComparer.Ordinal);
 
-    /// <summary>etcd refuses requests over 1.5 MiB (its --max-request-bytes): an entry that is never taken would be sent again for ever.</summary>
+    /// <summary>etcd refuses requests over 1.5 MiB (--max-request-bytes), and a refused entry would be resent forever.</summary>
     public const int MostBytes = 1 << 20;
 
-    /// <summary>What an entry has beside its events: its sentence and its evidence, which have bounds of their own.</summary>
+    /// <summary>The space reserved for an entry's explanation and evidence, which have their own limits.</summary>
     private const int Around = 128 << 10;
 
     private static readonly JsonSerializerOptions Plain = Make();
@@ -32,7 +32,7 @@ public static class JournalCodec
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        // A field that this version does not know was written by a newer one: what it changes is not known either.
+        // An unknown field was written by a newer version, and its effect is unknown too.
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { NameEvents, LeaveOutDefaults } },
@@ -41,7 +41,7 @@ public static class JournalCodec
     /// <summary>The stored form.</summary>
     public static byte[] Encode(JournalEntry entry) => JsonSerializer.SerializeToUtf8Bytes(entry, Options);
 
-    /// <summary>Why these events cannot stand in one entry; null where they can.</summary>
+    /// <summary>Why these events do not fit in one entry; null if they do.</summary>
     public static string? WhyTooLarge(params IEnumerable<Event> events)
     {
         var bytes = events.Sum(e => (long)JsonSerializer.SerializeToUtf8Bytes(e, e.GetType(), Options).Length) + Around;
@@ -49,13 +49,13 @@ public static class JournalCodec
     }
 
     /// <summary>Reads a stored entry.</summary>
-    /// <exception cref="UnknownEntryException">An event of a newer version, or no entry at all: the reader turns read-only.</exception>
+    /// <exception cref="UnknownEntryException">It is from a newer version, or is not an entry. The reader becomes read-only.</exception>
     public static JournalEntry Decode(ReadOnlySpan<byte> bytes)
     {
         try
         {
             var entry = JsonSerializer.Deserialize<JournalEntry>(bytes, Options) ?? throw new UnknownEntryException("an empty entry");
-            // A field that is missing reads as nothing: refused here, or the fold would stumble over it later.
+            // A missing field is read as null or default. Refuse it here, or applying the entry would fail later.
             return entry is { Id: not null, Because: not null, Previous: not null, StateAfter: not null, Events.IsDefault: false } && !entry.Events.Contains(null!)
                 ? entry
                 : throw new UnknownEntryException("an entry with missing fields");
@@ -66,7 +66,7 @@ public static class JournalCodec
         }
     }
 
-    /// <summary>What was met, without its place in the bytes.</summary>
+    /// <summary>The error message without its position in the JSON.</summary>
     private static string Said(Exception e) => e.Message.Split(" Path: ")[0];
 
     /// <summary>Hash of stored bytes: lower-case hexadecimal SHA-256.</summary>
@@ -75,7 +75,7 @@ public static class JournalCodec
     /// <summary>Hash of a state: equal on all members that have read the same journal.</summary>
     public static string Hash(ClusterState s) => s.Derived.Hash;
 
-    /// <summary>Works the hash out.</summary>
+    /// <summary>Computes the hash.</summary>
     internal static string WorkHash(ClusterState s)
     {
         using var hash = new HashWriter();
@@ -84,10 +84,10 @@ public static class JournalCodec
         return hash.End();
     }
 
-    /// <summary>The form of a state that its hash is about: all of it.</summary>
+    /// <summary>The serialised state, from which its hash is computed.</summary>
     public static byte[] Encode(ClusterState s) => JsonSerializer.SerializeToUtf8Bytes(s, Options);
 
-    /// <summary>Reads a state back; who goes on from it comes to the same as who has read every entry.</summary>
+    /// <summary>Deserialises a state. Continuing from it gives the same result as replaying every entry.</summary>
     /// <exception cref="UnknownEntryException">A newer version wrote it, or it is no state at all.</exception>
     public static ClusterState DecodeState(ReadOnlySpan<byte> bytes)
     {
@@ -101,10 +101,10 @@ public static class JournalCodec
         }
     }
 
-    /// <summary>One event as JSON, for people.</summary>
+    /// <summary>One event as JSON, for display.</summary>
     public static string Print(Event e) => JsonSerializer.Serialize(e, Options);
 
-    /// <summary>A configuration is the largest part of a state and changes once a year: its bytes are written once and kept beside it.</summary>
+    /// <summary>Caches the serialised configuration, which is the largest part of a state and rarely changes.</summary>
     private sealed class ConfigConverter : JsonConverter<ClusterConfig>
     {
         private readonly ConditionalWeakTable<ClusterConfig, byte[]> _written = [];
@@ -116,7 +116,7 @@ public static class JournalCodec
     }
 
     /// <summary>
-    /// A new field is not written while it has its default: members of before read what does not use it, and come to the same hash.
+    /// Omits a new field while it has its default, so that older members can read entries that do not use it, and get the same hash.
     /// </summary>
     private static void LeaveOutDefaults(JsonTypeInfo info)
     {
@@ -141,5 +141,5 @@ public static class JournalCodec
     }
 }
 
-/// <summary>The journal holds what this version does not know: nothing may be decided on it.</summary>
+/// <summary>The journal contains something that this version cannot read, so nothing may be decided on it.</summary>
 public sealed class UnknownEntryException(string message, Exception? inner = null) : Exception(message, inner);

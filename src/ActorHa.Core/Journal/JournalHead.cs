@@ -3,10 +3,10 @@ using System.Globalization;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Value of the journal's <c>head</c> key: what every append compares. It holds the lineage and a hash, because
-/// etcd's mod_revision rewinds at a restore and then meets its old values again with other content.
+/// The value of the journal's <c>head</c> key, which every append compares. It holds the generation and a hash, because etcd's mod_revision
+/// goes back at a restore, and then repeats old values for different content.
 /// </summary>
-/// <param name="Lineage">Number of the journal's line; rises with restore and forced recovery.</param>
+/// <param name="Lineage">The journal's generation; increases with a restore or a forced recovery.</param>
 /// <param name="Index">Index of the newest entry; the first is 1.</param>
 /// <param name="Hash">SHA-256 (lower-case hexadecimal) of the newest entry's bytes.</param>
 public sealed record JournalHead(long Lineage, long Index, string Hash)
@@ -14,16 +14,16 @@ public sealed record JournalHead(long Lineage, long Index, string Hash)
     /// <summary>The head before the first entry; in etcd the key does not exist then.</summary>
     public static readonly JournalHead Empty = new(1, 0, "");
 
-    /// <summary>One number that orders the heads of all lines: what beats carry.</summary>
+    /// <summary>One number that orders the heads of all generations. Heartbeats carry it.</summary>
     public long Position => (Lineage - 1 << 48) + Index;
 
-    /// <summary>The line of a position.</summary>
+    /// <summary>The generation of a position.</summary>
     public static long LineOf(long position) => (position >> 48) + 1;
 
     /// <summary>The index of a position.</summary>
     public static long IndexOf(long position) => position & (1L << 48) - 1;
 
-    /// <summary>A position as people write it.</summary>
+    /// <summary>A position, formatted for display.</summary>
     public static string Name(long position) => LineOf(position) is > 1 and var line ? $"{line}:{IndexOf(position)}" : $"{position}";
 
     /// <summary>The value stored under <c>head</c>: <c>lineage:index:hash</c>.</summary>

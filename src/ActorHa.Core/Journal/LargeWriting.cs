@@ -6,8 +6,8 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Writes a long text in parts, to the same bytes. Escaped as a whole it would need room for six times its length, and an agent has little:
-/// a journal with configurations of a megabyte would let none start.
+/// Writes a long string in segments, with the same result. Escaping it at once needs six times its length in memory, and the agent's heap
+/// is small: it could not start on a journal with configurations of a megabyte.
 /// </summary>
 public sealed class LongTextConverter : JsonConverter<string>
 {
@@ -29,7 +29,7 @@ public sealed class LongTextConverter : JsonConverter<string>
     }
 }
 
-/// <summary>Hashes what is written to it: the bytes of a large state lie nowhere at once.</summary>
+/// <summary>Hashes what is written to it, so that a large state is never in memory as a whole.</summary>
 internal sealed class HashWriter : IBufferWriter<byte>, IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

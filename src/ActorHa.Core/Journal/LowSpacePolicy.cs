@@ -1,8 +1,8 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// What is not recorded while the journal's store is nearly full. When it is full nothing is, and no VM is recovered: what room is left is
-/// for what keeps VMs running.
+/// Holds back non-essential entries while etcd is nearly full. Once it is full, nothing can be recorded and no VM can fail over, so the
+/// remaining space is reserved for keeping VMs running.
 /// </summary>
 internal static class LowSpacePolicy
 {
@@ -13,7 +13,7 @@ internal static class LowSpacePolicy
         return $"{v.NearlyFull}: until there is room only fences, assignments, starts and stops are recorded";
     }
 
-    /// <summary>What has begun may always end.</summary>
+    /// <summary>Only events that begin something can wait. Ending it is always allowed.</summary>
     private static bool CanWait(Event e) =>
         e is ConfigurationApplied or MaintenanceBegan or StandbyBegan or DrillBegan or WatchdogDrillBegan or VmMoveOrdered;
 }

@@ -3,17 +3,15 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Members of two versions work together: what a member could not read would turn it read-only, so nothing new is recorded before
-/// every member runs a version that reads it. From then on none can go back to an earlier one, and the gate stays open.
+/// Lets members of two versions work together. An unreadable entry would make a member read-only, so nothing new is recorded until every
+/// member runs a version that reads it. After that no member can be downgraded, and the check always passes for that version.
 /// </summary>
 public static class Readers
 {
     /// <summary>The version of these rules.</summary>
     public static Version Today { get; } = Version.Parse(typeof(Readers).Assembly.GetName().Version!.ToString(3));
 
-    /// <summary>
-    /// Whether every member reads this. A rule that would record something new by itself asks, and does it in the old way until then.
-    /// </summary>
+    /// <summary>Whether every member can read these events. A rule with an older fallback uses that until they can.</summary>
     public static bool AllRead(this ClusterState s, params ReadOnlySpan<Event> events)
     {
         foreach (var e in events)
@@ -22,14 +20,14 @@ public static class Readers
     }
 
     /// <summary>
-    /// Who does not read this event yet; null where everybody does. A host that has never joined cannot veto the entry that says so.
+    /// Which members cannot read this event yet; null if all can. A host that has never joined cannot block the entry that says so.
     /// </summary>
     internal static string? WhyNot(ClusterState s, Event e) =>
         WhyNot(s, SchemaAdditions.In(e), e is HostsNotJoined missing ? member => !missing.Hosts.Contains(member) : null);
 
-    /// <summary>Who does not read these words yet, for people; null where everybody does.</summary>
+    /// <summary>A message naming the members that cannot read these additions yet; null if all can.</summary>
     /// <param name="s">The state.</param>
-    /// <param name="words">What is new in what is to be recorded.</param>
+    /// <param name="words">The schema additions in what is to be recorded.</param>
     /// <param name="matters">Which members are to read it; null = all.</param>
     public static string? WhyNot(ClusterState s, IEnumerable<SchemaAddition> words, Func<MemberName, bool>? matters = null)
     {
@@ -43,11 +41,11 @@ public static class Readers
         string Runs(MemberName m) => s.Agents.TryGetValue(m, out var run) ? $"{m} runs {run.Version}" : $"{m} has not started yet";
     }
 
-    /// <summary>The sentence of an entry, with a farewell where no member can go back any more.</summary>
+    /// <summary>An entry's explanation, with a note if the entry rules out a downgrade.</summary>
     internal static string Because(string because, ClusterState before, ClusterState after) =>
         after.Needs == before.Needs ? because : $"{because}; no member can go back to a version before {after.Needs} from here on";
 
-    /// <summary>The state with what its journal asks of its readers since this event.</summary>
+    /// <summary>The state with the minimum version that is needed to read the journal after this event.</summary>
     internal static ClusterState Note(ClusterState s, Event e)
     {
         var words = SchemaAdditions.In(e);

@@ -2,18 +2,18 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>A person states that the journal was put back to an older state on purpose: a new line begins after its newest entry.</summary>
+/// <summary>An operator states that the journal was restored on purpose. A new generation begins after its newest entry.</summary>
 /// <param name="TypedName">The cluster's name, typed.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator's name.</param>
 public sealed record AcceptJournal(string TypedName, string Operator) : Command(Operator);
 
 /// <summary>
-/// The first entry of a new line. What stood in the lost one is unknown: every host is closed to VMs until it has reported what
-/// it runs, or was proven off since; permissions, requests, orders and promises are void; a SET may still be on its way to any host.
+/// The first entry of a new generation. The lost entries are unknown, so no host gets VMs until it has reported its own or is proven off.
+/// Permissions, fence requests, orders and armed watchdogs are void, and a power-off command may be in flight to any host.
 /// </summary>
 public sealed record JournalRestored(string Operator) : Event
 {
-    /// <summary>Epochs of the lost line are never given again: processes carry them.</summary>
+    /// <summary>Epochs skip ahead by this much, because running processes carry those of the lost generation.</summary>
     private const long Lost = 1_000_000;
 
     /// <inheritdoc/>
@@ -23,7 +23,7 @@ public sealed record JournalRestored(string Operator) : Event
         LastEpoch = new Epoch(s.LastEpoch.Number + Lost),
         Hosts = s.Config.Hosts.Keys.Concat(s.Hosts.Keys).Distinct().ToImmutableSortedDictionary(h => h, h => s.Host(h) with
         {
-            // What is over here may have been followed by a life that this line does not know.
+            // A boot that has ended may have been followed by one that this generation does not know.
             Over = Incarnation.None,
             Admitted = Incarnation.None,
             Request = null,
@@ -54,18 +54,20 @@ public sealed record JournalRestored(string Operator) : Event
 
 /// <summary>A process that a host reports.</summary>
 /// <param name="Vm">The VM.</param>
-/// <param name="Epoch">The number of the ownership that it was started under.</param>
+/// <param name="Epoch">The epoch under which it was started.</param>
 /// <param name="Pid">The process.</param>
 public sealed record ReportedVm(VmName Vm, Epoch Epoch, int Pid)
 {
-    /// <summary>It ran before the cluster knew the VM, and is taken over as it is: it carries no epoch, this one is given to it.</summary>
+    /// <summary>
+    /// It was running before the cluster knew the VM, and is adopted as it is. It carries no epoch, and is given this one.
+    /// </summary>
     [Since("0.2.0")]
     public bool Adopted { get; init; }
 }
 
 /// <summary>
-/// After a restore: what really runs on a host. By its first report in a line it owns these VMs, and no other; later ones are
-/// about VMs that a configuration has brought, and take nothing away: what they do not name may be starting.
+/// The VMs that really run on a host. After its first report in a generation, it owns exactly these. Later reports cover newly configured
+/// VMs and remove no ownership, because a VM that they omit may be starting.
 /// </summary>
 public sealed record HostReported(MemberName Host, Incarnation Incarnation, ImmutableArray<ReportedVm> Running) : Event
 {
@@ -85,10 +87,10 @@ public sealed record HostReported(MemberName Host, Incarnation Incarnation, Immu
     }
 }
 
-/// <summary>Rules 16 to 19: what follows when the journal was put back to an older state.</summary>
+/// <summary>Rules 16 to 19: what happens after the journal is restored from a backup.</summary>
 internal static class RestoreRules
 {
-    /// <summary>What a person's word records, or why it is refused.</summary>
+    /// <summary>Decides <c>actorha journal accept</c>.</summary>
     public static Decision Accept(ClusterState s, AcceptJournal c) => s.ConfigNumber == 0 || c.TypedName != s.Config.Name
         ? Decision.Refused($"you typed \"{c.TypedName}\", the cluster is {s.Config.Name}: nothing is accepted")
         : Decision.Record(
@@ -97,8 +99,8 @@ internal static class RestoreRules
             new JournalRestored(c.Operator));
 
     /// <summary>
-    /// A host says what it runs, once in a line, and again when a configuration brings VMs. Rule 18, "permissions end with their lineage":
-    /// not before each VM here was looked for, and no earlier order to start it can still take effect.
+    /// A host reports its running VMs once in each generation, and again when VMs are added. By rule 18, it does so only when it has looked
+    /// for each VM, and no earlier start can still take effect.
     /// </summary>
     public static Decision? Report(ClusterState s, View v, Refusals no)
     {
@@ -127,13 +129,13 @@ internal static class RestoreRules
         {
             var seen = v.Vms[vm];
             if (IsToAdopt(s, vm, seen)) running.Add(new(vm, epoch = epoch.Next(), seen.Pid) { Adopted = true });
-            // A copy by hand is known with the same entry: nobody starts another beside it.
+            // A manually started copy is recorded in the same entry, so that nobody starts another beside it.
             else if (IsCopy(s, v.Self, vm, seen))
             {
                 if (!IsLeftToTheSearch(s, vm)) strays.Add(new(vm, v.Self, me.Joined, v.Run, seen.Pid));
             }
-            // What runs under the ownership that it has is no news where the journal was never put back.
-            // One that was taken over before carries none: it stays known by its process.
+            // Without a restore, a process under its current ownership needs no report. An adopted process carries no epoch, and stays
+            // identified by its process ID.
             else if (s.Restored > 0) running.Add(new(vm, seen.Epoch ?? s.Vm(vm).Epoch, seen.Pid) { Adopted = seen.Epoch is null });
         }
         var names = runs.Count == 0 ? "nothing" : string.Join(", ", runs);
@@ -148,22 +150,21 @@ internal static class RestoreRules
         s.OperationOf(vm) is not null
         || s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && Searches.CanSearch(s)));
 
-    /// <summary>Whether a host that has reported in this line has something to add: a VM is new, or was started by others.</summary>
+    /// <summary>Whether a host that has reported in this generation has more to report: the VM is new, or was started by others.</summary>
     private static bool IsNews(ClusterState s, View v, HostState me, VmName vm)
     {
         if (s.Vm(vm).Added > me.Reported) return true;
         return v.Vms.TryGetValue(vm, out var seen) && IsToAdopt(s, vm, seen);
     }
 
-    /// <summary>Whether it is known if a VM runs here, since it was brought, and no earlier order can change that.</summary>
+    /// <summary>Whether this host has checked for the VM since it was configured, and no earlier order can change the result.</summary>
     private static bool IsLookedFor(ClusterState s, View v, VmName vm) =>
         v.Vms.GetValueOrDefault(vm) is { } seen
         && seen.LookedSince >= s.Vm(vm).Added
         && seen.Condition is not (VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping);
 
     /// <summary>
-    /// Whether a process is none of the cluster's: people have taken its VM out of the configuration, the cluster has given it up, and
-    /// nobody of ours started this one.
+    /// Whether a process is unmanaged: its VM was removed from the configuration and released, and ActorHa did not start it.
     /// </summary>
     internal static bool IsPeoplesOwn(ClusterState s, VmName vm, VmObservation seen)
     {
@@ -171,24 +172,24 @@ internal static class RestoreRules
         return s.Vm(vm) is { Owner: null, Stray: null } && seen.Epoch is null;
     }
 
-    /// <summary>Whether a process here is one too many.</summary>
+    /// <summary>Whether a process here is a surplus copy.</summary>
     private static bool IsCopy(ClusterState s, MemberName self, VmName vm, VmObservation seen)
     {
         var state = s.Vm(vm);
         if (seen.Activity.IsInert == true) return true;
         if (seen.Pid == state.Adopted && s.Owns(self, vm)) return false;
-        // Nobody of ours has started it.
+        // ActorHa has not started it.
         if (seen.Epoch is not { } epoch) return true;
         if (state.Owner is not { } owner || owner.Host == self) return false;
-        // What another host has reported runs there.
+        // Only a VM that another host has reported is known to run there.
         if (s.Host(owner.Host).Reported < s.Restored || !s.IsOwned(vm)) return false;
-        // Only a newer ownership takes it away: a leftover does not, nor a copy that was migrated here past us, whose mark is the same.
+        // Only a newer epoch takes it from that host. A leftover has an older epoch, and a copy migrated outside ActorHa has the same.
         return state.Epoch.CompareTo(epoch) >= 0;
     }
 
     /// <summary>
-    /// Whether a process that nobody of ours started is taken over as it runs: its VM has just been given to the cluster, by people who had
-    /// it running, and nobody else owns it. Later a copy by hand is one too many.
+    /// Whether a process that ActorHa did not start is adopted: its VM was running when it was added to the configuration, and has never
+    /// had an owner. A copy that is started manually later is a stray.
     /// </summary>
     internal static bool IsToAdopt(ClusterState s, VmName vm, VmObservation seen)
     {

@@ -5,11 +5,11 @@ using System.Runtime.CompilerServices;
 
 namespace ActorHa.Core;
 
-/// <summary>A word of the journal that members of earlier versions do not read.</summary>
+/// <summary>An event, field or value in the journal that earlier versions cannot read.</summary>
 /// <param name="Name">
-/// As people know it: <c>cluster.notify</c>, <c>VmFailed.again-after</c>, <c>cluster.vms.mail.driver = libvirt</c>.
+/// Its name for operators: <c>cluster.notify</c>, <c>VmFailed.again-after</c>, <c>cluster.vms.mail.driver = libvirt</c>.
 /// </param>
-/// <param name="Since">The version that reads it first.</param>
+/// <param name="Since">The first version that reads it.</param>
 public sealed record SchemaAddition(string Name, Version Since);
 
 /// <summary>Finds what is marked with <see cref="SinceAttribute"/> in what is to be recorded.</summary>
@@ -17,10 +17,10 @@ public static class SchemaAdditions
 {
     private static readonly ConditionalWeakTable<Type, StoredType> Known = [];
 
-    /// <summary>New keys of the configuration, as its file has them; <c>*</c> stands for a name that people give.</summary>
+    /// <summary>New configuration keys, as written in the file; <c>*</c> stands for a name that the operator chooses.</summary>
     public static ImmutableArray<SchemaAddition> ConfigurationKeys { get; } = [.. KeysOf(typeof(ClusterConfig), "cluster")];
 
-    /// <summary>The new words of an event; none in what 0.1.0 could have recorded.</summary>
+    /// <summary>The schema additions in an event; none if 0.1.0 could have recorded it.</summary>
     public static IReadOnlyList<SchemaAddition> In(Event e)
     {
         var type = e.GetType();
@@ -32,7 +32,7 @@ public static class SchemaAdditions
         return found;
     }
 
-    /// <summary>What a field holds where nothing is said; such a value is not written where the field is new.</summary>
+    /// <summary>A test for a field's default value. A new field is not written while it has that value.</summary>
     internal static Func<object?, bool> IsDefault(PropertyInfo property)
     {
         var make = property.DeclaringType!.GetConstructors().MaxBy(c => c.GetParameters().Length)!;
@@ -104,7 +104,7 @@ public static class SchemaAdditions
         return type.GetGenericArguments().Any(MayHoldNew) || FieldsOf(type).Length > 0;
     }
 
-    /// <summary>An array that was never set, as of an entry that lacks the field: asked for its items it throws.</summary>
+    /// <summary>Whether it is an uninitialised array, as in an entry that lacks the field. Enumerating it would throw.</summary>
     private static bool IsMissing(IEnumerable several) =>
         several is ValueType && several.Equals(RuntimeHelpers.GetUninitializedObject(several.GetType()));
 
@@ -118,7 +118,7 @@ public static class SchemaAdditions
     {
         public Version? Since { get; } = type.GetCustomAttribute<SinceAttribute>()?.Version;
 
-        /// <summary>Those in which something new may stand: as long as there are none, entries are not searched.</summary>
+        /// <summary>The fields that can contain something new. A type without any is not searched.</summary>
         public StoredField[] Fields { get; } =
             [.. type.GetProperties().Where(p => p.CanWrite).Select(p => new StoredField(p)).Where(MayHoldNew)];
     }

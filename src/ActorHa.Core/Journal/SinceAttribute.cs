@@ -1,10 +1,9 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// Names the version that reads a word of the journal first. It stands at the word itself: a kind of event, a field of anything
-/// that is stored, a value of an enum; with <see cref="Word"/> at a field that holds texts. That one line is all there is to do:
-/// a field is not written while it has its default, and nothing with the word in it is recorded before every member reads it
-/// (<see cref="Readers"/>). Words without it are those of 0.1.0, which every version reads.
+/// Names the first version that can read an event, a stored field, an enum value or, with <see cref="Word"/>, a string value of a field.
+/// Nothing else is needed: a marked field is not written while it has its default, and nothing marked is recorded until every member can
+/// read it (<see cref="Readers"/>). Anything unmarked dates from 0.1.0, and every version reads it.
 /// </summary>
 /// <param name="version">As in Directory.Build.props: <c>0.2.0</c>.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Property | AttributeTargets.Field, AllowMultiple = true, Inherited = false)]
@@ -14,8 +13,8 @@ public sealed class SinceAttribute(string version) : Attribute
     public Version Version { get; } = Version.Parse(version);
 
     /// <summary>
-    /// Not the field is new, but this text in it (<c>driver = libvirt</c>); where it holds options by name, the option. An option is
-    /// to be left out by its reader while it has its default.
+    /// Marks this value of the field as new (<c>driver = libvirt</c>), rather than the field. For a dictionary of options it names the
+    /// option, which the configuration reader must omit while it has its default.
     /// </summary>
     public string? Word { get; init; }
 }
