@@ -152,7 +152,9 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
     /// <summary>Which hypervisor starts it.</summary>
     public string Driver { get; init; } = "";
 
-    /// <summary>See <see cref="VmState.Added"/>: what was seen before that entry says nothing of who has started the VM since.</summary>
+    /// <summary>
+    /// See <see cref="VmState.Added"/>. An observation from before that entry does not show whether the VM has been started since.
+    /// </summary>
     public long Added { get; init; }
 
     /// <summary>The newest entry that began an open search, operation or move of the VM: this host searches anew. 0 = none.</summary>

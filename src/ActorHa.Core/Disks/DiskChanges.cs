@@ -10,7 +10,7 @@ internal sealed class DiskChanges
     private readonly List<Event> _events = [];
     private readonly List<string> _notes = [];
 
-    /// <summary>Holds the configuration against the disks that VMs have now.</summary>
+    /// <summary>Compares the configuration with the disks that VMs have now.</summary>
     public DiskChanges(ClusterState s, View v, ApplyConfig c)
     {
         (_s, _v, Config) = (s, v, c.Config);
@@ -33,7 +33,7 @@ internal sealed class DiskChanges
     /// <summary>What is recorded after it, in the same entry.</summary>
     public IReadOnlyList<Event> Events => _events;
 
-    /// <summary>What the person who applies it is told, behind the entry's sentence.</summary>
+    /// <summary>Notes for the operator, appended to the entry's explanation.</summary>
     public string Notes => string.Concat(_notes.Select(note => $"; {note}"));
 
     /// <summary>Why it may not be applied; null where it may.</summary>

@@ -56,7 +56,7 @@ public sealed record VmDisksChanged(
 }
 
 /// <summary>
-/// The file's definition of a VM, with these disks, is in force again: it has caught up, or a person goes back on purpose.
+/// The file's definition of a VM, with these disks, is in force again: it has caught up, or an operator goes back on purpose.
 /// </summary>
 [Since("0.3.0")]
 public sealed record VmDisksConfigured(VmName Vm, DiskSet Disks) : Event
@@ -67,7 +67,7 @@ public sealed record VmDisksConfigured(VmName Vm, DiskSet Disks) : Event
         : s.With(Vm, v => v with { File = null }) with { ReplacedDisks = s.ReplacedDisks.RemoveAll(disk => Disks.Has(disk.Name)) };
 }
 
-/// <summary>A disk of the VM may be exchanged at any moment, for this reason; null = not any more, or a person has looked.</summary>
+/// <summary>A disk of the VM may be exchanged at any moment, for this reason; null = not any more, or an operator has checked.</summary>
 [Since("0.3.0")]
 public sealed record VmDisksUnsettled(VmName Vm, string? Reason) : Event
 {

@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Rules that keep the journal in step with the disks that VMs really have: a VM starts on those that it last wrote to.</summary>
 internal static class DiskRules
 {
-    /// <summary>A host records what people have done to the disks of a running VM. It comes before any restart or release.</summary>
+    /// <summary>A host records changes that were made to a running VM's disks. It comes before any restart or release.</summary>
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
         if (!s.IsPresentBoot(v)) return null;
@@ -20,7 +20,7 @@ internal static class DiskRules
                     + "a failover would use its former disks");
                 continue;
             }
-            // Made from an older definition it would undo the rest of a new one. The driver makes it anew at once.
+            // A change based on an older definition would undo the rest of a new one. The driver recomputes it at once.
             if (change is not null && live.BasedOn != own.Config!.Definition && own.Seen.Condition == VmCondition.Running) continue;
             if (Record(s, own, live, change) is { } decision) return decision;
         }
@@ -66,7 +66,7 @@ internal static class DiskRules
         var (vm, state, seen, _) = own;
         var unsettled = live.Unsettled.Length > 0 ? live.Unsettled : null;
         var records = live.Records.Length > 0 ? live.Records : null;
-        // Once the end of the process is recorded, its last report does not take back a person's decision to start it.
+        // Once the end of the process is recorded, its last report does not revoke an operator's decision to start it.
         var isOver = seen.Condition != VmCondition.Running && own.Owned && state.Phase == VmPhase.Assigned;
         if (isOver && unsettled is not null) unsettled = state.Unsettled;
         if (change is null && unsettled == state.Unsettled && records == state.Records) return null;

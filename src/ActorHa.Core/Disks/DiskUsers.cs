@@ -17,7 +17,7 @@ internal sealed record DiskConflict(string Disk, VmName Other, MemberName? Host)
     /// <summary>The guest, if the cluster does not manage it.</summary>
     public HostGuest? Unmanaged { get; init; }
 
-    /// <summary>Its name for people.</summary>
+    /// <summary>Its name for messages.</summary>
     public string Writer => Unmanaged is null ? Other.Value : $"the unmanaged guest {Unmanaged}";
 
     /// <summary>Why the VM that needs the disk waits.</summary>
@@ -32,7 +32,7 @@ internal sealed class DiskUsers
     private readonly Dictionary<VmName, DiskSet> _needs = [];
     private readonly Dictionary<string, List<VmName>> _users = [];
     private readonly ILookup<string, DiskConflict> _unmanaged;
-    /// <summary>Works them out, for one state and one reading of the hypervisors' configurations.</summary>
+    /// <summary>Computes them for one state and one reading of the hypervisors' configurations.</summary>
     public DiskUsers(ClusterState s, View v)
     {
         (_state, Reader, Described) = (s, v.DisksOf, v.Described);
@@ -52,13 +52,13 @@ internal sealed class DiskUsers
         Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
     }
 
-    /// <summary>The reader that this was worked out with.</summary>
+    /// <summary>The reader that this was computed with.</summary>
     public DiskReader Reader { get; }
 
-    /// <summary>The reading that this was worked out for.</summary>
+    /// <summary>The reading that this was computed for.</summary>
     public ImmutableSortedDictionary<VmName, VmDescription> Described { get; }
 
-    /// <summary>Disks that two guests have, by people's doing at the hypervisor.</summary>
+    /// <summary>Alarms for disks that two guests were given at the hypervisor.</summary>
     public Refusal[] Alarms { get; }
 
     /// <summary>The disks that the VM's next start would write to.</summary>

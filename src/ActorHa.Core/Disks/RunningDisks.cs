@@ -12,8 +12,8 @@ internal static class RunningDisks
         LiveOf(s, v, own) is { } live && Change(s, v, own, live) is not null;
 
     /// <summary>
-    /// The disks of the process that runs, or ran last, under this very ownership, or that people run here as the only copy. Null where
-    /// none are known.
+    /// The disks of the process that runs, or ran last, under this ownership, or that an operator runs here as the only copy. Null if none
+    /// are known.
     /// </summary>
     public static LiveDisks? LiveOf(ClusterState s, View v, in SeenVm found)
     {
@@ -22,7 +22,7 @@ internal static class RunningDisks
         if (Presence.IsReported(s, vm, v.Self)) return Copies.RunsElsewhere(s, v, vm) ? null : live;
         // What an earlier ownership had on this host is older than what the VM has written elsewhere since.
         if (!owned || (seen.DisksEpoch != state.Epoch && live.Pid != state.Adopted)) return null;
-        // So is what its process had, if people have run the VM elsewhere since that ended.
+        // So is what its process had, if an operator has run the VM elsewhere since that ended.
         if (seen.Condition != VmCondition.Running && state.RanByHand) return null;
         return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
     }

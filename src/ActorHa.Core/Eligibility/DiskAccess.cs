@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// <summary>Whether a host has a VM's current data, and nothing else writes to it (rule 21).</summary>
 internal static class DiskAccess
 {
-    /// <summary>The sentence of this obstacle; null if it is not there.</summary>
+    /// <summary>The message for this obstacle; null if it does not apply.</summary>
     public static string? Check(ObstacleKind kind, in Question q)
     {
         var (s, v, vm, host) = q;
@@ -24,13 +24,13 @@ internal static class DiskAccess
         };
     }
 
-    /// <summary>Why a VM that does not run waits for a person; null where its disks are settled.</summary>
+    /// <summary>Why a VM that does not run waits for an operator; null if its disks are settled.</summary>
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
         ? $"waits for a person: it may have changed to another disk just before it ended, because {reason} "
             + $"(check which image is the newest, then actorha vm start {vm})"
         : null;
 
-    /// <summary>Why a VM without an owner cannot have its disks, also against the VMs that this very entry assigns.</summary>
+    /// <summary>Why a VM without an owner cannot have its disks, also counting the VMs that the same entry assigns.</summary>
     public static string? WhyNotFree(ClusterState s, View v, VmName vm, IEnumerable<Event> taken)
     {
         var disks = s.Derived.Disks(v);

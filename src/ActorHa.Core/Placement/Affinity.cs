@@ -17,7 +17,7 @@ internal sealed class Affinity(ClusterState s)
     /// <summary>The memory that those need on each host.</summary>
     private readonly Dictionary<MemberName, long> _followingMemory = [];
 
-    // Kept for each group by its first VM: working them out for every member would take time quadratic in its size.
+    // Cached for each group under its first VM. Computing them for every member would take time quadratic in the group's size.
     private readonly Dictionary<VmName, List<(VmName Vm, MemberName Host)>> _places = [];
     private readonly Dictionary<(VmName Group, MemberName Host), VmName[]> _barred = [];
 

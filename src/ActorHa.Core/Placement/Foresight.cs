@@ -2,10 +2,12 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What a loss would mean, by the very placement that would follow it: told while all still runs.</summary>
+/// <summary>Predicts the effect of a host's failure, with the same placement that would follow it.</summary>
 public static class Foresight
 {
-    /// <summary>VMs that would wait if a host were lost now, with what for; none where no host is left, of which an alarm tells.</summary>
+    /// <summary>
+    /// The VMs that would wait if a host failed now, with their reasons. Empty if no host would be left, which has its own alarm.
+    /// </summary>
     public static ImmutableSortedDictionary<VmName, string> IfLost(ClusterState s, View v, MemberName host)
     {
         var usable = Eligibility.UsableHosts(s, v);
@@ -13,7 +15,7 @@ public static class Foresight
         var plan = Placer.Work(s.With(host, h => h with { Over = h.Joined }), usable);
         return plan.Placed
             .Where(p => p.Host is null && s.Owns(host, p.Vm) && s.MayMove(p.Vm))
-            // For whom others make room does not wait for long.
+            // A VM for which others make room does not wait for long.
             .Where(p => !plan.Displaced.ContainsValue(p.Vm))
             .ToImmutableSortedDictionary(p => p.Vm, p => p.Reason);
     }

@@ -9,13 +9,13 @@ namespace ActorHa.Core;
 /// </summary>
 public static class Placer
 {
-    // How a reason begins or ends that has a page of its own.
+    // The beginnings of recorded reasons that are recognised again later.
     private const string FailedTooOften = "failed too often on ";
     private const string NoMemory = "waits for memory: needs ";
 
     /// <summary>Places all VMs that are wanted and have no owner.</summary>
     /// <param name="s">Committed state.</param>
-    /// <param name="usable">Hosts that may get VMs now (fit, heard, not leaving).</param>
+    /// <param name="usable">Hosts that may get VMs now (eligible, heard, not being shut down).</param>
     public static ImmutableArray<Placed> Place(ClusterState s, IReadOnlySet<MemberName> usable) => s.Derived.Plan(usable).Placed;
 
     /// <summary>Preemptible VMs that must make room, each with the VM that needs it more (docs/cases.md, 42).</summary>
@@ -23,7 +23,7 @@ public static class Placer
     /// <param name="usable">Hosts that may get VMs now.</param>
     public static ImmutableSortedDictionary<VmName, VmName> Displaced(ClusterState s, IReadOnlySet<MemberName> usable) => s.Derived.Plan(usable).Displaced;
 
-    /// <summary>Works the plan out.</summary>
+    /// <summary>Computes the plan.</summary>
     internal static Plan Work(ClusterState s, IReadOnlySet<MemberName> usable)
     {
         var free = s.Config.Hosts.ToDictionary(h => h.Key, h => h.Value.MemoryMb - HostCapacity.MemoryUsed(s, h.Key));
@@ -38,7 +38,7 @@ public static class Placer
             affinity.Begin(name);
             if (!IsHomeless(s, name))
             {
-                // On its way out of a host that is being shut down: its room is kept from those that matter less.
+                // It is leaving a host that is being shut down, so its memory is reserved against less important VMs.
                 var leaves = state.Wanted && !s.HasStray(name) && s.Host(state.Owner!.Host).Leaving && s.MayMove(name);
                 if (leaves && Choose(s, name, vm, state, usable, free, affinity, out _) is { } kept)
                 {
@@ -58,7 +58,7 @@ public static class Placer
             else if (WhyWait(s, name) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
             {
                 var lacks = free[made.Host] < vm.MemoryMb ? "memory" : "a host";
-                // What will be free is not free yet: nobody else gets it before it is, nor what is kept of the rest.
+                // The memory is not free yet. Nobody else gets it before it is, nor the part of the rest that this VM needs.
                 free[made.Host] = Math.Min(free[made.Host], free[made.Host] + made.Stopped.Sum(v => s.Config.Vms[v].MemoryMb) - vm.MemoryMb);
                 foreach (var stopped in made.Stopped) displaced[stopped] = name;
                 var make = made.Stopped.Length == 1 ? "makes" : "make";
@@ -71,7 +71,7 @@ public static class Placer
         }
         return new(placed.ToImmutable(), displaced.ToImmutable());
 
-        // What keeps it from starting passes. A VM that matters less would take its memory meanwhile, and keep it for good.
+        // Its obstacle is temporary. Meanwhile, a less important VM would take its memory and keep it.
         bool KeepRoom(VmName name, VmConfig vm, VmState state)
         {
             if (state.WaitsForAPerson) return false;
@@ -100,9 +100,8 @@ public static class Placer
     internal static bool IsHomeless(ClusterState s, VmName vm) => s.Vm(vm).Wanted && !s.HasStray(vm) && !s.IsOwned(vm);
 
     /// <summary>
-    /// Whether a VM that may run elsewhere cannot before that host's life is over: the host owns it, or a process without permission may
-    /// still run there, which keeps also a VM that is not marked for failover from its home (both found by the simulation). One that is new
-    /// waits for those that were taken out.
+    /// Whether a VM that could run elsewhere must wait until this host's boot has ended. That is so if the host owns it, or may have a
+    /// stray process of it; a stray also keeps a VM without failover from its home. A new VM waits for the VMs that were removed.
     /// </summary>
     /// <param name="s">Committed state.</param>
     /// <param name="vm">A configured VM.</param>
@@ -168,7 +167,9 @@ public static class Placer
         return failed.Length == 0 ? reason : $"{reason}; it failed too often on {failed} (actorha vm start tries again)";
     }
 
-    /// <summary>The alarm of a VM that runs nowhere. The journal keeps the words of the reason alone; they are written here.</summary>
+    /// <summary>
+    /// The alarm for a VM that runs nowhere. The journal stores only the reason's text, so the kind of alarm is derived from that.
+    /// </summary>
     internal static Refusal Tell(VmName vm, string reason)
     {
         var page = AlarmKind.VmWaits;

@@ -65,7 +65,7 @@ internal static class Takeover
         return HostReports.UpAndUnlooked(s, v, placed.Vm) is null;
     }
 
-    /// <summary>In the first minute a VM that never ran waits for the host that it prefers, unless that host's life is over.</summary>
+    /// <summary>During <c>startup-grace</c>, a VM that never ran waits for its preferred host, unless that host is proven off.</summary>
     private static bool AwaitsItsHost(ClusterState s, View v, VmName vm, MemberName chosen)
     {
         if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
@@ -79,14 +79,14 @@ internal static class Takeover
     private static bool AwaitsAllHosts(ClusterState s, View v, VmName vm) => s.Vm(vm).Epoch == Epoch.None && Spreading.AwaitsHosts(s, v);
 }
 
-/// <summary>VMs that a host takes with the entry that frees them, or by themselves.</summary>
+/// <summary>The VMs that a host takes, in the entry that frees them or in one of their own.</summary>
 /// <param name="Events">What is recorded.</param>
-/// <param name="Sentence">For people; empty when there is nothing.</param>
+/// <param name="Sentence">Text for the operator; empty when there is nothing.</param>
 internal sealed record Taking(ImmutableArray<Event> Events, string Sentence)
 {
     /// <summary>None.</summary>
     public static readonly Taking Nothing = new([], "");
 
-    /// <summary>Behind the sentence about what frees them.</summary>
+    /// <summary>The text as a suffix for the explanation of the entry that frees them.</summary>
     public string Behind => Sentence.Length > 0 ? $": {Sentence}" : "";
 }

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Quorum's logic: the member's one mind and the only door to the journal. One append at a time; an unknown outcome is
-/// settled before anything else is decided; effects follow from the committed state.
+/// The state machine of a member's decision loop, and its only writer to the journal. It appends one entry at a time, settles an unknown
+/// outcome before it decides anything else, and derives all effects from the committed state.
 /// </summary>
 public sealed partial class DecisionEngine
 {
@@ -13,24 +13,24 @@ public sealed partial class DecisionEngine
     private static readonly TimeSpan Calm = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(25);
 
-    // What is known: the journal as far as it is read (how, is told in QuorumReading.cs), and what is heard and seen beside it.
+    // The journal as far as it has been read (see QuorumReading.cs), and this member's view.
     private ClusterState _state = ClusterState.Empty;
     private JournalHead _head = JournalHead.Empty;
     private View _view;
 
-    /// <summary>When this mind turned last; null before the first time.</summary>
+    /// <summary>When the loop last ran; null before the first time.</summary>
     private Instant? _turned;
 
-    // Whether a majority is there: writes that say nothing else are sent all the time.
+    // Quorum probes are sent periodically, to learn whether a majority accepts writes.
     private readonly Majority _majority = new();
     private Instant _nextPulse;
 
-    /// <summary>One is on its way.</summary>
+    /// <summary>A quorum probe is in flight.</summary>
     private bool _pulsing;
 
-    // What the others say of themselves.
+    // What the other members report.
 
-    /// <summary>Position of the newest entry that a member has seen that is heard now.</summary>
+    /// <summary>Position of the newest entry seen by any member that is currently heard.</summary>
     private long _newestHeard;
 
     /// <summary>Since when that is newer than what is read here; null while it is not.</summary>
@@ -39,19 +39,19 @@ public sealed partial class DecisionEngine
     /// <summary>When the last member that was heard fell silent.</summary>
     private Instant? _hearsNobodySince;
 
-    // What was told to those who act, so that they are told again only when it changes.
+    // What was last sent to the other actors, so that only changes are sent.
     private ImmutableArray<Refusal> _refusals = [];
     private Orders _orders = Orders.Nothing;
 
-    /// <summary>All that those orders followed from.</summary>
+    /// <summary>The inputs from which those orders were derived.</summary>
     private (ClusterState State, ImmutableSortedSet<long> Own, bool Quorate) _orderedBy = (ClusterState.Empty, [], false);
 
     /// <summary>Until when this host's watchdog may be fed, and the order that followed.</summary>
     private WatchdogFeed _feed = WatchdogFeed.Empty;
     private WatchdogOrder _watchdog = WatchdogOrder.Nothing;
 
-    /// <summary>A mind that has read nothing yet.</summary>
-    /// <param name="view">Who we are; its rest is formed by messages.</param>
+    /// <summary>An engine that has read nothing yet.</summary>
+    /// <param name="view">This member's identity. Messages fill in the rest of the view.</param>
     /// <param name="seen">The highest head that this member ever saw (kept on its disk); null when it never saw one.</param>
     public DecisionEngine(View view, JournalHead? seen)
     {
@@ -66,24 +66,24 @@ public sealed partial class DecisionEngine
     /// <summary>Newest head that is known here.</summary>
     public JournalHead Head => _head;
 
-    /// <summary>Position of the newest entry that this member ever saw; higher than what is known here where the journal was put back.</summary>
+    /// <summary>Position of the newest entry that this member ever saw. After a restore it can be beyond the journal's head.</summary>
     public long Newest => Math.Max(_head.Position, _seen?.Position ?? 0);
 
-    /// <summary>What is heard and seen.</summary>
+    /// <summary>This member's view.</summary>
     public View View => _view;
 
     /// <summary>Why nothing may be decided on this journal; null when it may.</summary>
     public string? ReadOnly => _readOnly ?? _short;
 
-    /// <summary>The journal was read to its end once: entries that are learned from then on are news.</summary>
+    /// <summary>Whether the journal has been read to its end once. Entries learned after that are new.</summary>
     public bool HasRead => _loaded;
 
-    /// <summary>The refusals that stand.</summary>
+    /// <summary>The current refusals.</summary>
     public ImmutableArray<Refusal> Refusals => _refusals;
 
     /// <summary>
-    /// When time alone calls for a turn; null before the first. While a host is asked for and not proven off yet its challenge and its
-    /// patience run; else what waits for the clock can wait a little, and whatever is news meanwhile is a turn as good.
+    /// When the loop must next run even without a message; null before the first run. The interval is short while a fence request is open,
+    /// because its challenge and timeouts are running. Any message in between also runs the loop.
     /// </summary>
     public Instant? NextTurn => _turned + (IsBusy ? Busy : Calm);
 
@@ -97,20 +97,20 @@ public sealed partial class DecisionEngine
         }
     }
 
-    /// <summary>Takes a message in.</summary>
-    /// <param name="message">What was heard.</param>
+    /// <summary>Processes a message, and returns the effects.</summary>
+    /// <param name="message">The message.</param>
     /// <param name="now">This member's monotonic clock.</param>
     /// <param name="wall">Its wall clock, for the record only.</param>
-    /// <param name="waited">How long the message waited for us.</param>
+    /// <param name="waited">How long the message waited in the mailbox.</param>
     public IReadOnlyList<QuorumEffect> Receive(QuorumMessage message, Instant now, DateTimeOffset wall, TimeSpan waited = default)
     {
         var todo = new List<QuorumEffect>();
         message = InputSanitizer.Plain(message);
-        // Ticks come several times a second: no turn for so long, and it slept, whichever message wakes it.
+        // Ticks come several times a second, so such a gap means a stall, whichever message ends it.
         if (waited > View.TooLate || now - _view.Now > View.TooLate) _view = _view with { LateAt = now };
-        // What was sent while it slept may be lost: it was deaf.
+        // Heartbeats that were sent during the stall may be lost.
         if (now - _view.Now > View.TooLate && _view.HearsSince is not null) _view = _view with { HearsSince = now };
-        // A later sign of life alone changes nothing that time would not change as well: it is kept, and thought about at the next turn.
+        // A newer sign of life alone changes nothing that time would not, so it is stored and left for the next run.
         var canWait = message is PeerSaid said && now < NextTurn && said.View.IsButLater(_view.Peer(said.Peer));
         Hear(message, now, todo);
         if (canWait) return todo;
@@ -133,7 +133,7 @@ public sealed partial class DecisionEngine
     {
         switch (message)
         {
-            // A watcher that has not learned of the newest join yet speaks of the life before (found by the simulation).
+            // A failure detector that has not learned of the newest join yet reports on the previous boot.
             case PeerSaid { View.Life: { } life } old when life != BootKeys.Of(_state.Host(old.Peer).Boot): break;
             case PeerSaid p:
                 if (_state.IsObserving && _state.Config.Hosts.ContainsKey(p.Peer))
@@ -149,7 +149,7 @@ public sealed partial class DecisionEngine
                 break;
             case VmStatusReported v: _view = _view with { Vms = _view.Vms.SetItem(v.Vm, v.Seen) }; break;
             case VmsDescribed d:
-                // While a VM's driver changes both hypervisors may speak of it.
+                // While a VM's driver changes, both hypervisors may describe it.
                 _view = _view with { Described = d.Vms.DistinctBy(vm => vm.Vm).ToImmutableSortedDictionary(vm => vm.Vm, vm => vm) };
                 break;
             case GuestsListed l: _view = _view with { Listed = l }; break;
@@ -179,7 +179,7 @@ public sealed partial class DecisionEngine
                 break;
             case TailFailed:
                 _reading = false;
-                // Whatever was asked for meanwhile is asked again at the next re-read; an unknown append at the next tick.
+                // A requested read is retried at the next periodic read; for an append with unknown outcome, at the next tick.
                 break;
             case TailRead t:
                 _reading = false;
@@ -203,7 +203,7 @@ public sealed partial class DecisionEngine
         _view = _view with { Peers = peers, HearsSince = hears ? _view.HearsSince ?? now : null, CutOffUntil = wasCutOff ? now : _view.CutOffUntil };
     }
 
-    /// <summary>Pulses and re-reads go on whatever else happens; a watch may be silent for ever.</summary>
+    /// <summary>Quorum probes and periodic reads continue whatever else happens, because a watch may stay silent forever.</summary>
     private void Beat(Instant now, List<QuorumEffect> todo)
     {
         if (!_pulsing && (now >= _nextPulse || IsFastProbeDue(now)))
@@ -215,7 +215,7 @@ public sealed partial class DecisionEngine
         if (_pending is { Unknown: true }) Read(todo);
     }
 
-    /// <summary>A majority took it.</summary>
+    /// <summary>A majority has accepted a quorum probe.</summary>
     private void Accepted(PulseSettled pulse, List<QuorumEffect> todo)
     {
         if (pulse.Head is not { } head || head.Position <= _head.Position)
@@ -228,7 +228,7 @@ public sealed partial class DecisionEngine
         Read(todo);
     }
 
-    /// <summary>Somebody knows of this line of the journal.</summary>
+    /// <summary>Notes that this generation of the journal exists.</summary>
     private void ToldOf(long line, Instant at)
     {
         if (_loaded && line > _head.Lineage) _majority.ToldOf(line, at);
@@ -247,17 +247,17 @@ public sealed partial class DecisionEngine
     {
         var behind = _view.Quorate && IsBehind(now, todo);
         if (_pending is null && !behind && NextCommand(todo) is { } next) Append(next.Decision, next.Command, now, wall, todo);
-        // A command that had to wait for the bound keeps its loud refusal: the decider is asked at the next turn.
+        // A command that hit the rate limit keeps its alarm; the rules are evaluated in the next run.
         else if (_pending is null && !behind)
         {
             var findings = ClusterDecider.Decide(_state, _view);
-            // A round that acts stops at its rule: only a round that found nothing to do knows all refusals.
+            // A run that acts stops at its rule, so only a run without an action has all refusals.
             if (findings.Next is { } decision) Append(decision, null, now, wall, todo);
             else Refuse(now - _goneSince > _state.Config.Timers.Reread * 2 ? findings.Refusals.Add(Gone()) : findings.Refusals, todo);
         }
         else if (!_view.Quorate)
         {
-            // The answer that is waited for may be lost with the majority (found by the simulation): what needs none goes on, and it is said.
+            // The pending append may never be answered without quorum. Continue with what needs no quorum, and report the refusals.
             if (NextCommand(todo) is { } waits) Requeue(waits.Command, todo);
             Refuse(ClusterDecider.Decide(_state, _view).Refusals, todo);
         }
@@ -265,9 +265,9 @@ public sealed partial class DecisionEngine
 
     private void Order(List<QuorumEffect> todo)
     {
-        // What it cannot read may have ended what it permitted itself: nothing of that goes on (found by the simulation). A life that is over still ends.
+        // An unreadable entry may have revoked its permissions, so all are dropped. A boot that is recorded as ended still kills its VMs.
         if (_readOnly is not null) _view = _view with { OwnEntries = [], OnWithoutQuorum = _view.OnWithoutQuorum.Clear() };
-        // Orders follow from the state, the own entries and quorum alone, but for those to switch on.
+        // Orders depend only on the state, the own entries and quorum, except those that go by the clock.
         var byTheClock = Orders.GoByTheClock(_state, _view);
         var isAsBefore = ReferenceEquals(_orderedBy.State, _state)
             && ReferenceEquals(_orderedBy.Own, _view.OwnEntries)
@@ -281,9 +281,9 @@ public sealed partial class DecisionEngine
     }
 
     /// <summary>
-    /// A member that is heard has seen a newer entry. What is appended now would lose the race; where it would not, the journal
-    /// was put back to a past that this member, away at that time, takes for the present: a VM may run by an entry it lacks.
-    /// For the same reason an agent that has just started first hears what others have seen.
+    /// Whether a member that is heard has seen a newer entry. An append would then lose the race. If it would not, the journal was restored
+    /// while this member was away, and a VM may be running under an entry that it lacks. For the same reason, an agent that has just
+    /// started first waits for the others' heartbeats.
     /// </summary>
     private bool IsBehind(Instant now, List<QuorumEffect> todo)
     {
@@ -301,7 +301,7 @@ public sealed partial class DecisionEngine
 
     private void Hold(List<QuorumEffect> todo)
     {
-        // Before the journal is read nothing is known; a timer that an earlier agent left running runs on.
+        // Nothing is known before the journal is read. A timer that an earlier agent left running keeps running.
         if (!_loaded || !_view.IsHost) return;
         var order = _feed.Order(_state, _view, _pending?.Entry.Events.OfType<WatchdogArmed>().FirstOrDefault()).After(_watchdog);
         if (order == _watchdog) return;

@@ -3,15 +3,15 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What the world says comes into the mind as <see cref="PlainText"/>: each such text may end up in an entry, a refusal or a sentence, and
-/// one program that writes a megabyte must not keep all VMs of its host waiting.
+/// Converts external text to <see cref="PlainText"/> before the decision loop sees it. Any such text may end up in an entry or a refusal,
+/// and a program that writes a megabyte must not block all VMs of its host.
 /// </summary>
 internal static class InputSanitizer
 {
-    /// <summary>Longest sentence of an entry: it may name many VMs.</summary>
+    /// <summary>The maximum length of an entry's explanation, which may name many VMs.</summary>
     public const int MostSentence = 10_000;
 
-    /// <summary>Most lines of evidence of an entry.</summary>
+    /// <summary>The maximum number of lines of evidence in an entry.</summary>
     private const int MostEvidence = 64;
 
     /// <summary>Evidence as an entry keeps it.</summary>
@@ -21,7 +21,7 @@ internal static class InputSanitizer
         return [.. evidence.Take(MostEvidence).Select(e => PlainText.Short(e))];
     }
 
-    /// <summary>The message, or where one of its texts is not as it should be, the same with that mended.</summary>
+    /// <summary>The message with all its texts sanitised.</summary>
     public static QuorumMessage Plain(QuorumMessage message) => message switch
     {
         VmStatusReported m => Plain(m),

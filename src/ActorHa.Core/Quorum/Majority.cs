@@ -1,45 +1,47 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// When a majority has taken writes of this member. It is quorate by such a write as soon as it has read what that stands behind: an order
-/// of before may not go on by a journal that has ended it meanwhile. Moments are those at which the writes were sent.
+/// Tracks when a majority has accepted this member's writes. A write makes it quorate only once it has read all entries before that write,
+/// because one of them may have revoked an order. All times are those at which the writes were sent.
 /// </summary>
 internal sealed class Majority
 {
-    /// <summary>The newest write that was taken.</summary>
+    /// <summary>The newest accepted write.</summary>
     private Instant? _taken;
 
-    /// <summary>The newest one that stands behind nothing but what is read here.</summary>
+    /// <summary>The newest accepted write that no unread entry precedes.</summary>
     private Instant? _current;
 
-    /// <summary>One that stands behind entries that are still to be read, and the newest of these.</summary>
+    /// <summary>An accepted write that unread entries precede, and the newest of those entries.</summary>
     private (Instant Sent, JournalHead Head)? _ahead;
 
-    /// <summary>A line of the journal that has begun after the one read here, and when that was first heard.</summary>
+    /// <summary>A newer generation than the one read here, and when this member first heard of it.</summary>
     private (long Line, Instant At)? _laterLine;
 
-    /// <summary>Whether a majority takes our writes.</summary>
+    /// <summary>Whether a majority accepts this member's writes.</summary>
     public bool IsThere(Instant now, Timers timers) => now - _taken < timers.QuorumTimeout;
 
-    /// <summary>Whether it does, and we know what they stand behind.</summary>
+    /// <summary>Whether it does, and the journal has been read up to such a write.</summary>
     public bool IsQuorate(Instant now, Timers timers)
     {
-        // What was taken before a later line began is of the past.
+        // A write from before a newer generation began no longer counts.
         if (_current < _laterLine?.At) return false;
         return now - _current < timers.QuorumTimeout;
     }
 
-    /// <summary>Since when there is none, noticed at this moment: an answer that came late says that there was one since.</summary>
+    /// <summary>
+    /// Since when there has been no majority, given when that was noticed. A late response can show that there was one afterwards.
+    /// </summary>
     public Instant MissingSince(Instant noticed, Timers timers) =>
         _taken + timers.QuorumTimeout is { } lapsed && lapsed > noticed ? lapsed : noticed;
 
-    /// <summary>A write was taken that stands behind nothing unread.</summary>
+    /// <summary>A write was accepted, and no unread entry precedes it.</summary>
     public void Took(Instant sent) => (_taken, _current) = (Later(_taken, sent), Later(_current, sent));
 
-    /// <summary>A write was taken behind an entry that is not read yet.</summary>
+    /// <summary>A write was accepted after an entry that has not been read yet.</summary>
     public void TookAhead(Instant sent, JournalHead head) => (_taken, _ahead) = (Later(_taken, sent), (sent, head));
 
-    /// <summary>The journal is read up to there.</summary>
+    /// <summary>The journal has been read up to this head.</summary>
     public void HasRead(JournalHead head)
     {
         if (_ahead is not { } ahead || ahead.Head.Position > head.Position) return;
@@ -47,9 +49,8 @@ internal sealed class Majority
     }
 
     /// <summary>
-    /// A later line has begun: what was taken before is of the past, and so is every order that rests on it, whether it can be read yet or
-    /// not (rule 18). Told once: a peer goes on saying so when that line is lost itself, and what a majority takes at our head since then
-    /// counts.
+    /// A newer generation has begun. Earlier writes, and the orders that depend on them, no longer count, even before it can be read (rule
+    /// 18). Each generation is noted only once: a peer keeps reporting it even if it is lost in turn, and later writes must count.
     /// </summary>
     public void ToldOf(long line, Instant at)
     {

@@ -8,10 +8,10 @@ public sealed partial class DecisionEngine
     private const int AppendsPerSecond = 40;
     private const int OwnEntriesKept = 2048;
 
-    /// <summary>The entry that is on its way, or whose outcome is not known yet.</summary>
+    /// <summary>The entry that is in flight, or whose outcome is not known yet.</summary>
     private Pending? _pending;
 
-    /// <summary>Entries that this process has made, and what their ids begin with: its own are known by that.</summary>
+    /// <summary>The number of entries that this process has made, and the prefix of their IDs, by which it recognises them.</summary>
     private long _entries;
     private readonly string _idPrefix;
 
@@ -21,7 +21,7 @@ public sealed partial class DecisionEngine
 
     private void Append(Decision d, CommandReceived? command, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)
     {
-        // A rule that records what does not change its own condition would fill the journal: a bound, and a loud one.
+        // A rule whose entry does not change its own condition would fill the journal, so appends are rate-limited, with an alarm.
         if (now - _second > TimeSpan.FromSeconds(1)) (_second, _inSecond) = (now, 0);
         if (++_inSecond > AppendsPerSecond)
         {
@@ -61,7 +61,7 @@ public sealed partial class DecisionEngine
             case AppendFate.Committed:
                 _pending = null;
                 _majority.Took(p.Sent);
-                // Entries of two lines may have the same index: what was committed in a line that is lost is no permission in this one.
+                // Entries of two generations may have the same index. One committed in a lost generation is no permission in this one.
                 if (p.Found || p.Entry.Index > _state.Index) Permit(p.Entry.Index, now);
                 if (p.Entry.Index == _state.Index + 1)
                     Fold(p.Entry, p.Bytes, now, todo, ReferenceEquals(p.Before, _state) ? p.After : null);
@@ -69,8 +69,8 @@ public sealed partial class DecisionEngine
                 Answer(p, true, todo);
                 break;
             case AppendFate.Conflict:
-                // The loser re-reads and re-decides, and usually finds nothing left to do. What won the race may be its own
-                // entry, by an attempt that nobody answered: it is looked for before a command is decided anew.
+                // The loser reads and decides again, and usually finds nothing left to do. The winner may be its own entry, from an
+                // unanswered attempt, so it looks for that before it decides a command again.
                 _pending = p with { Lost = true };
                 Read(todo);
                 break;
@@ -110,7 +110,7 @@ public sealed partial class DecisionEngine
         bool Lost,
         bool Found)
     {
-        /// <summary>How often it was sent again though it stands in the journal: for the answer.</summary>
+        /// <summary>How often it was resent, although it is in the journal, to get an acknowledgement.</summary>
         public int Repeats { get; init; }
     }
 }

@@ -1,12 +1,14 @@
 namespace ActorHa.Core;
 
-/// <summary>What people order: taken one after the other, decided, answered.</summary>
+/// <summary>Decides and answers operators' commands, one at a time.</summary>
 public sealed partial class DecisionEngine
 {
-    /// <summary>Orders that wait for their turn.</summary>
+    /// <summary>Commands that wait for their turn.</summary>
     private readonly Queue<CommandReceived> _commands = new();
 
-    /// <summary>A person's word about the journal itself. It waits beside them: they are answered while the journal is read-only.</summary>
+    /// <summary>
+    /// A waiting <c>journal accept</c>. It is not in the queue, whose commands are refused while the member is read-only.
+    /// </summary>
     private CommandReceived? _accept;
 
     private (Decision Decision, CommandReceived Command)? NextCommand(List<QuorumEffect> todo)
@@ -28,7 +30,7 @@ public sealed partial class DecisionEngine
         return null;
     }
 
-    /// <summary>The one order that needs no majority: a host that we switched off may be what is missing for one.</summary>
+    /// <summary>The only command that needs no quorum, because a host that ActorHa powered off may be the missing vote.</summary>
     private AnswerCommand OnWithoutQuorum(long ticket, PowerHost on)
     {
         if (_state.IsObserving) return new(ticket, false, ModeCommands.OnlyObserves, 0);
@@ -42,7 +44,7 @@ public sealed partial class DecisionEngine
         OnWithoutQuorum = _view.OnWithoutQuorum.SetItem(host, new UnrecordedOn(who, (_view.OnWithoutQuorum.GetValueOrDefault(host)?.Number ?? 0) - 1)),
     };
 
-    /// <summary>A person's word about the journal itself: the one decision on a journal that is shorter than what was seen.</summary>
+    /// <summary>Decides <c>journal accept</c>: the only decision on a journal that is shorter than what this member has seen.</summary>
     private (Decision Decision, CommandReceived Command)? Accept()
     {
         if (_accept is not { } c || _pending is not null) return null;
@@ -51,18 +53,20 @@ public sealed partial class DecisionEngine
         return (decision, c);
     }
 
-    /// <summary>Why a person's word about the journal cannot be taken here; null when it can.</summary>
+    /// <summary>Why this member cannot accept the journal now; null when it can.</summary>
     private string? WhyNotAccept()
     {
         if (_readOnly is not null) return _readOnly;
         if (!_view.Quorate) return "not quorate: nothing can be recorded";
-        // It would be recorded behind entries that this member alone has read.
+        // It would be appended after entries that only this member has read.
         if (_goneSince is not null)
             return $"{_view.Self} has read more than the journal holds: restart its agent first, or run the command on another member";
         return _atEnd ? null : "the journal has not been read to its end yet";
     }
 
-    /// <summary>After every line that is known of: a snapshot of an earlier one may be put back than the line that is lost (found by the simulation).</summary>
+    /// <summary>
+    /// A generation above all known ones, because the restored backup may be from an earlier generation than the lost one.
+    /// </summary>
     private long NextLine() => JournalHead.LineOf(_view.Peers.Values.Select(p => p.JournalPosition).Append(Newest).Max()) + 1;
 
     private void AppendOrAnswer((Decision Decision, CommandReceived Command) c, Instant now, DateTimeOffset wall, List<QuorumEffect> todo)

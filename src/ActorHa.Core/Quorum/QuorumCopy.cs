@@ -1,15 +1,14 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// Where the reading begins: with the first entry, or where this member's own copy of the journal has a state. The copy is a hint. Its
-/// state counts only if the journal holds the very entry that it stands after, and that says that it leads to this state: then it is what
-/// reading everything before would have given.
+/// Lets the replay begin at a snapshot from the history database. The snapshot counts only if the journal holds the entry that it follows,
+/// and that entry names the snapshot's hash. It then equals the result of a full replay.
 /// </summary>
 public sealed partial class DecisionEngine
 {
     private StateCopied? _copied;
 
-    /// <summary>After which entry the reading under way was asked for.</summary>
+    /// <summary>The index after which the current read was requested.</summary>
     private long _readAfter;
 
     private void Offer(StateCopied copied, List<QuorumEffect> todo)
@@ -19,7 +18,7 @@ public sealed partial class DecisionEngine
             todo.Add(new CopyJudged(false, "the journal was read before the snapshot arrived"));
             return;
         }
-        // What this member has seen must stand in the journal: who begins behind it would not look.
+        // The newest entry that this member has seen must be checked against the journal, and a later snapshot would skip it.
         if (copied.Head.Position > _seen?.Position)
         {
             todo.Add(new CopyJudged(false, $"it is at {NameOf(copied)}, but this member has seen {JournalHead.Name(_seen.Position)}"));
@@ -36,7 +35,7 @@ public sealed partial class DecisionEngine
         return _readAfter = _copied is { } copied ? copied.Head.Index - 1 : _state.Index;
     }
 
-    /// <summary>Takes the copy's state over where the journal confirms it; false = this reading was for nothing else.</summary>
+    /// <summary>Adopts the snapshot if the journal confirms it; false = it does not, and this read is of no further use.</summary>
     private bool Begin(StateCopied copied, TailRead tail, Instant now, List<QuorumEffect> todo)
     {
         _copied = null;
@@ -45,7 +44,7 @@ public sealed partial class DecisionEngine
         if (why is not null) return false;
         var before = _state;
         if (!Stand(copied.State, copied.Head, now)) return true;
-        // What was said of a host was said of its life before.
+        // The views of hosts that have rejoined are about their previous boots.
         Know(_view.Peers.RemoveRange(_state.Hosts.Where(h => h.Value.Joined > before.Host(h.Key).Joined).Select(h => h.Key)), now);
         todo.Add(new StateChanged(_state, _head));
         return true;

@@ -1,15 +1,15 @@
 namespace ActorHa.Core;
 
-/// <summary>Two machines with one name: a copied member file is enough. Who is not the only one of its name decides nothing.</summary>
+/// <summary>Handles two machines with one name, which a copied member file can cause. The machine that yields decides nothing.</summary>
 public sealed partial class DecisionEngine
 {
     private readonly Dictionary<MemberName, string> _signs = [];
     private bool _yielded;
 
     /// <summary>
-    /// Another run has recorded itself under this member's name, and this one lives: after an ordinary restart the older run is dead, and
-    /// reads nothing. If each recorded itself again, the two would fill the journal. Where it is another boot, this one is over by the
-    /// journal.
+    /// Yields if another agent has recorded its start under this member's name. After an ordinary restart, the older agent would be dead
+    /// and could not read that. If both kept recording their starts, they would fill the journal. If the other is a different boot, the
+    /// journal now shows this one as ended.
     /// </summary>
     private void Yield(ClusterState before)
     {
@@ -19,14 +19,14 @@ public sealed partial class DecisionEngine
         if (_view.IsHost && _state.Host(_view.Self).Boot != _view.Boot) _view = _view with { Replaced = true };
     }
 
-    /// <summary>Such a member pulses under a name that no member can have: so all the others know of it.</summary>
+    /// <summary>A machine that yields sends its quorum probes under a reserved name, so that all members learn of it.</summary>
     private SendPulse Pulse(Instant now)
     {
         var yields = _yielded || MemberRules.OtherMachine(_state, _view) is not null;
         return new(now) { As = yields ? Namesakes.Of(_view.Self) : _view.Self };
     }
 
-    /// <summary>What stands there says nothing while it stays the same: its agent may be long gone.</summary>
+    /// <summary>A probe key counts only when it changes, because its agent may be long gone.</summary>
     private void Meet(PulseSettled pulse, Instant now)
     {
         foreach (var (key, sign) in pulse.Pulses)
@@ -39,14 +39,14 @@ public sealed partial class DecisionEngine
     }
 }
 
-/// <summary>The name under which a machine pulses that is not the only one of its name.</summary>
+/// <summary>The reserved names under which a machine with a duplicate name sends its quorum probes.</summary>
 public static class Namesakes
 {
     private const char Mark = '+';
 
-    /// <summary>That of a machine with this member's name.</summary>
+    /// <summary>The reserved name for this member's name.</summary>
     public static MemberName Of(MemberName member) => new(member.Value + Mark);
 
-    /// <summary>The member whose name it has; null where it is the member itself.</summary>
+    /// <summary>The member that a reserved name stands for; null for an ordinary name.</summary>
     public static MemberName? MemberOf(MemberName key) => key.Value.EndsWith(Mark) ? new(key.Value[..^1]) : null;
 }

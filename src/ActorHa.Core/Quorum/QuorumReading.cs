@@ -1,12 +1,14 @@
 namespace ActorHa.Core;
 
-/// <summary>The journal as it is read: entry by entry, each held against the one before, and against what was seen.</summary>
+/// <summary>Reads the journal, and checks each entry against its predecessor and against what this member has seen before.</summary>
 public sealed partial class DecisionEngine
 {
-    /// <summary>So often a permission that was found in the journal is asked for again before it is let go, and decided anew.</summary>
+    /// <summary>
+    /// How often a permission that is already in the journal is resent for an acknowledgement, before it is dropped and decided again.
+    /// </summary>
     private const int MostRepeats = 5;
 
-    /// <summary>The highest head that this member ever saw, in any of its runs: what is read must lead there.</summary>
+    /// <summary>The highest head that this member ever saw, in any of its runs. The journal must contain it.</summary>
     private readonly JournalHead? _seen;
 
     /// <summary>The journal was read to its end once: before that nothing is decided.</summary>
@@ -15,21 +17,21 @@ public sealed partial class DecisionEngine
     /// <summary>It is read to its end at this moment.</summary>
     private bool _atEnd;
 
-    /// <summary>A reading is under way, and another one was asked for meanwhile.</summary>
+    /// <summary>Whether a read is in progress, and whether another was requested meanwhile.</summary>
     private bool _reading;
     private bool _readAgain;
 
-    /// <summary>When it is read next, whatever a watch says.</summary>
+    /// <summary>When the next periodic read is due, regardless of the watch.</summary>
     private Instant _nextRead;
 
-    /// <summary>Why this process believes nothing that stands there any more, and the page that explains it.</summary>
+    /// <summary>Why this process no longer trusts the journal, and the alarm for that.</summary>
     private string? _readOnly;
     private AlarmKind _distrusted = AlarmKind.ReadOnly;
 
-    /// <summary>Why nothing is decided as long as it ends before what this member has seen.</summary>
+    /// <summary>Why nothing is decided while the journal ends before what this member has seen.</summary>
     private string? _short;
 
-    /// <summary>Since when it ends before what is read here.</summary>
+    /// <summary>Since when the journal has ended before what this process has read.</summary>
     private Instant? _goneSince;
 
     private void Read(List<QuorumEffect> todo)
@@ -46,13 +48,13 @@ public sealed partial class DecisionEngine
         if (_copied is { } copied && _readAfter == copied.Head.Index - 1 && !Begin(copied, tail, now, todo)) { Read(todo); return; }
         if (_readOnly is null) Take(tail.Entries, now, todo);
         var head = tail.Head?.Index ?? 0;
-        // Our newest entries are not in the line that a person has begun since.
+        // Our newest entries are not in the generation that an operator has begun since.
         if (tail.Head?.Lineage > _head.Lineage && head <= _state.Index) StartAnew(tail.Head.Lineage, todo);
-        // A journal put back from elsewhere may be as long as ours: head and tail are read at one moment and must agree.
+        // A restored journal may be as long as ours. Head and tail are read together, and must agree.
         if (_readOnly is null && head == _state.Index && head > 0 && tail.Head != _head)
             Distrust($"the journal's head at entry {head} differs from the one this member has read");
-        // Shorter than what was seen: put back from elsewhere, or a read that is stale (both Debian versions of etcd give such).
-        // Nothing is decided on it; a stale one is longer at the next reading, another one is known at the entry that was seen.
+        // A journal that is shorter than what was seen was restored, or the read is stale (both Debian versions of etcd give stale reads).
+        // Nothing is decided on it. A stale one is longer at the next read; a different one is detected at the entry that was seen.
         _short = !(tail.Head?.Position >= _seen?.Position) && _head.Position < _seen?.Position
             ? $"this member has seen entry {JournalHead.Name(_seen.Position)}, the journal ends at {JournalHead.Name(_head.Position)}: it does not extend what was seen"
             : null;
@@ -60,11 +62,11 @@ public sealed partial class DecisionEngine
         _atEnd = head == _state.Index;
         _goneSince = head < _state.Index ? _goneSince ?? now : null;
         SettleUnknown(todo);
-        // A long tail comes in pieces: an agent that starts is blind until it has read them all.
+        // A long tail comes in batches, and a starting agent decides nothing until it has read them all.
         if (_readOnly is null && _state.Index > before && head > _state.Index) Read(todo);
     }
 
-    /// <summary>Takes entries in, up to the first that is not what it should be.</summary>
+    /// <summary>Applies entries, up to the first invalid one.</summary>
     private void Take(IReadOnlyList<RawEntry> entries, Instant now, List<QuorumEffect> todo)
     {
         var read = new List<ReadEntry>(entries.Count);
@@ -77,7 +79,7 @@ public sealed partial class DecisionEngine
         else Distrust(end.Newer ? end.Why + Newer() : end.Why);
     }
 
-    /// <summary>Reads entries that follow each other, and works out the state after each; says what ended that early.</summary>
+    /// <summary>Decodes consecutive entries, and computes the state after each. Returns what stopped it early, if anything.</summary>
     private Halt? Follow(IReadOnlyList<RawEntry> entries, List<ReadEntry> read)
     {
         var (state, head) = (_state, _head);
@@ -105,9 +107,8 @@ public sealed partial class DecisionEngine
     }
 
     /// <summary>
-    /// How many of these entries lead here to the states that their writers had. The newest is asked: a hash is about all of a state, and
-    /// for each entry of a long journal it would keep an agent that starts from its first decision. Where the newest differs, an entry is
-    /// looked for that leads from a state that all share to another one.
+    /// How many of these entries lead to the same states here as on their writers. Only the newest is checked, because hashing the whole
+    /// state for each entry would slow an agent's start. If it differs, a binary search finds an entry at which the states diverge.
     /// </summary>
     private static int Agreed(List<ReadEntry> read)
     {
@@ -122,7 +123,9 @@ public sealed partial class DecisionEngine
         return differs;
     }
 
-    /// <summary>After a lost race or an unknown outcome: found by its id, or void because head has moved on, or the identical append again.</summary>
+    /// <summary>
+    /// After a lost race or an unknown outcome, the entry is found by its ID, dropped because the head has moved, or resent unchanged.
+    /// </summary>
     private void SettleUnknown(List<QuorumEffect> todo)
     {
         if (_pending is not { } p || !(p.Unknown || p.Lost) || _reading) return;
@@ -134,27 +137,27 @@ public sealed partial class DecisionEngine
             else if (p.Command is { } c) Requeue(c, todo);
             return;
         }
-        // Head is known to have moved: only the reading is old. If it stays so, head had gone back, and has come forward
-        // again (found by the simulation): to send the same once more is as safe as after no answer.
+        // The head is known to have moved, so the read is just stale. If that lasts, the head has gone back and forward again, and
+        // resending is as safe as after no response.
         if (p.Lost && _view.Now - p.Sent < _state.Config.Timers.Reread) return;
-        // A full store refuses at once. What is sent again as fast is hundreds of writes a second for every disk (found by the simulation).
+        // A full etcd refuses at once. Resending at that rate would cause hundreds of writes a second on every disk.
         if (_view.Full && _view.Now - p.Sent < _state.Config.Timers.Pulse) return;
         _pending = isWritten
             ? p with { Unknown = false, Lost = false, Repeats = p.Repeats + 1 }
             : p with { Unknown = false, Lost = false, Sent = _view.Now };
-        // The stamps of the first sending stay: the entry may have been committed then.
+        // The timestamps of the first attempt are kept, because that attempt may have committed.
         todo.Add(new SendAppend(p.Expected, p.Next, p.Bytes, []));
     }
 
     /// <summary>
-    /// Its own permission stands in the journal, and only the answer to the append makes it an order (rule 2). Where a disk is slower than
-    /// the patience for that, the same is sent again: to write another would not be any quicker.
+    /// Whether its own permission is in the journal but unacknowledged, and so not yet an order (rule 2). If a disk is slower than the
+    /// timeout, the same entry is resent, because a new one would be no faster.
     /// </summary>
     private static bool IsAwaited(Pending p) => p is { Found: true, Repeats: < MostRepeats } && p.Entry.Events.Any(Orders.IsPermission);
 
     /// <summary>
-    /// Takes an entry in; <paramref name="worked"/> is the state after it where that was worked out from this very state,
-    /// and is its writer's.
+    /// Applies an entry. <paramref name="worked"/> is the resulting state, if that was already computed from the current one and matches
+    /// the writer's.
     /// </summary>
     private void Fold(JournalEntry entry, ReadOnlyMemory<byte> bytes, Instant now, List<QuorumEffect> todo, ClusterState? worked = null)
     {
@@ -172,7 +175,7 @@ public sealed partial class DecisionEngine
         if (_pending is { } p && p.Entry.Id == entry.Id) _pending = p with { Found = true };
         foreach (var e in entry.Events.OfType<HostJoined>())
         {
-            // What was said of a host was said of its life before.
+            // The view of the host is about its previous boot.
             Know(_view.Peers.Remove(e.Host), now);
             if (e.Host == _view.Self && entry.Id.StartsWith(_idPrefix, StringComparison.Ordinal)) _view = _view with { CameUp = now };
         }
@@ -182,10 +185,10 @@ public sealed partial class DecisionEngine
         todo.Add(new StateChanged(_state, _head));
     }
 
-    /// <summary>The state after an entry of the journal is known; false = the journal is not the one that this member has seen.</summary>
+    /// <summary>Moves to the state after an entry; false = the journal is not the one that this member has seen.</summary>
     private bool Stand(ClusterState next, JournalHead head, Instant now)
     {
-        // Watchers begin with the first configuration, which names whom they watch: nobody was listened to before.
+        // Failure detectors start with the first configuration, which names the peers. Nobody was listened to before.
         if (_state.ConfigNumber == 0) _view = _view with { Started = now };
         var before = _state;
         (_state, _head) = (next, head);
@@ -200,7 +203,7 @@ public sealed partial class DecisionEngine
         return true;
     }
 
-    /// <summary>Who runs a newer version than this member: that is why it cannot read on, and what helps.</summary>
+    /// <summary>Names a member with a newer version, which explains an unreadable entry, and says what to do.</summary>
     private string Newer()
     {
         var (who, run) = _state.Agents.MaxBy(a => a.Value.Version);
@@ -215,7 +218,7 @@ public sealed partial class DecisionEngine
         (_readOnly, _distrusted) = (why, page);
     }
 
-    /// <summary>What this process permitted itself is of a line that was lost (rule 18): nothing of it may go on.</summary>
+    /// <summary>Restarts the agent, because its permissions are from a lost generation and must all end (rule 18).</summary>
     private void StartAnew(long lineage, List<QuorumEffect> todo)
     {
         if (_readOnly is not null) return;
@@ -224,7 +227,9 @@ public sealed partial class DecisionEngine
         todo.Add(new StartAgentAnew(_readOnly!));
     }
 
-    /// <summary>It can append no more, and its next start will find it read-only; or its etcd member answers from the past.</summary>
+    /// <summary>
+    /// The journal was restored, so that this member cannot append and will be read-only after a restart; or its reads are stale.
+    /// </summary>
     private Refusal Gone() => new(
         _view.Self.Value,
         $"the journal as {_view.Self} reads it ends before entry {JournalHead.Name(_head.Position)}, which it has seen: "
@@ -237,9 +242,9 @@ public sealed partial class DecisionEngine
         public bool Agrees => JournalCodec.Hash(After) == Entry.StateAfter;
     }
 
-    /// <summary>What is not as it should be, and ends the reading.</summary>
-    /// <param name="Why">For people.</param>
+    /// <summary>A problem that stops the reading.</summary>
+    /// <param name="Why">Text for the operator.</param>
     /// <param name="Newer">A newer version may have written it.</param>
-    /// <param name="Line">A later line of the journal has begun there.</param>
+    /// <param name="Line">The newer generation that begins there.</param>
     private sealed record Halt(string Why, bool Newer = false, long? Line = null);
 }

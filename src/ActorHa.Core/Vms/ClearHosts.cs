@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// For each VM that does not run, the hosts that have said since its last run that it is not with them: they released it, or searched for
-/// it. A hypervisor's configuration of the VM may be taken from those. An agent that has not read those entries has all hosts search.
+/// For each VM that does not run, the hosts that have confirmed since its last run that they do not have it, by a release or a search. Its
+/// hypervisor's configuration may be moved away from those. An agent that has not read those entries makes all hosts search.
 /// </summary>
 public sealed record ClearHosts(ImmutableSortedDictionary<VmName, ImmutableSortedSet<MemberName>> ByVm)
 {

@@ -6,10 +6,10 @@ namespace ActorHa.Core;
 /// <param name="Vm">Which.</param>
 /// <param name="MemoryMb">What it takes on a host, MiB, with what its process needs on top; 0 = it does not say.</param>
 /// <param name="Home">The host that its hypervisor would start it on by itself; null = none, or any.</param>
-/// <param name="Trouble">What a person must know or do; empty when all is well.</param>
+/// <param name="Trouble">What an operator must know or do; empty if there is no problem.</param>
 public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, string Trouble)
 {
-    /// <summary>The trouble is this host's alone: it is said here, whoever runs the VM.</summary>
+    /// <summary>The problem concerns only this host, which reports it wherever the VM runs.</summary>
     public bool IsOfThisHost { get; init; }
 
     /// <summary>
@@ -46,7 +46,9 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
     public DiskSet? SharedDisks { get; init; }
 }
 
-/// <summary>A VM's memory, and the host where its configuration stands, as its hypervisor says: all members plan with one number.</summary>
+/// <summary>
+/// A VM's memory, and the host that has its configuration, according to its hypervisor. All members then plan with one number.
+/// </summary>
 [Since("0.2.0")]
 public sealed record VmDescribed(VmName Vm, long MemoryMb, MemberName? Home) : Event
 {
@@ -58,15 +60,15 @@ public sealed record VmDescribed(VmName Vm, long MemoryMb, MemberName? Home) : E
         return next with { Config = next.Config with { Vms = next.Config.Vms.SetItem(Vm, Fill(config, next.Vm(Vm))) } };
     }
 
-    /// <summary>A VM's configuration with the memory that was described, where a person's file leaves it out.</summary>
+    /// <summary>A VM's configuration with the described memory, if the file omits it.</summary>
     internal static VmConfig Fill(VmConfig config, VmState state) =>
         config.MemoryIsTold ? config with { MemoryMb = state.MemoryMb } : config;
 }
 
-/// <summary>Rules about what hypervisors know better than a file: memory, and where a VM would come up by itself.</summary>
+/// <summary>Rules for what only the hypervisor knows: a VM's memory, and where it would start by itself.</summary>
 internal static class DescribeRules
 {
-    /// <summary>A change that people made at the hypervisor is taken over, or said.</summary>
+    /// <summary>Records a change that was made at the hypervisor, or reports a problem with it.</summary>
     public static Decision? Describe(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, told) in v.Described)
@@ -89,7 +91,7 @@ internal static class DescribeRules
         return config.MayRunOn(v.Self);
     }
 
-    /// <summary>Who runs it says it; of what runs nowhere, the first host that is well.</summary>
+    /// <summary>Whether this host reports on the VM: its owner does, or else the first usable host.</summary>
     internal static bool IsMine(ClusterState s, View v, VmName vm)
     {
         if (!v.IsHost) return false;

@@ -7,7 +7,7 @@ public sealed record DriverCapabilities
     private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true };
     private static readonly DriverCapabilities Proxmox = new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true };
 
-    /// <summary>People, and the hypervisor itself at boot, can start its VMs.</summary>
+    /// <summary>Operators, and the hypervisor itself at boot, can start its VMs.</summary>
     public bool HasOtherStarters { get; private init; }
 
     /// <summary>See <see cref="VmMigration.IsCommittedByHypervisor"/>.</summary>

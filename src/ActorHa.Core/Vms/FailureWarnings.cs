@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>What failures on hosts mean for the next loss, said while there is time to mend them.</summary>
+/// <summary>Warns of what past failures mean for the next failover, while there is time to fix them.</summary>
 internal static class FailureWarnings
 {
     /// <summary>Names VMs that no other host would take over, and hosts that several VMs failed on.</summary>
@@ -10,7 +10,7 @@ internal static class FailureWarnings
         return null;
     }
 
-    /// <summary>Works them out of what is known, the same on each member.</summary>
+    /// <summary>Derives the warnings from the state, the same on each member.</summary>
     internal static IEnumerable<Refusal> Work(ClusterState s)
     {
         var failed = s.Vms.Where(vm => !vm.Value.GaveUpOn.IsEmpty && s.Config.Vms.ContainsKey(vm.Key)).ToList();
@@ -33,7 +33,7 @@ internal static class FailureWarnings
         }
     }
 
-    /// <summary>The host that runs it, where it gave up on all others that may.</summary>
+    /// <summary>Its owner, if it has failed too often on all other allowed hosts.</summary>
     private static MemberName? NobodyLeft(ClusterState s, VmConfig config, VmState state)
     {
         if (!config.Failover || !state.Active || state.Owner?.Host is not { } owner) return null;

@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>VMs wait for a host which was shut down (policy freeze) no longer than the policy says: the host may never be back.</summary>
+/// <summary>Limits how long VMs wait for a host that was shut down under the policy freeze, because it may never come back.</summary>
 internal static class FreezeRules
 {
     /// <summary>One host records that their wait is over. From then on they are placed like all others.</summary>
@@ -11,7 +11,7 @@ internal static class FreezeRules
         if (HostReports.Awaited(s) is not null) return null;
         if (!s.Derived.AnyHomeless) return null;
         var usable = Eligibility.UsableHosts(s, v);
-        // Who is first among those that may take them: all others see the entry.
+        // The first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
         var due = s.Config.Vms.Where(vm => Placer.IsHomeless(s, vm.Key) && FreezePolicy.IsFrozen(s, vm.Value, s.Vm(vm.Key)))
             .Select(vm => vm.Key).Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();

@@ -5,15 +5,14 @@ using System.Text;
 namespace ActorHa.Core;
 
 /// <summary>
-/// Which VMs run with another definition than the one in force: a new one counts from the next start, which may be months away, and on
-/// another host.
+/// Tracks VMs that run with an older definition. A new one applies from the next start, which may be months later and on another host.
 /// </summary>
 internal static class OlderDefinitions
 {
-    /// <summary>The rules ask at every turn, and a definition may be many kilobytes long.</summary>
+    /// <summary>Cached, because the rules need it on every run, and a definition may be many kilobytes long.</summary>
     private static readonly ConditionalWeakTable<string, string> Digests = [];
 
-    /// <summary>Whether a new configuration makes it, or ends it, that a VM runs with an older definition.</summary>
+    /// <summary>Whether a new configuration changes which VMs run with an older definition.</summary>
     public static bool Change(ClusterState s, ClusterConfig next) =>
         s.Vms.Any(vm => StartedWith(s, vm.Key, vm.Value) is { } old && After(old, next, vm.Key) != vm.Value.StartedWith);
 

@@ -4,11 +4,11 @@ namespace ActorHa.Core;
 internal static class ProcessRules
 {
     /// <summary>
-    /// Blocked starts are tried every few seconds so often: longer than an NFSv4 server keeps a dead client's locks (90 s).
+    /// A blocked start is retried every few seconds this many times: longer than an NFSv4 server keeps a dead client's locks (90 s).
     /// </summary>
     private const int QuickTries = 40;
 
-    /// <summary>What supervisors see of VMs that we own: running, ended, failed.</summary>
+    /// <summary>Records the supervisors' observations of this host's VMs: running, ended or failed.</summary>
     public static Decision? Observe(ClusterState s, View v, Refusals no)
     {
         foreach (var own in s.Own(v))
@@ -17,7 +17,7 @@ internal static class ProcessRules
             if (seen.Condition == VmCondition.Running && seen.Epoch == state.Epoch)
             {
                 if (state.Stop is null && s.Maintenance is null && OperationRules.IsToAdopt(s, own)) continue;
-                // A stop that this process did not permit is carried out by nobody; without a reason to leave it runs on.
+                // Nobody executes a stop that this process did not commit. Without a reason to leave, the VM keeps running.
                 var goesOn = state.Phase != VmPhase.Stopping
                     || (!v.Permits(state.Stop) && StopReasons.WhyLeave(s, v, own) is null);
                 if (state.Phase != VmPhase.Active && goesOn && state.Operation is not { IsMigration: true })
@@ -35,7 +35,7 @@ internal static class ProcessRules
                 no.Alarm(AlarmKind.Maintenance, vm.Value, $"{vm} has ended ({seen.Detail}): it is not restarted because maintenance is on");
             if (!lost && !ended) continue;
             if (MigrationRules.IsHandOverDue(s, vm)) continue;
-            // Without a search at its end, as beside older members, the end of maintenance has to find the process missing.
+            // Beside older members, maintenance ends without a search, so the missing process must be noticed then.
             if (s.Maintenance is not null && !(lost && Searches.CanSearch(s))) continue;
             if (seen.Blocked > 0)
             {
@@ -60,7 +60,7 @@ internal static class ProcessRules
         return null;
     }
 
-    /// <summary>Rule 20: a VM that is not here for another reason than a crash may be elsewhere. Null where it cannot.</summary>
+    /// <summary>Rule 20: begins a search for a VM that has gone for another reason than a crash. Null if it cannot be elsewhere.</summary>
     private static Decision? Vanished(ClusterState s, View v, in SeenVm own, VmFailed failed)
     {
         var (vm, _, seen, _) = own;

@@ -1,14 +1,14 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// No VM is given up for good. What kept it from starting on every host is mostly one fault that passes: storage that is there a minute
-/// after the hosts, a network that comes late.
+/// Retries VMs that have failed on every host. The cause is usually one temporary fault, such as storage or a network that comes up after
+/// the hosts.
 /// </summary>
 internal static class RetryRules
 {
     private static readonly TimeSpan First = TimeSpan.FromSeconds(15), Longest = TimeSpan.FromHours(1);
 
-    /// <summary>Pause of members that an earlier version runs among: they cannot count the tries.</summary>
+    /// <summary>The pause while a member runs an earlier version, which cannot count the attempts.</summary>
     private static readonly TimeSpan Uncounted = TimeSpan.FromMinutes(10);
 
     /// <summary>One host records that a VM that failed wherever there is room for it is to be tried again.</summary>
@@ -23,7 +23,7 @@ internal static class RetryRules
             var state = s.Vm(vm);
             if (state.GaveUpOn.IsEmpty || !Placer.IsHomeless(s, vm)) continue;
             if (v.Lacks.Missing.GetValueOrDefault(vm) is { Length: > 0 } missing) no.Say(vm.Value, $"{vm} lacks on {v.Self}: {missing}");
-            // A host that has not failed it yet, and has room for it, is placement's business.
+            // A host with room on which it has not failed yet is left to placement.
             var others = HostCapacity.Allowed(s, config, state).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
             others = others.Where(h => new Affinity(s).Allows(vm, h));
             if (others.Any(h => HostCapacity.HasRoom(s, h, config))) continue;
@@ -37,8 +37,8 @@ internal static class RetryRules
     }
 
     /// <summary>
-    /// A VM runs nowhere for a reason that is new. One that failed goes on with its pause: the reason names free memory, which changes with
-    /// each VM that comes or goes, and would begin it anew again and again.
+    /// Records a new reason why a VM waits. A failed VM's pause continues: the reason names the free memory, which changes with every VM
+    /// that comes or goes, and would keep restarting the pause.
     /// </summary>
     internal static VmWaiting Waits(ClusterState s, VmName vm, string reason)
     {
@@ -53,7 +53,7 @@ internal static class RetryRules
     {
         var since = v.Learned.Of(state.Since, v.Now);
         if (usable.Contains(v.Self) && IsBack(v, vm, since)) return $"what was missing on {v.Self} is available again";
-        // Else who is first among those that may take it: all others see the entry.
+        // Otherwise the first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
         if (MendedBy(s, v, vm, state, since) is { } other) return $"{other}, which had failed there as well, runs again";
         return v.Now - since < (isCounted ? Pause(state.Tries) : Uncounted) ? null : "it is tried again";
@@ -62,8 +62,8 @@ internal static class RetryRules
     private static bool IsBack(View v, VmName vm, Instant since) => v.Lacks.BackSince.TryGetValue(vm, out var back) && back > since;
 
     /// <summary>
-    /// What hits several VMs at once is their host's fault, and over for all of them when one of them runs there again: the others need not
-    /// sit out a pause each.
+    /// Another VM that had failed on the same host and runs there again. The fault was then the host's and is over, so this VM need not
+    /// wait for its pause.
     /// </summary>
     private static VmName? MendedBy(ClusterState s, View v, VmName vm, VmState state, Instant since)
     {

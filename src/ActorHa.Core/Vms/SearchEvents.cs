@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 
 /// <summary>An open search for a VM that may run on another host. While it is open, nobody starts the VM (rule 20).</summary>
 /// <param name="Index">The entry that began it: only what a host saw after learning of it counts.</param>
-/// <param name="AfterMaintenance">People were free to start the VM: a copy of one that is stopped is left running.</param>
+/// <param name="AfterMaintenance">Operators were free to start the VM, so a copy of a stopped VM is left running.</param>
 /// <param name="Results">What each host has found so far.</param>
 public sealed record VmSearch(long Index, bool AfterMaintenance, ImmutableSortedDictionary<MemberName, SearchResult> Results)
 {
@@ -95,7 +95,7 @@ public sealed record VmAdopted(VmName Vm, MemberName Host, Incarnation Incarnati
             KeptOn = IsOperatorsChoice(s) ? [Host] : v.KeptOn,
         });
 
-    /// <summary>A person has brought a VM that would fail back to another host, without ActorHa.</summary>
+    /// <summary>Whether an operator has moved a VM with failback to another host, outside ActorHa.</summary>
     private bool IsOperatorsChoice(ClusterState s) =>
         s.Config.Vms.GetValueOrDefault(Vm)?.Failback == true
         && s.Vm(Vm) is { LastHost: { } last, Operation: not { Migration.IsOurs: true } }

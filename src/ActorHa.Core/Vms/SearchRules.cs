@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class SearchRules
 {
-    /// <summary>A search takes milliseconds. One that keeps a VM waiting for so long needs a person.</summary>
+    /// <summary>A search takes milliseconds. One that keeps a VM waiting for this long needs an operator.</summary>
     private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>Three readings of a hypervisor's configuration: by then it shows whether a migration was committed.</summary>
@@ -64,11 +64,11 @@ internal static class SearchRules
         if (state.Search is not { } search || found.Config is not { } config) return false;
         if (state.Stray?.Host == v.Self && s.HasStray(vm)) return false;
         if (MigrationRules.IsLeftOver(v, found)) return false;
-        // A QEMU that we did not set up has no monitor of ours: its guest could never be asked to shut down.
+        // A QEMU that ActorHa did not set up has no monitor socket for it, so its guest could never be asked to shut down.
         if (!config.HasOtherStarters && seen.Epoch is null) return false;
         if (s.IsOwned(vm) && !owned) return !RunsAtItsOwner(state, search);
         if (IsConfiguredElsewhere(v, vm) && v.SinceLearned(Math.Max(state.Since, search.Index)) > DescribedWithin) return false;
-        // Of several copies one goes on: that of its last host, or else the first by name.
+        // Of several copies, one is kept: that on its last host, or else on the first by name.
         var self = v.Self;
         return self == state.LastHost || Searches.CopyHosts(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
     }
@@ -108,7 +108,7 @@ internal static class SearchRules
         if (Searches.WhyIncomplete(s, vm) is { } why) return why;
         if (s.Vm(vm).Operation is { IsMigrating: true } migration) return $"waits for {migration}";
         if (s.PhaseOf(vm) == VmPhase.Active) return null;
-        // A proof is about one boot. People may have switched the host on since, and used it without its agent.
+        // A proof is about one boot. An operator may have powered the host on since, and used it without its agent.
         foreach (var (host, _) in s.Derived.Others(v.Self))
             if (HostReports.IsUpWithoutAgent(s, v, host, vm) && s.Vm(vm).Search!.Awaits(host))
                 return $"waits for the agent of {host}, which has power: it may run there (start that agent, or switch the host off)";

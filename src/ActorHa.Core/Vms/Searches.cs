@@ -8,7 +8,7 @@ public static class Searches
     /// <summary>A host notices a process that a migration has brought within this time.</summary>
     private static readonly TimeSpan NoticedWithin = TimeSpan.FromSeconds(15);
 
-    /// <summary>What ends maintenance, under which people may have started or migrated any VM.</summary>
+    /// <summary>The events that end maintenance, during which operators may have started or migrated any VM.</summary>
     public static Event[] EndMaintenance(ClusterState s, string by)
     {
         Event[] searches = [.. s.Config.Vms.Keys.Select(vm => new VmSearchBegan(vm, AfterMaintenance: true))];
@@ -62,7 +62,7 @@ public static class Searches
     {
         var (state, all) = (s.Vm(vm), new VmSearchBegan(vm, AfterMaintenance: false));
         if (state.Operation is not { Migration: { IsOurs: true } m } operation || s.Config.Hosts.Count <= 2) return all;
-        // The source's process has ended although the migration had not got it: a person may have sent it elsewhere.
+        // The source's process has ended without this migration, so an operator may have migrated it elsewhere.
         if (!state.Active && !m.WasSent && (m.Failure is not null || m.Phase < MigrationPhase.Sending)) return all;
         ImmutableSortedSet<MemberName> pair = [operation.Host, m.Target];
         var postponed = s.Config.Hosts.Keys.Except(pair).Where(host => Presence.Of(s, vm, host).IsThere != false);
@@ -102,7 +102,7 @@ public static class Searches
         return HostCapacity.Allowed(s, s.Config.Vms[vm], state).Any(other => other != host);
     }
 
-    /// <summary>What the open search for a VM waits for, for people; null where none is open.</summary>
+    /// <summary>What the open search for a VM waits for, as text; null if none is open.</summary>
     public static string? WhyWait(ClusterState s, VmName vm) =>
         s.Vm(vm).Search is null ? null : WhyIncomplete(s, vm) ?? "waits for the end of the search for it on all hosts";
 

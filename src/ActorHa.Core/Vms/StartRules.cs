@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>When a host starts a VM that it owns.</summary>
 internal static class StartRules
 {
-    /// <summary>Kernel rule 2: each start of a process has its own entry, committed by the agent process that starts it.</summary>
+    /// <summary>Rule 2: each start of a process has its own entry, committed by the agent process that starts it.</summary>
     public static Decision? Start(ClusterState s, View v, Refusals no)
     {
         if (Array.TrueForAll(s.Own(v), o => o.State.Phase == VmPhase.Active)) return null;

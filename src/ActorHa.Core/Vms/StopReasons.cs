@@ -1,9 +1,9 @@
 namespace ActorHa.Core;
 
-/// <summary>Why a host has to stop a VM and give it up.</summary>
+/// <summary>Why a host has to stop and release a VM.</summary>
 internal static class StopReasons
 {
-    /// <summary>Why the owner must give the VM up; null when it stays.</summary>
+    /// <summary>Why the owner must release the VM; null when it stays.</summary>
     public static string? WhyLeave(ClusterState s, View v, in SeenVm own)
     {
         var (vm, state, seen, _) = own;

@@ -4,8 +4,8 @@ namespace ActorHa.Core;
 internal static class StrayRules
 {
     /// <summary>
-    /// The only copy of a VM is what its person wants, also if no hook asked for it: restores and rollbacks remove the hook. It comes
-    /// before <see cref="Stray"/>.
+    /// Adopts a VM's only copy, even if no hook has asked for its start, because restores and rollbacks remove the hook. It comes before
+    /// <see cref="Stray"/>.
     /// </summary>
     public static Decision? Adopt(ClusterState s, View v, Refusals no)
     {
@@ -28,12 +28,12 @@ internal static class StrayRules
     /// <summary>A process runs here without permission: it is recorded, then stopped (docs/cases.md, 44).</summary>
     public static Decision? Stray(ClusterState s, View v, Refusals no)
     {
-        // What a host runs that has not reported yet may be rightly there.
+        // Until a host has reported after a restore, any of its processes may be legitimate.
         if (!v.IsHost || s.Host(v.Self).Reported < s.Restored) return null;
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
-            // It is taken over as it runs, with this host's report.
+            // It is adopted with this host's report.
             if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
             if (state.Stray is { } old && old.Host == v.Self && seen.IsGone)
@@ -54,7 +54,7 @@ internal static class StrayRules
             if (SearchRules.MayKeep(s, v, found)) continue;
             var isExpected = state.Operation is { IsEnding: true } ending && ending.Involves(s, v.Self);
             if (!isExpected) no.Alarm(AlarmKind.StrayVm, vm.Value, $"{vm} runs on {v.Self} without permission: stopping it");
-            // A further copy that came after that one was stopped is another one (found by the simulation).
+            // A copy that appeared after the recorded one was stopped needs its own entry.
             if (state.Stray is { } known && known.Host == v.Self && known.Run == v.Run
                 && v.OwnEntries.Contains(known.Index) && seen.Order != known.Index) continue;
             var what = isExpected ? $"the migration of {vm} has left a process on {v.Self}" : $"{vm} runs on {v.Self} without permission";
@@ -64,7 +64,7 @@ internal static class StrayRules
         return null;
     }
 
-    /// <summary>Permission to run: owned here, in this life, under this epoch.</summary>
+    /// <summary>Permission to run: owned by this boot of this host, under this epoch.</summary>
     private static bool MayRun(VmState state, VmObservation seen, bool owned) => owned && seen.Epoch == state.Epoch;
 
     private static bool IsOnlyCopy(ClusterState s, View v, in SeenVm found)

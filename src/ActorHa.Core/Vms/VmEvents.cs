@@ -33,7 +33,7 @@ public sealed record VmAssigned(VmName Vm, MemberName Host, Incarnation Incarnat
     internal static Epoch Max(Epoch a, Epoch b) => a.Number > b.Number ? a : b;
 }
 
-/// <summary>The owner's agent process permits itself one start. Each start, the first and every restart, has its own.</summary>
+/// <summary>The owner's agent process authorises itself for one start. Every start and restart has its own entry.</summary>
 public sealed record VmStarting(VmName Vm, Epoch Epoch, Incarnation Incarnation, AgentRun Run) : Event
 {
     /// <inheritdoc/>
@@ -52,7 +52,9 @@ public sealed record VmStarting(VmName Vm, Epoch Epoch, Incarnation Incarnation,
         });
 }
 
-/// <summary>The owner's agent process permits itself to stop it: an operator's stop, a move, a shutdown, or it failed too often.</summary>
+/// <summary>
+/// The owner's agent process authorises itself to stop it: for an operator's stop, a move, a shutdown, or too many failures.
+/// </summary>
 public sealed record VmStopping(VmName Vm, Epoch Epoch, AgentRun Run, string Reason) : Event
 {
     /// <inheritdoc/>
@@ -87,7 +89,7 @@ public sealed record VmFailed(VmName Vm, Epoch Epoch, string Reason) : Event
         : s.With(Vm, v => v with { Active = false, Start = null, Failures = v.Failures + 1, Since = index });
 }
 
-/// <summary>It ran for its whole steady time: earlier failures are forgotten.</summary>
+/// <summary>It has run for <c>steady-after</c>, so its failure counts are reset.</summary>
 public sealed record VmSteady(VmName Vm, Epoch Epoch) : Event
 {
     /// <inheritdoc/>
@@ -113,7 +115,7 @@ public sealed record VmTriedAgain(VmName Vm, int Tries) : Event
     });
 }
 
-/// <summary>The owner gave it up: process reaped, page cache flushed, no earlier start order can take effect (proof 1).</summary>
+/// <summary>The owner has released it: the process is reaped, the page cache flushed, and no earlier start can take effect.</summary>
 public sealed record VmReleased(VmName Vm, Epoch Epoch, bool GaveUp) : Event
 {
     /// <inheritdoc/>
@@ -165,9 +167,7 @@ public sealed record VmWanted(VmName Vm, bool Running, string Operator) : Event
     });
 }
 
-/// <summary>
-/// A new configuration leaves it out while a host runs it. Until its guest has shut down this says what the configuration had of it.
-/// </summary>
+/// <summary>A new configuration removes it while a host runs it. This keeps its settings until its guest has shut down.</summary>
 [Since("0.2.0")]
 public sealed record VmTakenOut(VmName Vm, TimeSpan StopGrace, long MemoryMb) : Event
 {
@@ -185,7 +185,7 @@ public sealed record VmMoveOrdered(VmName Vm, MemberName Target, string Operator
         s.With(Vm, v => v with { MoveTo = Target, GaveUpOn = v.GaveUpOn.Remove(Target), Move = null, FailedMove = null });
 }
 
-/// <summary>A move ended without moving: the target is gone, or it may not be.</summary>
+/// <summary>A move was dropped, because its target is gone or no longer allowed.</summary>
 public sealed record VmMoveDropped(VmName Vm, string Reason) : Event
 {
     /// <inheritdoc/>

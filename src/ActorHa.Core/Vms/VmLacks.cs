@@ -3,19 +3,19 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What VMs that failed on this host lack here, by looking: disks, mostly, of storage that comes later than the hosts. It is part of no
-/// entry: looked at every few seconds for hours, it would fill the journal.
+/// What this host lacks for the VMs that failed here, usually disks on storage that comes up after the hosts. It is not recorded, because
+/// it is checked every few seconds for hours and would fill the journal.
 /// </summary>
 /// <param name="Missing">What each lacks; empty = nothing that can be seen.</param>
 /// <param name="BackSince">Since when what a VM lacked is there again.</param>
 public sealed record VmLacks(ImmutableSortedDictionary<VmName, string> Missing, ImmutableSortedDictionary<VmName, Instant> BackSince)
 {
-    /// <summary>Nobody has looked.</summary>
+    /// <summary>Nothing has been checked yet.</summary>
     public static readonly VmLacks Unlooked = new(
         ImmutableSortedDictionary<VmName, string>.Empty,
         ImmutableSortedDictionary<VmName, Instant>.Empty);
 
-    /// <summary>Somebody has looked once more.</summary>
+    /// <summary>The result after another check.</summary>
     public VmLacks Looked(ImmutableSortedDictionary<VmName, string> found, Instant now)
     {
         var back = BackSince.RemoveRange(BackSince.Keys.Where(vm => found.GetValueOrDefault(vm) is not ""));

@@ -1,8 +1,8 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// The VmSupervisor's logic for one VM on this host. It carries out each order once (a stop again, where what was said
-/// of it is lost), in the order of the journal, one at a time, and says what it sees. A finished job of an earlier order never ends the next one.
+/// The state machine of one VM's supervisor on this host. It executes each order once, one at a time and in journal order, and reports what
+/// it sees. A stop is repeated if its result is lost. The completion of an earlier order never ends a later one.
 /// </summary>
 public sealed class VmLifecycle(Instant started, TimeSpan retry)
 {
@@ -23,13 +23,11 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private long _busy;
     private Instant _retryAt = started;
 
-    /// <summary>When a configuration brought the VM anew; and the newest one that a search has followed.</summary>
+    /// <summary>When a configuration last added the VM; and the newest such entry that was followed by a scan.</summary>
     private Instant? _broughtAt;
     private long _lookedSince;
 
-    /// <summary>
-    /// When the cluster's newest search for the VM was learned of; the newest that was answered; whether a look is asked for.
-    /// </summary>
+    /// <summary>When the newest search for the VM was learned of; the newest that was answered; whether a scan is requested.</summary>
     private Instant? _searchAt;
     private long _searchedSince;
     private bool _isLooking;
@@ -43,7 +41,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>A process was seen, and its end was not.</summary>
     private bool _mayRun;
 
-    /// <summary>What was seen before the hypervisor fell silent, if that was no process.</summary>
+    /// <summary>The observation from before the hypervisor stopped responding, if it showed no process.</summary>
     private VmObservation? _goneBefore;
 
     /// <summary>Starts in a row that were blocked.</summary>
@@ -64,8 +62,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>What is seen now.</summary>
     public VmObservation Seen => _seen;
 
-    /// <summary>Takes a message in; returns what to do.</summary>
-    /// <param name="message">What was heard.</param>
+    /// <summary>Processes a message, and returns the effects.</summary>
+    /// <param name="message">The message.</param>
     /// <param name="now">This member's clock.</param>
     /// <param name="disks">The VM's disks as the hypervisor knows them now: no end is reported without them.</param>
     public IReadOnlyList<VmEffect> Receive(VmMessage message, Instant now, LiveDisks? disks = null)
@@ -80,23 +78,24 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 if (o.Order.Search > _order.Search) (_searchAt, _isLooking) = (now, false);
                 (_order, _ordered) = (o.Order, true);
                 break;
-            // A search that began before what is known now, or with it, tells nothing: it may have passed by. Nor does one from before us.
+            // A scan that did not begin after the current observation may have missed the change, and is ignored. So is one from before
+            // this supervisor started.
             case VmLooked l when l.Asked < _migratedAt:
                 break;
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
                 _activity = l.Activity;
                 if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
-                // Later it is old news: the VM may have had other owners since.
+                // Later it would be out of date, because the VM may have had other owners since.
                 NoteMigration(l.Activity.WasMigrated && l.Pid is null && (_mayRun || !_hasLooked));
                 _hasLooked |= _ordered;
                 if (l.Asked.IsNewerThan(_broughtAt)) _lookedSince = _order.Added;
                 if (l.Asked.IsNewerThan(_searchAt)) _searchedSince = Math.Max(_searchedSince, _order.Search);
                 Look(l, now, todo);
-                // That it was looked for is news, also where nothing has changed.
+                // The scan itself is reported, even if nothing has changed.
                 See(_seen, todo);
                 break;
             case VmNotSeen n when _busy == 0:
-                // What was started is not forgotten while the hypervisor is silent, and neither is a start that was blocked.
+                // A start, even a blocked one, is remembered while the hypervisor does not respond.
                 if (_seen.IsGone) _goneBefore = _seen;
                 See(new(VmCondition.Unknown, Started ? _seen.Epoch : null, Started ? _seen.Order : 0, 0, n.Why, now), todo);
                 break;
@@ -168,15 +167,15 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         if (_busy != 0) return;
         switch (_order.Mode)
         {
-            // Its end was overtaken by what was found instead, a copy without permission, and that is gone (found by the simulation).
+            // A stray copy was found before the started process' end was reported, and that copy is gone too.
             case VmMode.Start when _order.Index <= _started && _seen.Condition == VmCondition.Absent:
                 See(new(VmCondition.StartFailed, _order.Epoch, _order.Index, 0, "its start produced no process", now), todo);
                 break;
             case VmMode.Start when _order.Index <= _started || _seen.Condition == VmCondition.Unknown:
                 break;
             case VmMode.Start when _seen.Condition == VmCondition.Running:
-                // Of this epoch: adopted, the order is fulfilled. Of another: it is a stray, and the start waits for its end.
-                // Its end is then the end of this order, also when it was not yet confirmed active: else nobody would act on it.
+                // A process of this epoch is adopted, which fulfils the order. Its end is then the end of this order, even before it was
+                // confirmed active, or nobody would act on it. A process of another epoch is a stray, and the start waits for its end.
                 if (_seen.Epoch == _order.Epoch)
                 {
                     _started = _order.Index;
@@ -209,13 +208,14 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     }
 
     /// <summary>
-    /// Whether the order to stop is carried out, and can be seen to be (found by the simulation): where the hypervisor was silent since, or
-    /// something has come and ended, nothing says any more that it was drained. Stopping it once more is soon done.
+    /// Whether the stop order was executed, and the observation still shows that. If the hypervisor has not responded since, or another
+    /// process has come and gone, nothing shows that the VM was drained. Stopping it again is quick.
     /// </summary>
     private bool IsStopped => _order.Index <= _stopped && _seen.Condition switch
     {
         VmCondition.Absent => _seen.Order == _order.Index,
-        // A copy has an entry of its own before it is stopped. What bears the mark of the ownership, migrated away and back, is what was ordered to stop.
+        // A stray copy gets its own entry before it is stopped. A process with this epoch that was migrated away and back is the one to
+        // stop.
         VmCondition.Running => _order.Mode == VmMode.StopStray || _seen.Epoch != _order.Epoch,
         VmCondition.Unknown => true,
         _ => false,
@@ -224,12 +224,12 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     private void Look(VmLooked l, Instant now, List<VmEffect> todo)
     {
         var running = _seen.Condition == VmCondition.Running;
-        // Nobody has told us how it ended.
+        // Its end was not reported.
         if (l.Pid is null && _mayRun) _vanished = true;
         _mayRun &= l.Pid is not null;
         if (l.Pid is { } pid)
         {
-            // It has come since the newest stop was carried out: who ordered that knows by its number that this is another one.
+            // It has appeared since the last stop. That stop's number tells the rules that this is another process.
             if (!running || pid != _seen.Pid || l.Epoch != _seen.Epoch) See(new(VmCondition.Running, l.Epoch, running || Started ? _seen.Order : _stopped, pid, "found", now), todo);
         }
         else if (running) See(new(VmCondition.Ended, _seen.Epoch, _seen.Order, 0, "its process is gone", now), todo);

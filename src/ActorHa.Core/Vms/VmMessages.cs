@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What the VmSupervisor of one VM hears.</summary>
+/// <summary>An input to one VM's supervisor.</summary>
 public abstract record VmMessage;
 
 /// <summary>The order that follows from the journal now.</summary>
@@ -24,7 +24,7 @@ public sealed record VmNotSeen(string Why) : VmMessage;
 /// <summary>A start has ended.</summary>
 public sealed record VmStarted(Epoch Epoch, bool Started, int Pid, string Detail) : VmMessage
 {
-    /// <summary>Something that passes kept it from starting: that is no failure.</summary>
+    /// <summary>A temporary obstacle kept it from starting, which does not count as a failure.</summary>
     public bool IsBlocked { get; init; }
 
     /// <summary>It was not started because it may run on another host.</summary>
@@ -60,7 +60,7 @@ public sealed record VmTick : VmMessage;
 /// <summary>Time to search again while an operation is open.</summary>
 public sealed record VmPoll : VmMessage;
 
-/// <summary>What the supervisor's shell is to do.</summary>
+/// <summary>An effect for the supervisor's actor to execute.</summary>
 public abstract record VmEffect;
 
 /// <summary>Start the process.</summary>
@@ -91,8 +91,8 @@ public sealed record LookForVm : VmEffect;
 /// <summary>Stop the process until drained.</summary>
 public sealed record StopVm(TimeSpan Grace) : VmEffect;
 
-/// <summary>Come back after this time.</summary>
+/// <summary>Send a <see cref="VmTick"/> after this time.</summary>
 public sealed record WakeVm(TimeSpan After) : VmEffect;
 
-/// <summary>Tell Quorum what is seen.</summary>
+/// <summary>Report the observation to the decision loop.</summary>
 public sealed record SayVm(VmObservation Seen) : VmEffect;

@@ -4,15 +4,15 @@ namespace ActorHa.Core;
 /// <param name="Condition">What is there.</param>
 /// <param name="Epoch">Epoch of the process, or of the order reported on.</param>
 /// <param name="Order">
-/// The order (entry index of its permission) that this reports on, or, of a process that was found, the newest stop that was carried out
-/// before it came; 0 = none of this run.
+/// The order (the index of its permission) that this reports on. For a process that was found, the last stop executed before it appeared. 0
+/// = none in this agent run.
 /// </param>
 /// <param name="Pid">Process, where there is one.</param>
-/// <param name="Detail">For people: exit reason, fault.</param>
+/// <param name="Detail">The exit reason or fault, for the operator.</param>
 /// <param name="Since">Since when.</param>
 public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Order, int Pid, string Detail, Instant Since)
 {
-    /// <summary>The newest entry that brought the VM (<see cref="VmState.Added"/>) and was followed by a search of this host.</summary>
+    /// <summary>The newest entry that added the VM (<see cref="VmState.Added"/>) and was followed by a scan of this host.</summary>
     public long LookedSince { get; init; }
 
     /// <summary>The newest entry that asked for a search (<see cref="VmOrder.Search"/>) and was followed by one on this host.</summary>
@@ -24,7 +24,7 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>The VM's epoch when a completed migration ended its last process here; null = none did.</summary>
     public Epoch? MigratedUnder { get; init; }
 
-    /// <summary>Of a start that failed: how many in a row were blocked by something that passes; 0 = this one really failed.</summary>
+    /// <summary>For a failed start: how many in a row were blocked by a temporary obstacle; 0 = this one really failed.</summary>
     public int Blocked { get; init; }
 
     /// <summary>The disks of its newest process here, also after its end; null = not known.</summary>
@@ -52,7 +52,7 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
 /// <summary>Conditions of a VM on this host.</summary>
 public enum VmCondition
 {
-    /// <summary>Not looked yet, or the hypervisor does not answer.</summary>
+    /// <summary>Not checked yet, or the hypervisor does not respond.</summary>
     Unknown,
 
     /// <summary>No process, and no earlier start order can still take effect.</summary>

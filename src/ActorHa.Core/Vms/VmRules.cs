@@ -1,9 +1,9 @@
 namespace ActorHa.Core;
 
-/// <summary>Rules about the ownership of VMs: which host takes one, and when it stops it and gives it up.</summary>
+/// <summary>Rules about the ownership of VMs: which host takes one, and when it stops and releases it.</summary>
 internal static class VmRules
 {
-    /// <summary>Kernel rule 3: a VM is given up only when drained: stopped by an order of our own, reaped, flushed.</summary>
+    /// <summary>Rule 3: a VM is released only when drained: stopped by this agent's own order, reaped and flushed.</summary>
     public static Decision? Release(ClusterState s, View v, Refusals no)
     {
         if (s.Host(v.Self).Reported < s.Restored) return null;
@@ -44,7 +44,7 @@ internal static class VmRules
                 continue;
             }
             var gaveUp = s.HasFailedTooOften(vm);
-            // Given up is what failed; what was asked for has gone well.
+            // The message distinguishes a VM that has failed from one that was stopped on request.
             var left = gaveUp ? $"is released by {v.Self}" : $"has stopped on {v.Self}";
             var noted = gaveUp ? LeftHosts.Note(s, vm, v.Self, LeaveCause.StartFailed) : [];
             var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];

@@ -9,7 +9,7 @@ public sealed record VmState
     /// <summary>Nothing was decided about it yet: wanted, nowhere.</summary>
     public static readonly VmState New = new();
 
-    /// <summary>What the operator wants; a stop stays a stop (docs/cases.md, 46).</summary>
+    /// <summary>Whether it should run. An operator's stop outlasts a host failure (docs/cases.md, 46).</summary>
     public bool Wanted { get; init; } = true;
 
     /// <summary>Who may run it.</summary>
@@ -21,7 +21,9 @@ public sealed record VmState
     /// <summary>The newest permission to start it, given by the host's agent to itself.</summary>
     public StartPermission? Start { get; init; }
 
-    /// <summary>The newest permission to stop it, given by the host's agent to itself: a wish that was only read stops nothing.</summary>
+    /// <summary>
+    /// The newest permission to stop it, which the host's agent has committed itself. A request that was only read stops nothing.
+    /// </summary>
     public StartPermission? Stop { get; init; }
 
     /// <summary>Confirmed running.</summary>
@@ -53,15 +55,13 @@ public sealed record VmState
     public string? Waiting { get; init; }
 
     /// <summary>
-    /// Entry of the configuration that brought it, where the journal had been put back before: it may have been configured, and
-    /// run, in the line that was lost. 0 = it has always been there.
+    /// The entry that added it, if it may already have been running then: in a lost generation, or started by others. 0 = it cannot have
+    /// been.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Added { get; init; }
 
-    /// <summary>
-    /// Its process, where that ran before the cluster knew of the VM and was taken over as it was: it carries no epoch. 0 = none.
-    /// </summary>
+    /// <summary>The ID of its adopted process, which carries no current epoch; 0 = none.</summary>
     [Since("0.2.0")]
     public int Adopted { get; init; }
 
@@ -81,9 +81,7 @@ public sealed record VmState
     [Since("0.3.0")]
     public VmSearch? Search { get; init; }
 
-    /// <summary>
-    /// It is stopped by an operator's wish, and was started under maintenance: that process is left to run until it ends.
-    /// </summary>
+    /// <summary>An operator has stopped it, but it was started during maintenance. That process is left running until it ends.</summary>
     [Since("0.3.0")]
     public bool StartedByHand { get; init; }
 
@@ -117,7 +115,7 @@ public sealed record VmState
     [Since("0.3.0")]
     public MovePlan? Move { get; init; }
 
-    /// <summary>Its last move, if that was given up.</summary>
+    /// <summary>Its last move, if that has failed.</summary>
     [Since("0.3.0")]
     public FailedMove? FailedMove { get; init; }
 
@@ -161,7 +159,7 @@ public sealed record VmState
     [Since("0.4.0")]
     public VmDeparture? Outside { get; init; }
 
-    /// <summary>People have run it in maintenance since its owner last got a process of it.</summary>
+    /// <summary>An operator has run it during maintenance since its owner last had a process of it.</summary>
     [Since("0.4.0")]
     public bool RanByHand { get; init; }
 
@@ -169,7 +167,7 @@ public sealed record VmState
     [Since("0.4.0")]
     public ImmutableSortedDictionary<MemberName, LeftHost> Left { get; init; } = ImmutableSortedDictionary<MemberName, LeftHost>.Empty;
 
-    /// <summary>It is not started before a person acts, and has an alarm of its own for that.</summary>
+    /// <summary>It is not started until an operator acts, and has an alarm of its own for that.</summary>
     internal bool WaitsForAPerson => Outside is not null || Destroyed is not null;
 
     /// <summary>Entry that last changed its state: "since" in the status.</summary>
@@ -182,8 +180,7 @@ public sealed record VmState
     internal bool IsMovingLive => this is { MoveTo: not null, Move.Mode: not MoveMode.Offline, Active: true, Wanted: true };
 
     /// <summary>
-    /// Where it is in its life by what was recorded of it. Whether its owner still lives is no part of that: see
-    /// <see cref="ClusterState.PhaseOf"/>.
+    /// Its phase according to its own record, whether or not its owner's boot has ended. See <see cref="ClusterState.PhaseOf"/>.
     /// </summary>
     [JsonIgnore]
     public VmPhase Phase
@@ -199,10 +196,10 @@ public sealed record VmState
     }
 }
 
-/// <summary>The one host and life of it that may run a VM.</summary>
+/// <summary>The one host, and boot of it, that may run a VM.</summary>
 public sealed record Owner(MemberName Host, Incarnation Incarnation);
 
-/// <summary>Kernel rule 2: the committed permission of one agent process to start (or stop) a VM once.</summary>
+/// <summary>Rule 2: the committed permission of one agent process to start (or stop) a VM once.</summary>
 /// <param name="Run">The agent process.</param>
 /// <param name="Index">Its entry: the number of the start order.</param>
 public sealed record StartPermission(AgentRun Run, long Index);

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Core;
 
 /// <summary>
-/// A host reports a new boot: proof (kernel rule 7) that all its earlier lives are over, and resolves a request against them.
-/// It gives nothing yet: VMs and requests come with <see cref="HostAdmitted"/>.
+/// A host records a new boot. That proves that all its earlier boots have ended (rule 7), and resolves a request against them. It may own
+/// VMs and fence only after <see cref="HostAdmitted"/>.
 /// </summary>
 public sealed record HostJoined(MemberName Host, Incarnation Incarnation, BootId Boot, ImmutableArray<string> Macs, string CanSleep) : Event
 {
@@ -26,12 +26,12 @@ public sealed record HostJoined(MemberName Host, Incarnation Incarnation, BootId
             Watchdog = null,
             SwitchedOff = null,
             Drill = h.Drill is { Off: > 0 } d ? d with { Joined = index } : h.Drill,
-            // Its hypervisor may have started what it knows as the host booted: it looks again before anybody starts such a VM.
+            // Its hypervisor may have started VMs at boot, so the host must look for them again before anybody starts one.
             Reported = s.Config.Vms.Any(vm => vm.Value.HasOtherStarters) ? Math.Min(h.Reported, s.Restored) : h.Reported,
         });
 }
 
-/// <summary>The host may own VMs, ask for fences and count as the survivor (kernel rule 10).</summary>
+/// <summary>The host may own VMs, request fences and count as the survivor (rule 10).</summary>
 public sealed record HostAdmitted(MemberName Host, Incarnation Incarnation) : Event
 {
     /// <inheritdoc/>
@@ -46,14 +46,17 @@ public sealed record HostAdmitted(MemberName Host, Incarnation Incarnation) : Ev
         });
 }
 
-/// <summary>An agent process has taken over its member; ends an announced stop. It may ask for a host that the process before it was deaf to.</summary>
+/// <summary>
+/// A new agent process runs on a member, which ends an announced stop. It may request the fencing of a host that has refuted its
+/// predecessor's request.
+/// </summary>
 public sealed record AgentStarted(MemberName Member, AgentRun Run, string Version) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         var next = s with { Agents = s.Agents.SetItem(Member, Run) };
-        // Deaf was the process before it: who has heard nothing of the host since would else never ask for it again.
+        // Only the previous process missed those heartbeats. Otherwise this one could never fence a host that it has not heard.
         foreach (var (host, h) in s.Hosts)
             if (h.Refuted.ContainsKey(Member)) next = next.With(host, o => o with { Refuted = o.Refuted.Remove(Member) });
         return next.Hosts.ContainsKey(Member) ? next.With(Member, h => h with { Announced = null, Leaving = false }) : next;
@@ -78,7 +81,7 @@ public sealed record HostLeaving(MemberName Host, Incarnation Incarnation) : Eve
         : s.With(Host, h => h with { Leaving = true });
 }
 
-/// <summary>The host was well for a whole window, or an operator released it: its fences are forgotten.</summary>
+/// <summary>The host was healthy for a whole window, or an operator released it: its fence count is reset.</summary>
 public sealed record HostReleased(MemberName Host, string By) : Event
 {
     /// <inheritdoc/>
@@ -93,7 +96,7 @@ public sealed record ConfigurationApplied(
     ClusterConfig Config,
     string Operator) : Event
 {
-    /// <summary>From here on it is known which VMs run with an older definition; said only where that changes.</summary>
+    /// <summary>Whether to note which VMs run with an older definition. Set only if this configuration changes that.</summary>
     [Since("0.2.0")]
     public bool NotesOlder { get; init; }
 
@@ -102,8 +105,7 @@ public sealed record ConfigurationApplied(
     {
         if (Number != s.ConfigNumber + 1) return s;
         var others = Config.Vms.Any(vm => vm.Value.HasOtherStarters);
-        // Once all hosts have reported, one that is added is a new one.
-        // Nobody waits for its report, but to look for what others start there.
+        // A host that is added after all have reported counts as new. It need not report, except on VMs that others can start.
         var reported = s.Restored > 0 && HostReports.Awaited(s) is null ? (others ? s.Restored : index) : 0;
         var known = NotesOlder ? OlderDefinitions.Note(s, Config) : s.Vms;
         var added = Config.Hosts.Keys.Where(h => !s.Config.Hosts.ContainsKey(h)).ToList();
@@ -123,17 +125,17 @@ public sealed record ConfigurationApplied(
         };
     }
 
-    /// <summary>The configuration, with what hypervisors have said of its VMs.</summary>
+    /// <summary>The configuration, completed with what the hypervisors have reported about its VMs.</summary>
     private ClusterConfig Filled(ClusterState s) =>
         Config with { Vms = Config.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => VmDescribed.Fill(vm.Value, s.Vm(vm.Key))) };
 
-    /// <summary>A VM whose driver changes to one of others may run under that one already, like one that is new.</summary>
+    /// <summary>A VM that changes to a driver with other starters may already be running under it, like a new VM.</summary>
     private static bool HasNewStarters(ClusterState s, VmName vm, VmConfig config) =>
         config.HasOtherStarters
         && s.Vms.ContainsKey(vm)
         && s.Config.Vms.GetValueOrDefault(vm)?.Driver != config.Driver;
 
-    /// <summary>It was taken out, and given up since: whatever runs of it is people's own, as of one that is new.</summary>
+    /// <summary>Whether it was removed and has been released. Any process of it is then unmanaged, as for a new VM.</summary>
     private static bool HasLeft(ClusterState s, VmName vm) =>
         !s.Config.Vms.ContainsKey(vm) && s.Vm(vm) is { Owner: null, Stray: null };
 
@@ -142,14 +144,14 @@ public sealed record ConfigurationApplied(
         s.Restored > 0 || Config.Vms[vm].HasOtherStarters ? VmState.New with { Added = index } : VmState.New;
 }
 
-/// <summary>Hands off: nothing is started, stopped or fenced until it ends.</summary>
+/// <summary>Maintenance begins: nothing is started, stopped or fenced until it ends.</summary>
 public sealed record MaintenanceBegan(string Operator, TimeSpan? For) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s with { Maintenance = new Maintenance(Operator, For, index) };
 }
 
-/// <summary>Hands on again.</summary>
+/// <summary>Maintenance ends.</summary>
 public sealed record MaintenanceEnded(string By) : Event
 {
     /// <inheritdoc/>

@@ -20,9 +20,9 @@ internal static class MemberRules
     }
 
     /// <summary>
-    /// Kernel rule 7 rests on a host being one machine: a new boot of another one proves nothing about VMs that run on the first. Where the
-    /// life before owns VMs, and none of its network addresses is here, it has to be over before this one joins.
-    /// Null = nothing is against it.
+    /// Why this machine may not join under its name; null = it may. Rule 7 assumes that a host is one machine: another machine's boot
+    /// proves nothing about the first one's VMs. So if the previous boot has VMs and shares no network address with this one, it must be
+    /// proven off first.
     /// </summary>
     public static string? OtherMachine(ClusterState s, View v)
     {
@@ -35,7 +35,7 @@ internal static class MemberRules
             + "this one cannot join until the other is fenced";
     }
 
-    /// <summary>A machine that has the name of a member, and decides nothing for that reason, is told of on every member.</summary>
+    /// <summary>Raises an alarm on every member for a machine that uses another member's name.</summary>
     public static Decision? Names(ClusterState s, View v, Refusals no)
     {
         foreach (var (member, heard) in v.Namesakes)
@@ -61,13 +61,15 @@ internal static class MemberRules
             "not-joined", $"{string.Join(", ", missing.Hosts)} has not joined yet: the VMs that have run do not wait for it", missing);
     }
 
-    /// <summary>Kernel rule 10, "joined is not admitted": only when no SET can take effect and others have seen the host.</summary>
+    /// <summary>
+    /// Rule 10: a joined host is admitted only when no power-off command can take effect, and another member has heard it.
+    /// </summary>
     public static Decision? Admit(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost) return null;
         var me = s.Host(v.Self);
         if (me.Boot != v.Boot || me.Joined == Incarnation.None) return null;
-        // Said first, and also to a life that was admitted: it was declared over while it lived.
+        // Checked first, because it also applies to a boot that was admitted.
         if (!me.IsLiving)
             return no.Alarm(
                 AlarmKind.LifeOver,
@@ -82,9 +84,7 @@ internal static class MemberRules
         return Decision.Record("admit", $"{v.Self} is admitted", new HostAdmitted(v.Self, me.Joined));
     }
 
-    /// <summary>
-    /// Why a host that has joined is not admitted, as any member knows it; null when nothing that was recorded is against it.
-    /// </summary>
+    /// <summary>Why a joined host is not admitted, as any member can tell from the journal; null if nothing there prevents it.</summary>
     private static Refusal? WhyKeptOut(ClusterState s, View v, MemberName host)
     {
         var fences = s.Host(host).Fences;
@@ -101,14 +101,16 @@ internal static class MemberRules
     }
 
     /// <summary>
-    /// True when no SET against the host can take effect any more: each was answered, or is older than it can live. A device
-    /// answers before the power is gone: an answered one is waited for, too.
+    /// Whether no power-off command for the host can still take effect: each was answered, or has expired. A device answers before the
+    /// power is gone, so an answered command needs a short wait too.
     /// </summary>
     public static bool Quiet(ClusterState s, View v, MemberName host) =>
         s.Host(host).OpenSwitches.All(i => v.SinceLearned(i) > s.Config.Timers.SetLifetime)
         && (s.Host(host).SwitchEnded == 0 || v.SinceLearned(s.Host(host).SwitchEnded) > PendingPowerOff.AfterAnswer(s.Config.Timers));
 
-    /// <summary>Whether somebody has heard us lately; <paramref name="wellItself"/>: one that is well, and whose own beats reach us.</summary>
+    /// <summary>
+    /// Whether a member has heard us recently. With <paramref name="wellItself"/>, it must also be healthy and heard directly.
+    /// </summary>
     private static bool SomebodyHearsUs(ClusterState s, View v, bool wellItself) =>
         v.Peers.Values.Any(p => p.HearsUs is { } at && v.Now - at < s.Config.Timers.SuspectAfter && (!wellItself || p is { Direct: true, Verdict: Verdict.Alive }));
 
@@ -125,8 +127,8 @@ internal static class MemberRules
     };
 
     /// <summary>
-    /// A member that is gone leaves no tolerance: one more, and nothing can be decided (docs/cases.md, 15). One whose etcd member answers
-    /// still votes: that its beats are lost is said when they stay away, or a bad network would raise the alarm all the time.
+    /// Warns that a lost member leaves no fault tolerance (docs/cases.md, 15). A member whose etcd responds still votes. Its missing
+    /// heartbeats are reported only if they stay away, or a bad network would raise the alarm constantly.
     /// </summary>
     public static Decision? Tolerance(ClusterState s, View v, Refusals no)
     {
@@ -134,7 +136,7 @@ internal static class MemberRules
         {
             if (witness == v.Self) continue;
             var peer = v.Peer(witness);
-            // One that answers now and then is not lost: the two alarms would take turns.
+            // A witness that responds intermittently does not count as lost, or the two alarms would alternate.
             var answersStill = peer.Verdict == Verdict.Silent && v.Now - peer.AnsweredAt < s.Config.Timers.AgentGrace;
             var answers = peer.Verdict == Verdict.AgentSilent || answersStill;
             if (peer.Verdict == Verdict.Silent && !answers)
@@ -160,7 +162,7 @@ internal static class MemberRules
                 host.Value,
                 $"{host} is off: {Reduced(s) ?? "no fault tolerance left, no failover is possible after one more failure"}");
         }
-        // Hosts say so where they place VMs.
+        // Hosts report waiting VMs when they place them.
         if (v.IsHost) return null;
         foreach (var waits in s.Derived.Waiting) no.Add(waits);
         return null;
@@ -172,8 +174,8 @@ internal static class MemberRules
         : null;
 
     /// <summary>
-    /// A host that was well for a whole window has its fences forgotten: the health proof that ends a quarantine without a
-    /// person. It needs no admission, or a host in quarantine could never give it.
+    /// Resets the fence count of a host that was healthy for a whole window, which ends a quarantine without an operator. It does not
+    /// require admission, which a quarantined host cannot get.
     /// </summary>
     public static Decision? Forget(ClusterState s, View v, Refusals no)
     {

@@ -33,10 +33,10 @@ internal static class Membership
     /// <summary>Whether any member of the configuration has ever started. Otherwise nobody else could correct it.</summary>
     public static bool HasMembers(ClusterState s) => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Any(s.Agents.ContainsKey);
 
-    /// <summary>Why a host may not be removed; null = it may. That needs a proof, or its own word that it has no VM.</summary>
+    /// <summary>Why a host may not be removed; null = it may. That needs a proof, or its own report that it has no VM.</summary>
     public static string? WhyNotRemove(ClusterState s, View v, MemberName host)
     {
-        // What it runs by the entries that were lost nobody here knows (rule 16).
+        // Nobody knows what it runs under the lost entries (rule 16).
         if (HostReports.IsAwaited(s, s.Host(host)))
             return $"{host} is missing from the file and has not reported its VMs since the journal was restored: "
                 + "wait until it reports or is proven off";
@@ -55,13 +55,15 @@ internal static class Membership
     /// <summary>What is recorded with a host's removal.</summary>
     public static IEnumerable<Event> Removal(ClusterState s, MemberName host)
     {
-        // It decides nothing from here on, so it could not take that promise back itself.
+        // It decides nothing from here on, so it could not disarm its watchdog itself.
         if (s.Host(host).Watchdog is { } promise) yield return new WatchdogDisarmed(host, promise.Incarnation, "it was removed");
         foreach (var vm in Presence.Vms(s, host).Where(vm => Presence.Hosts(s, vm).All(there => there == host)))
             yield return new VmLeftCluster(vm, $"was last seen on {host}, which was removed while it was silent");
     }
 
-    /// <summary>Observe mode proves no host off, so one that has died could never be removed. Its VMs wait for a person instead.</summary>
+    /// <summary>
+    /// Observe mode proves no host off, so one that has died could never be removed. Its VMs wait for an operator instead.
+    /// </summary>
     private static bool IsLostWhileObserving(ClusterState s, View v, MemberName host) =>
         s.Observation?.OpenOutage(host) is not null && host != v.Self && !v.Peer(host).IsHeard;
 }

@@ -2,26 +2,28 @@ using ActorHa.Core.Wire;
 
 namespace ActorHa.Core;
 
-/// <summary>What a NodeWatcher hears about its peer.</summary>
+/// <summary>An input to one peer's failure detector.</summary>
 public abstract record WatchMessage;
 
-/// <summary>A valid beat of the peer itself.</summary>
+/// <summary>A valid heartbeat from the peer itself.</summary>
 /// <param name="Boot">Key of its boot; see <see cref="BootKeys"/>.</param>
 /// <param name="Sequence">Its number; replays are already dropped.</param>
-/// <param name="MindAge">Age of its Quorum's last turn: a beating thread cannot hide a stuck agent.</param>
+/// <param name="MindAge">The time since its decision loop last ran, so that the heartbeat thread cannot hide a stalled agent.</param>
 /// <param name="Well">Its hypervisor answers and its storage takes writes.</param>
 /// <param name="ConfigNumber">Configuration that it decides by.</param>
 /// <param name="At">Kernel's receive time on our clock.</param>
-/// <param name="HeardUsAt">When it heard the beat of ours that it echoes, on our clock; null when it echoes none of this boot.</param>
+/// <param name="HeardUsAt">
+/// When it received the heartbeat of ours that it echoes, on our clock; null when it echoes none of this boot.
+/// </param>
 /// <param name="JournalPosition">The newest journal entry that it has seen, see <see cref="JournalHead.Position"/>.</param>
 public sealed record BeatHeard(
     ulong Boot, long Sequence, TimeSpan MindAge, bool Well, long ConfigNumber, Instant At, Instant? HeardUsAt, long JournalPosition = 0)
     : WatchMessage
 {
-    /// <summary>What a beat says that came at that time.</summary>
-    /// <param name="beat">The beat.</param>
+    /// <summary>The message for a heartbeat that arrived at that time.</summary>
+    /// <param name="beat">The heartbeat.</param>
     /// <param name="at">When it came, on our clock.</param>
-    /// <param name="self">Who we are: what it says of us is the echo of our beats.</param>
+    /// <param name="self">This member. The heartbeat's sighting of it is the echo of our heartbeats.</param>
     /// <param name="boot">Key of our boot.</param>
     public static BeatHeard Of(in Beat beat, Instant at, WireName self, ulong boot)
     {
@@ -31,23 +33,23 @@ public sealed record BeatHeard(
     }
 }
 
-/// <summary>Another member heard the peer at first hand.</summary>
+/// <summary>Another member has heard the peer directly.</summary>
 public sealed record PeerSighted(MemberName By, ulong Boot, long Sequence, Instant At) : WatchMessage;
 
-/// <summary>The peer's power was read by a question asked at that time.</summary>
+/// <summary>The result of a power reading that was requested at that time.</summary>
 public sealed record PowerAnswered(Instant Asked, PowerReading Reading) : WatchMessage;
 
-/// <summary>Another process of the host answered a question asked at that time, or did not.</summary>
+/// <summary>Whether another process of the host answered a probe that was sent at that time.</summary>
 public sealed record ProbeAnswered(Instant Asked, bool Answers) : WatchMessage;
 
-/// <summary>The journal says which boot is the peer's newest life, and whether it is asked for.</summary>
+/// <summary>The peer's newest boot according to the journal, and any fence request against it.</summary>
 /// <param name="Boot">Key of its boot; 0 before it has joined.</param>
 /// <param name="Timers">Those in force.</param>
 /// <param name="Request">The open request against it.</param>
-/// <param name="IsHost">Whether the configuration in force calls it a host: one may make it so later. Null: as before.</param>
+/// <param name="IsHost">Whether it is a host in the current configuration, which can change; null = as before.</param>
 public sealed record LifeKnown(ulong Boot, Timers Timers, Epoch? Request = null, bool? IsHost = null) : WatchMessage
 {
-    /// <summary>What the watcher of a peer is told when the state has changed.</summary>
+    /// <summary>The message for a peer's failure detector after the state has changed.</summary>
     public static LifeKnown Of(ClusterState s, MemberName peer)
     {
         var host = s.Host(peer);
@@ -56,15 +58,15 @@ public sealed record LifeKnown(ulong Boot, Timers Timers, Epoch? Request = null,
 }
 
 /// <summary>
-/// Something hints that the peer's power may have changed (a trap from its chassis): a reason to ask, never evidence.
-/// Whoever can forge it gains a bounded number of questions.
+/// A hint that the peer's power may have changed, such as a trap from its chassis. It triggers queries, but is never evidence, so a forged
+/// one causes only a limited number of queries.
 /// </summary>
 public sealed record LookNow : WatchMessage;
 
 /// <summary>Time has passed.</summary>
 public sealed record WatchTick : WatchMessage;
 
-/// <summary>What a NodeWatcher asks for.</summary>
+/// <summary>The queries that a failure detector requests.</summary>
 [Flags]
 public enum WatchAsk
 {
@@ -79,14 +81,16 @@ public enum WatchAsk
 }
 
 /// <summary>What follows from a message.</summary>
-/// <param name="Ask">What to ask the world.</param>
-/// <param name="Seen">The view when anything in it changed: the Fencer must hear every sign of life.</param>
-/// <param name="News">The view when Quorum should know: a verdict, a reading, or signs of life a quarter second newer.</param>
+/// <param name="Ask">The queries to send.</param>
+/// <param name="Seen">The view if anything in it has changed. The fencer must learn of every sign of life.</param>
+/// <param name="News">
+/// The view if the decision loop should know: a verdict, a reading, or signs of life that are a quarter of a second newer.
+/// </param>
 public readonly record struct WatchTurn(WatchAsk Ask, PeerView? Seen, PeerView? News);
 
 /// <summary>
-/// The NodeWatcher's logic: turns beats, sightings, answers and power into a verdict about one peer. It never decides.
-/// All time runs from the last valid sign of the peer's newest life; nothing restarts because somebody else took over.
+/// Turns heartbeats, sightings, probe responses and power readings into a verdict about one peer. It decides nothing. All times run from
+/// the last valid sign of life of the peer's newest boot, and do not restart when another member takes a fence over.
 /// </summary>
 public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers timers, Instant started)
 {
@@ -96,7 +100,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan HintAgain = TimeSpan.FromSeconds(1);
-    // As long as three questions stay without one.
+    // A response counts until three further probes have gone unanswered.
     private static TimeSpan AnswerHolds => AskAgain * 3;
 
     private bool _isHost = isHost;
@@ -130,7 +134,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>The newest view.</summary>
     public PeerView View => _seen;
 
-    /// <summary>When time alone may change the view next, or makes a question due; whatever else does comes as a message.</summary>
+    /// <summary>The next time at which the view may change, or a query is due, without any message.</summary>
     public Instant NextLook(Instant now)
     {
         var next = now + AskAgain;
@@ -150,7 +154,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         }
     }
 
-    /// <summary>Takes a message in.</summary>
+    /// <summary>Processes a message.</summary>
     public WatchTurn Receive(WatchMessage message, Instant now)
     {
         switch (message)
@@ -173,11 +177,11 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private void Hear(BeatHeard beat)
     {
         (_direct, _mindAge) = (beat.At, beat.MindAge);
-        // Only the newest life's echo counts: that of a boot which has not joined would make a true "off" about the
-        // life before look like a lie of the device. A stuck mind's counts: what echoes has power.
+        // Only an echo from the newest joined boot counts. One from a later boot would make a correct "off" for the joined one look like a
+        // device error. An echo from a stalled agent counts, because its host has power.
         var isOfItsLife = !_isHost || _boot == 0 || beat.Boot == _boot;
         if (isOfItsLife && beat.HeardUsAt is { } us && us.IsNewerThan(_hearsUs)) _hearsUs = us;
-        // A thread that beats cannot hide an agent that is stuck.
+        // The heartbeat thread must not hide a stalled agent.
         if (beat.MindAge > _timers.MindTimeout) return;
         if (Life(beat.Boot, beat.Sequence, beat.At)) (_well, _config, _journal) = (beat.Well, beat.ConfigNumber, beat.JournalPosition);
     }
@@ -192,12 +196,12 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         if (probe.Asked.IsNewerThan(_probe?.Asked)) _probe = (probe.Asked, probe.Answers);
     }
 
-    /// <summary>Whether it was out of reach until it answered this question.</summary>
+    /// <summary>Whether it was unreachable until it answered this probe.</summary>
     private bool WasOutOfReach(Instant asked)
     {
         var before = _answered > LastSign ? _answered.Value : LastSign;
         if (asked - before < _timers.SuspectAfter) return false;
-        // Asked in vain until just now: who slept, and asked nothing, knows nothing of its reach.
+        // Probes must have failed until just now. A member that was stalled and sent none knows nothing about reachability.
         return _probe is { Answers: false } lost
             && lost.Asked > before
             && asked - lost.Asked < _timers.SuspectAfter;
@@ -206,20 +210,20 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private void Learn(LifeKnown known, Instant now)
     {
         (_timers, _isHost) = (known.Timers, known.IsHost ?? _isHost);
-        // Whom somebody wants to fence is looked at at once: where its agent is away, another's answer is all that speaks for it.
+        // The target of a new fence request is probed at once. If its agent is down, only a probe response can show that it is alive.
         if (known.Request is { } request && request != _request) _askedProbe = null;
         _request = known.Request;
         if (known.Boot == _boot || !_isHost) return;
-        // What was heard before is about another life.
+        // What was heard before is about another boot.
         (_boot, _sequence, _lifeLearned) = (known.Boot, 0, now);
         (_heard, _firstHeard, _hearsUs, _reached) = (null, null, null, null);
     }
 
-    /// <summary>Whether Quorum should know. Each beat moves the times; the mind need not turn for each.</summary>
+    /// <summary>Whether the decision loop should know. Every heartbeat changes the times, but the loop need not run for each.</summary>
     private bool IsNews(PeerView view)
     {
         if (!view.IsButLater(_said)) return true;
-        // What speaks for a host that is asked for is said at once.
+        // A response from a host with a fence pending is reported at once.
         if (_request is not null && view.AnsweredAt is { } answered && answered.IsNewerThan(_said.AnsweredAt)) return true;
         return IsMuchNewer(view.HeardAt, _said.HeardAt)
             || IsMuchNewer(view.HearsUs, _said.HearsUs)
@@ -228,10 +232,12 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private static bool IsMuchNewer(Instant? now, Instant? said) => now is { } n && !(said is { } s && n - s < TellAgain);
 
-    /// <summary>A sighting counts once: only a higher sequence of the newest life is news, direct or by another's word.</summary>
+    /// <summary>
+    /// A heartbeat counts once, whether direct or sighted by another member: only a higher sequence of the newest boot is new.
+    /// </summary>
     private bool Life(ulong boot, long sequence, Instant at)
     {
-        // The witness joins nothing: any boot of it is its life.
+        // The witness does not join, so any boot of it is the current one.
         if (!_isHost && boot != _boot) (_boot, _sequence) = (boot, 0);
         if (boot != _boot || sequence <= _sequence) return false;
         _sequence = sequence;
@@ -242,7 +248,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private bool Recent(Instant? at, Instant now) => at is { } a && now - a < _timers.SuspectAfter;
 
-    /// <summary>Its join is a sign of it as well: what was asked before is about the life before (found by the simulation).</summary>
+    /// <summary>The join counts as a sign of life, because earlier queries were about the previous boot.</summary>
     private Instant LastSign => _heard ?? _lifeLearned;
 
     /// <summary>
@@ -269,8 +275,8 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     }
 
     /// <summary>
-    /// Asks at once, so that the answer is at hand when the gap has lasted for look-after: the rules of the verdict stay as
-    /// they are. Kept apart from what silence asks: a hint, which anybody may forge, must not postpone that.
+    /// Queries at once, so that the results are ready when look-after ends. The rules for the verdict do not change. These queries are
+    /// counted separately, because a forged hint must not postpone those that silence triggers.
     /// </summary>
     private WatchAsk Hinted(Instant now)
     {
@@ -283,7 +289,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
 
     private PeerView Judge(Instant now)
     {
-        // What was asked before its newest sign is about a time when it lived.
+        // Queries from before its last sign of life are out of date.
         var power = _power is { } read && read.Asked > LastSign ? read.Reading : null;
         var answers = _answered is { } answered && answered > LastSign && now - answered < AnswerHolds;
         var asked = _probe is { } probe && probe.Asked > LastSign;
@@ -299,7 +305,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
             HearsUs = _hearsUs,
             AnsweredAt = _answered,
             ReachedAt = _reached,
-            // While it boots another may hear it a moment before we do.
+            // While it boots, another member may hear it a moment before we do.
             Direct = Recent(_direct, now) || Recent(_firstHeard, now),
             Power = power?.Power ?? Power.Unknown,
             ConfigNumber = _config,
@@ -308,9 +314,9 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     }
 
     /// <summary>The table of verdicts (docs/architecture.md).</summary>
-    /// <param name="silence">Time since its newest sign.</param>
-    /// <param name="asked">Whether a process of it was asked since.</param>
-    /// <param name="answers">Whether one has answered since.</param>
+    /// <param name="silence">Time since its last sign of life.</param>
+    /// <param name="asked">Whether it was probed since.</param>
+    /// <param name="answers">Whether it has responded since.</param>
     /// <param name="power">Its power, read since; null = not read.</param>
     private Verdict Judge(TimeSpan silence, bool asked, bool answers, Power? power)
     {
@@ -321,7 +327,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         }
         if (answers)
         {
-            // Off by a question asked after the answer: a host that is just booting was off a moment before.
+            // Only a reading requested after the response counts, because a booting host was off a moment before.
             var isDenied = power == Power.Off && _power!.Value.Asked >= _answered;
             return isDenied ? Verdict.Contradiction : Verdict.AgentSilent;
         }

@@ -7,17 +7,17 @@ using System.Text;
 namespace ActorHa.Core.Wire;
 
 /// <summary>
-/// One heartbeat: what a member says of itself and whom it heard itself. A plain struct of about 600 bytes without
-/// references, to be passed by reference and filled again and again.
+/// One heartbeat: a member's own status, and the peers that it has heard directly. It is a plain struct of about 600 bytes without
+/// references, which is passed by reference and reused.
 /// </summary>
 /// <remarks>
-/// <see cref="Sequence"/> starts at the milliseconds since the host's boot at the agent's start and rises by one per
-/// beat. As beats are more than a millisecond apart it never overtakes that clock, so an agent restarted in the same
-/// boot starts above all that its forerunner sent, without remembering anything on disk.
+/// <see cref="Sequence"/> starts at the milliseconds since the host's boot when the agent starts, and increases by one per heartbeat.
+/// Heartbeats are more than a millisecond apart, so it never overtakes that clock. An agent that restarts in the same boot therefore
+/// continues above its predecessor, without storing anything.
 /// </remarks>
 public struct Beat
 {
-    /// <summary>Most peers that one beat can speak of.</summary>
+    /// <summary>The maximum number of peers that one heartbeat can report on.</summary>
     public const int MaxSightings = 8;
 
     private const BeatHealth Well = BeatHealth.HypervisorOk | BeatHealth.StorageOk;
@@ -25,7 +25,7 @@ public struct Beat
     private Rows _rows;
     private int _count;
 
-    /// <summary>Who says so.</summary>
+    /// <summary>The sending member.</summary>
     public WireName Sender { get; set; }
 
     /// <summary>The sender's kernel's boot id.</summary>
@@ -34,22 +34,24 @@ public struct Beat
     /// <summary>The sender's incarnation; <see cref="Core.Incarnation.None"/> = not joined (yet).</summary>
     public Incarnation Incarnation { get; set; }
 
-    /// <summary>Rises with each beat of one boot; more than 0.</summary>
+    /// <summary>Increases with each heartbeat of one boot; more than 0.</summary>
     public long Sequence { get; set; }
 
     /// <summary>Short form of the sender's agent run, see <see cref="WireIds.Of(AgentRun)"/>.</summary>
     public ulong AgentRun { get; set; }
 
-    /// <summary>Milliseconds since the end of the mind's (Quorum's) last turn; <see cref="uint.MaxValue"/> = longer, or never.</summary>
+    /// <summary>Milliseconds since the decision loop last ran; <see cref="uint.MaxValue"/> = longer, or never.</summary>
     public uint MindAgeMs { get; set; }
 
-    /// <summary>How the sender is.</summary>
+    /// <summary>The sender's health.</summary>
     public BeatHealth Health { get; set; }
 
     /// <summary>Number of the configuration that the sender decides by.</summary>
     public long ConfigNumber { get; set; }
 
-    /// <summary>The newest journal entry that the sender has ever taken in, also before a restart; see <see cref="JournalHead.Position"/>.</summary>
+    /// <summary>
+    /// The newest journal entry that the sender has ever applied, also before a restart; see <see cref="JournalHead.Position"/>.
+    /// </summary>
     public long JournalPosition { get; set; }
 
     /// <summary>Whether the sender's hypervisor answers, and its storage takes writes.</summary>
@@ -59,7 +61,7 @@ public struct Beat
     [UnscopedRef]
     public readonly ReadOnlySpan<Sighting> Sightings => ((ReadOnlySpan<Sighting>)_rows)[.._count];
 
-    /// <summary>Says what the sender's mind knows, and how its host is.</summary>
+    /// <summary>Fills in the sender's state and health.</summary>
     /// <param name="state">The state that it decides by.</param>
     /// <param name="view">What it sees.</param>
     /// <param name="newest">Position of the newest entry that it has ever seen.</param>
@@ -73,7 +75,7 @@ public struct Beat
         JournalPosition = newest;
     }
 
-    /// <summary>The same before its journal is read: nothing speaks against its host.</summary>
+    /// <summary>The same before the journal is read: the host is reported as healthy.</summary>
     public void SayNothingYet() => Health = Well;
 
     /// <summary>Forgets all sightings.</summary>
@@ -87,7 +89,7 @@ public struct Beat
         return true;
     }
 
-    /// <summary>What the sender heard of <paramref name="peer"/>; asked for oneself it is the echo of one's own beats.</summary>
+    /// <summary>The sender's sighting of <paramref name="peer"/>. A member's own is the echo of its heartbeats.</summary>
     public readonly bool TryFind(WireName peer, out Sighting sighting)
     {
         foreach (ref readonly var row in Sightings)
@@ -108,21 +110,21 @@ public struct Beat
 }
 
 /// <summary>
-/// One peer as the sender heard it itself, by the kernel's receive stamp. Never what others told: a sighting of a
-/// sighting would let one old beat go round for ever.
+/// A peer that the sender has heard directly, timed by the kernel's receive timestamp. Sightings are never passed on, or one old heartbeat
+/// could circulate forever.
 /// </summary>
 /// <param name="Peer">Who was heard.</param>
-/// <param name="BootPrefix">First 8 bytes of the boot id in that beat, see <see cref="WireIds.PrefixOf"/>.</param>
-/// <param name="Incarnation">The incarnation in that beat.</param>
-/// <param name="Sequence">Sequence of that beat, the newest one heard: the echo.</param>
+/// <param name="BootPrefix">First 8 bytes of the boot ID in that heartbeat, see <see cref="WireIds.PrefixOf"/>.</param>
+/// <param name="Incarnation">The incarnation in that heartbeat.</param>
+/// <param name="Sequence">The sequence of that heartbeat, the newest one received: the echo.</param>
 /// <param name="AgeMs">Milliseconds between its reception and the sending of this; <see cref="uint.MaxValue"/> = longer.</param>
 public readonly record struct Sighting(WireName Peer, ulong BootPrefix, Incarnation Incarnation, long Sequence, uint AgeMs);
 
-/// <summary>How a sender is.</summary>
+/// <summary>A sender's health.</summary>
 [Flags]
 public enum BeatHealth : byte
 {
-    /// <summary>Neither hypervisor nor storage is well.</summary>
+    /// <summary>Neither the hypervisor nor the storage is healthy.</summary>
     None = 0,
 
     /// <summary>The hypervisor answers in time.</summary>
@@ -135,7 +137,7 @@ public enum BeatHealth : byte
     Leaving = 4,
 }
 
-/// <summary>Short forms of names for the wire: enough to tell apart, not to be turned back.</summary>
+/// <summary>Short, irreversible forms of names for the wire.</summary>
 public static class WireIds
 {
     /// <summary>First 8 bytes of the SHA-256 of the cluster's name (UTF-8): keeps two clusters in one network apart.</summary>

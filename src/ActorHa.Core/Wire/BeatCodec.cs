@@ -18,13 +18,13 @@ namespace ActorHa.Core.Wire;
 /// </summary>
 public sealed class BeatCodec
 {
-    /// <summary>Length of a beat without sightings.</summary>
+    /// <summary>Length of a heartbeat without sightings.</summary>
     public const int MinLength = Head + Mac;
 
-    /// <summary>Length of a beat with all sightings; far below any network's limit, so no beat is ever fragmented.</summary>
+    /// <summary>Length of a heartbeat with all sightings; far below any network's limit, so it is never fragmented.</summary>
     public const int MaxLength = Head + Beat.MaxSightings * Row + Mac;
 
-    /// <summary>Fewest bytes of a key.</summary>
+    /// <summary>The minimum length of a key, in bytes.</summary>
     public const int MinKeyLength = 16;
 
     private const int Head = 108, Row = 60, Mac = 32;
@@ -46,8 +46,8 @@ public sealed class BeatCodec
 
     private static ReadOnlySpan<byte> Magic => "AHAB"u8;
 
-    /// <summary>Writes a beat; returns its length, at most <see cref="MaxLength"/>.</summary>
-    /// <exception cref="ArgumentException">We are wrong: the beat could not be read back, or the buffer is too small.</exception>
+    /// <summary>Writes a heartbeat; returns its length, at most <see cref="MaxLength"/>.</summary>
+    /// <exception cref="ArgumentException">A bug: the heartbeat could not be read back, or the buffer is too small.</exception>
     public int Encode(in Beat beat, Span<byte> destination)
     {
         if (!IsPossible(beat)) throw new ArgumentException("this heartbeat has impossible content", nameof(beat));
@@ -74,7 +74,7 @@ public sealed class BeatCodec
         return signed + Mac;
     }
 
-    /// <summary>Reads one datagram. False with the reason when it is not a well-formed beat of this cluster.</summary>
+    /// <summary>Reads one datagram. False, with the reason, when it is not a well-formed heartbeat of this cluster.</summary>
     public bool TryDecode(ReadOnlySpan<byte> datagram, out Beat beat, out BeatRefusal refusal)
     {
         beat = default;
@@ -86,7 +86,7 @@ public sealed class BeatCodec
         return false;
     }
 
-    /// <summary>Whom a refused beat names as its sender: anybody may have written that, so it is for people alone.</summary>
+    /// <summary>The sender that a refused heartbeat names. Anybody may have written that, so it is only for display.</summary>
     public static bool TryReadClaim(ReadOnlySpan<byte> datagram, out WireName sender)
     {
         sender = default;
@@ -150,7 +150,7 @@ public sealed class BeatCodec
         return true;
     }
 
-    // The same test for what we send and what we take: a beat that we could not read back is never sent.
+    // The same check for sending and receiving, so a heartbeat that could not be read back is never sent.
     private static bool IsPossible(in Beat beat)
     {
         if (beat.Sender.IsEmpty || beat.Boot == Guid.Empty || beat.Incarnation.Number < 0 || beat.Sequence <= 0) return false;

@@ -1,15 +1,13 @@
 namespace ActorHa.Core.Wire;
 
 /// <summary>
-/// Decides whether an authentic beat is news. Knows the peers and, per peer, the newest sequence of its last boots; no
-/// clock. Not for several threads at once.
+/// Decides whether an authentic heartbeat is new. It keeps the newest sequence of each peer's last boots, and uses no clock. Not
+/// thread-safe.
 /// </summary>
 /// <remarks>
-/// A boot id has no order, so a beat of an unknown boot is always let through: it is a reason to look, never proof. The
-/// track of an older boot is kept beside the new one, not replaced by it: otherwise somebody who recorded beats of an
-/// earlier boot could make us refuse those of the running one, and silence it. What this memory cannot know after a
-/// restart of our own (a recorded beat of a host that has died since) the echo tells: such a beat echoes no sequence of
-/// our present run.
+/// Boot IDs have no order, so a heartbeat of an unknown boot is always accepted: it prompts a check, but is never proof. An older boot's
+/// record is kept beside the new one. Otherwise replayed heartbeats of an earlier boot could get those of the running one refused. After
+/// this agent restarts, the echo reveals a replay: it echoes no sequence of the current run.
 /// </remarks>
 public sealed class BeatReceiver
 {
@@ -33,11 +31,13 @@ public sealed class BeatReceiver
     /// <summary>Position of a peer in the list given at the start; -1 when unknown.</summary>
     public int IndexOf(WireName peer) => Array.IndexOf(_peers, peer);
 
-    /// <summary>Judges a beat, and remembers it where it is accepted.</summary>
-    /// <param name="beat">An authentic beat.</param>
-    /// <param name="newest">The sender's newest incarnation by the journal. A beat of none (0) is let through: its agent
-    /// has not joined yet, or has been restarted and has not read the journal yet.</param>
-    /// <returns><see cref="BeatRefusal.None"/> when it is news.</returns>
+    /// <summary>Checks a heartbeat, and remembers it if it is accepted.</summary>
+    /// <param name="beat">An authentic heartbeat.</param>
+    /// <param name="newest">
+    /// The sender's newest incarnation according to the journal. A heartbeat with none (0) is accepted: its agent has not joined yet, or
+    /// has restarted and not read the journal yet.
+    /// </param>
+    /// <returns><see cref="BeatRefusal.None"/> when it is new.</returns>
     public BeatRefusal Accept(in Beat beat, Incarnation newest)
     {
         if (beat.Sender == _self) return BeatRefusal.OwnEcho;
@@ -47,14 +47,14 @@ public sealed class BeatReceiver
         var tracks = _tracks.AsSpan(peer * BootsPerPeer, BootsPerPeer);
         ref var track = ref TrackOf(tracks, beat.Boot);
         if (track.Boot == beat.Boot && beat.Sequence <= track.Sequence) return BeatRefusal.Replay;
-        // Only rises: a restarted agent says 0 for a while, and its boot's track must not become the one to give up.
+        // Never decreases: a restarted agent sends 0 for a while, and its boot's record must not be the one that is evicted.
         var incarnation = track.Boot == beat.Boot ? Math.Max(track.Incarnation, beat.Incarnation.Number) : beat.Incarnation.Number;
         track = new Track(beat.Boot, beat.Sequence, incarnation, ++_turn);
         return BeatRefusal.None;
     }
 
-    // The boot's own track, or the one to give up for it: lowest incarnation first, then the one unheard for longest, so
-    // that no flood of old recordings makes us forget the running boot.
+    // The boot's own record, or the one to evict for it: the lowest incarnation, then the least recently heard. A flood of replays
+    // therefore cannot evict the running boot.
     private static ref Track TrackOf(Span<Track> tracks, Guid boot)
     {
         var giveUp = 0;

@@ -6,25 +6,25 @@ public enum BeatRefusal
     /// <summary>Not refused.</summary>
     None,
 
-    /// <summary>Shorter than any beat.</summary>
+    /// <summary>Shorter than any heartbeat.</summary>
     TooShort,
 
-    /// <summary>Longer than any beat.</summary>
+    /// <summary>Longer than any heartbeat.</summary>
     TooLong,
 
-    /// <summary>Not a beat at all.</summary>
+    /// <summary>Not a heartbeat.</summary>
     BadMagic,
 
-    /// <summary>A beat of a version that this program does not speak.</summary>
+    /// <summary>A heartbeat of an unsupported version.</summary>
     BadVersion,
 
-    /// <summary>A beat of another cluster in the same network.</summary>
+    /// <summary>A heartbeat of another cluster in the same network.</summary>
     OtherCluster,
 
     /// <summary>The authentication code is wrong: damaged, forged, or the members' keys differ.</summary>
     BadMac,
 
-    /// <summary>Authentic, yet its content is impossible: the sender is wrong.</summary>
+    /// <summary>Authentic, but its content is impossible: the sender has a bug.</summary>
     Malformed,
 
     /// <summary>Authentic, but from no member that we know.</summary>
@@ -33,7 +33,7 @@ public enum BeatRefusal
     /// <summary>As old as, or older than, one heard already from the same boot.</summary>
     Replay,
 
-    /// <summary>It bears our own name: our own beat came back, or two members are named alike.</summary>
+    /// <summary>It has this member's name: its own heartbeat came back, or two members have the same name.</summary>
     OwnEcho,
 
     /// <summary>From an incarnation that the journal has declared void.</summary>

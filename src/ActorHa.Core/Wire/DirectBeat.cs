@@ -1,17 +1,17 @@
 namespace ActorHa.Core.Wire;
 
 /// <summary>
-/// The newest beat of a peer that reached us directly and came from a living mind. What others say of that one or of older ones is
-/// no news: at rest that is every sighting. One thread at a time.
+/// The newest heartbeat that came directly from a peer whose decision loop was running. Other members' sightings of it or of older ones add
+/// nothing, and in an idle cluster that is all of them. Not thread-safe.
 /// </summary>
 public sealed class DirectBeat
 {
     private ulong _boot;
     private long _sequence;
 
-    /// <summary>A beat of the peer itself.</summary>
-    /// <param name="beat">The beat.</param>
-    /// <param name="stuckMs">Age of a mind's last turn from which on it is stuck, in milliseconds: such a beat counts as missing.</param>
+    /// <summary>Notes a heartbeat from the peer itself.</summary>
+    /// <param name="beat">The heartbeat.</param>
+    /// <param name="stuckMs">The age of the decision loop's last run, in milliseconds, above which the heartbeat counts as missing.</param>
     public void Heard(in Beat beat, uint stuckMs)
     {
         if (beat.MindAgeMs <= stuckMs) (_boot, _sequence) = (WireIds.PrefixOf(beat.Boot), beat.Sequence);

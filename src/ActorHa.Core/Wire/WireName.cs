@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace ActorHa.Core.Wire;
 
 /// <summary>
-/// A member's name as it travels: 1 to 32 printable ASCII characters without blanks, padded with zeros. Four numbers
-/// instead of a string, so that reading a datagram allocates nothing and comparing is comparing.
+/// A member's name on the wire: 1 to 32 printable ASCII characters without spaces, padded with zeros. It is stored as four numbers, so that
+/// reading a datagram allocates nothing and comparing is cheap.
 /// </summary>
 public readonly record struct WireName
 {
@@ -58,7 +58,7 @@ public readonly record struct WireName
         BinaryPrimitives.WriteUInt64BigEndian(destination[24..], _d);
     }
 
-    /// <summary>The name as a member's name. Allocates: not for the path of every beat.</summary>
+    /// <summary>The name as a member's name. It allocates, so do not call it for every heartbeat.</summary>
     public MemberName ToMember() => new(ToString());
 
     /// <inheritdoc/>
