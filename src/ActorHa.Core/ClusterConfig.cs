@@ -53,7 +53,7 @@ public sealed record NotifyConfig(
         for (var i = 0; Options.TryGetValue($"{key}.{i}", out var item); i++) yield return item;
     }
 
-    /// <summary>By value.</summary>
+    /// <summary>Compares by value.</summary>
     public bool Equals(NotifyConfig? other) => other is not null && By == other.By && Options.SequenceEqual(other.Options);
 
     /// <inheritdoc/>
@@ -296,7 +296,7 @@ public sealed record Policies
     [Since("0.2.0")]
     public TimeSpan? FreezeAtMost { get; init; }
 
-    /// <summary>A live migration is given up after this. A host that is being shut down migrates all its VMs within it.</summary>
+    /// <summary>A live migration is cancelled after this. A host that is being shut down migrates all its VMs within it.</summary>
     [Since("0.3.0")]
     public TimeSpan MigrationTimeout { get; init; } = TimeSpan.FromMinutes(15);
 }

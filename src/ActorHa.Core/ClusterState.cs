@@ -57,7 +57,7 @@ public sealed record ClusterState
     /// <summary>Set during maintenance.</summary>
     public Maintenance? Maintenance { get; init; }
 
-    /// <summary>Set in observe mode: nothing is switched, started, stopped or changed.</summary>
+    /// <summary>Set in observe mode: nothing is powered off or on, started, stopped or changed.</summary>
     [Since("0.3.0")]
     public Observation? Observation { get; init; }
 
@@ -129,7 +129,7 @@ public sealed record ClusterState
     public VmOperation? OperationOf(VmName vm) =>
         Vm(vm).Operation is { } operation && (operation.IsMigration || Owns(operation.Host, vm)) ? operation : null;
 
-    /// <summary>Time for the guest's own shutdown: as configured, or as it was until the VM was taken out.</summary>
+    /// <summary>Time for the guest's own shutdown: as configured, or as it was until the VM was removed.</summary>
     public TimeSpan StopGraceOf(VmName vm)
     {
         // A guest that has crashed, or has no disks, cannot shut down.
@@ -363,7 +363,7 @@ public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long Tri
 
 /// <summary>Maintenance: nothing is started, stopped or fenced.</summary>
 /// <param name="Operator">Who set it.</param>
-/// <param name="For">Ends by itself after this, measured from when the entry was learned; null = until switched off.</param>
+/// <param name="For">It ends by itself after this, measured from when the entry was learned; null = when an operator ends it.</param>
 /// <param name="Index">Entry that began it.</param>
 public sealed record Maintenance(string Operator, TimeSpan? For, long Index)
 {

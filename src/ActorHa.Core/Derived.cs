@@ -37,7 +37,7 @@ internal sealed class Derived(ClusterState state)
     public ClusterState State => state;
 
     /// <summary>
-    /// The newest listing of this host's guests that has nothing to add to this state. It saves comparing them at every turn.
+    /// The newest listing of this host's guests that has nothing to add to this state. It saves comparing them on every run of the rules.
     /// </summary>
     public GuestsListed? RecordedListing { get; set; }
 

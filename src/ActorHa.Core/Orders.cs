@@ -157,7 +157,9 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
     /// </summary>
     public long Added { get; init; }
 
-    /// <summary>The newest entry that began an open search, operation or move of the VM: this host searches anew. 0 = none.</summary>
+    /// <summary>
+    /// The newest entry that began an open search, operation or move of the VM, which makes this host scan again; 0 = none.
+    /// </summary>
     public long Search { get; init; }
 
     /// <summary>Something waits for a task of the hypervisor to end: this host searches again and again.</summary>

@@ -125,7 +125,7 @@ internal sealed class DiskChanges
         return null;
     }
 
-    /// <summary>The hypervisor reports anew whether the VM that is meant now has a local disk.</summary>
+    /// <summary>If its definition changes, the hypervisor must report again whether it has a local disk.</summary>
     private bool LosesPin(VmName vm, VmConfig config) =>
         _s.Vm(vm).Pin is not null && Config.Vms.TryGetValue(vm, out var next) && next.Definition != config.Definition;
 }

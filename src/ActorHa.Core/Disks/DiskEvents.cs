@@ -28,7 +28,7 @@ public sealed record VmDisksKept(VmName Vm, DiskSet Disks) : Event
 }
 
 /// <summary>The disks of a running VM were changed at its hypervisor. The definition in force follows; the file's text stays.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Epoch">The ownership under which it runs.</param>
 /// <param name="Definition">Its definition from now on.</param>
 /// <param name="Disks">The disks in that.</param>

@@ -64,13 +64,13 @@ internal static class Eligibility
 /// <param name="Host">The host; default for a purpose that is about a VM alone.</param>
 internal readonly record struct Question(ClusterState State, View? View, VmName Vm, MemberName Host)
 {
-    /// <summary>Of the owner's start: what it sees of the VM.</summary>
+    /// <summary>For the owner's start: what it sees of the VM.</summary>
     public SeenVm Own { get; init; }
 
-    /// <summary>Of the owner's start: its other starts that count against <see cref="Policies.StartsAtOnce"/>.</summary>
+    /// <summary>For the owner's start: its other starts that count against <see cref="Policies.StartsAtOnce"/>.</summary>
     public int StartsUnderWay { get; init; }
 
-    /// <summary>Of a hook's request.</summary>
+    /// <summary>The hook's request, if the hook asks.</summary>
     public RequestStart? Request { get; init; }
 
     /// <summary>The disks of a process that others start; null = not known.</summary>

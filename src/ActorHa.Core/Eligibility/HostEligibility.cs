@@ -2,10 +2,10 @@ using static ActorHa.Core.ObstacleKind;
 
 namespace ActorHa.Core;
 
-/// <summary>The obstacles that lie with the cluster or a host.</summary>
+/// <summary>The obstacles that concern the cluster or a host.</summary>
 internal static class HostEligibility
 {
-    /// <summary>The sentence of this obstacle; null if it is not there.</summary>
+    /// <summary>The message for this obstacle; null if it does not apply.</summary>
     public static string? Check(ObstacleKind kind, in Question q)
     {
         var (s, v, vm, host) = q;
@@ -36,7 +36,7 @@ internal static class HostEligibility
         };
     }
 
-    /// <summary>Why this host gets no process yet for the sake of its watchdog; null if it may.</summary>
+    /// <summary>Why this host's watchdog does not allow a new process yet; null if it does.</summary>
     public static string? WhyUnarmed(ClusterState s, View v)
     {
         if (s.Config.Hosts.GetValueOrDefault(v.Self)?.Watchdog is null) return null;

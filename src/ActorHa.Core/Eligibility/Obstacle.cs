@@ -2,8 +2,8 @@ namespace ActorHa.Core;
 
 /// <summary>Something that keeps a VM from being started, stopped or moved.</summary>
 /// <param name="Kind">What it is.</param>
-/// <param name="Text">For people.</param>
-/// <param name="IsTemporary">It passes by itself, so it is a reason to wait and never a failure.</param>
+/// <param name="Text">Text for the operator.</param>
+/// <param name="IsTemporary">It ends by itself, so it is a reason to wait and never a failure.</param>
 internal sealed record Obstacle(ObstacleKind Kind, string Text, bool IsTemporary);
 
 /// <summary>The kinds of obstacles. Each has one condition, in the class that its group names.</summary>

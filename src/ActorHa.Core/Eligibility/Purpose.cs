@@ -31,7 +31,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
             TooManyStarts, FailedTooOften, Backoff,
         ]);
 
-    /// <summary>This member's host gets a process of a VM by a migration, or by a person's start.</summary>
+    /// <summary>This member's host gets a process of a VM by a migration, or by an operator's start.</summary>
     public static readonly Purpose Receive = new(
         Subject.Name, [NotJoined, NotAdmitted, AgentStopping, Leaving, Unhealthy, AwaitedReport, NotAllowed, NoMemory]);
 
@@ -46,7 +46,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
             MovingAway, BeingStarted, OldMemory, LocalDisk, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
         ]);
 
-    /// <summary>This member's host adopts the only process of a VM, which a person has started without the hook.</summary>
+    /// <summary>This member's host adopts the only process of a VM, which an operator has started without the hook.</summary>
     public static readonly Purpose Adopt = new(
         Subject.Name,
         [

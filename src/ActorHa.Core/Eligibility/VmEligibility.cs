@@ -2,7 +2,7 @@ using static ActorHa.Core.ObstacleKind;
 
 namespace ActorHa.Core;
 
-/// <summary>The obstacles that lie with a VM, or with something else that may be running it or working on it.</summary>
+/// <summary>The obstacles that concern a VM, or something else that may be running it or working on it.</summary>
 internal static class VmEligibility
 {
     /// <summary>How the reason ends for a VM that waits because the journal was restored.</summary>
@@ -11,7 +11,7 @@ internal static class VmEligibility
     /// <summary>ActorHa tries a live move that has failed again after this.</summary>
     private static readonly TimeSpan RetryMoveAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>The sentence of this obstacle; null if it is not there.</summary>
+    /// <summary>The message for this obstacle; null if it does not apply.</summary>
     public static string? Check(ObstacleKind kind, in Question q)
     {
         var (s, v, vm, host) = q;
@@ -45,7 +45,7 @@ internal static class VmEligibility
             Migration when s.OperationOf(vm) is { IsMigration: true } migration => q.Say($"is in {migration}: wait, or cancel it"),
             MovingAway when s.Owns(host, vm) => WhyMovingAway(q),
             BeingStarted when s.Owns(host, vm) && IsBeingStarted(state, v!.Vms[vm]) => $"ActorHa is starting {vm} at this moment",
-            // Two would write to its disks: also to one that the two definitions call by different paths.
+            // Both could write to one disk, even if their definitions name it by different paths.
             Renamed when state.Epoch == Epoch.None && s.Derived.Leaving is [var old, ..] =>
                 q.Say($"waits until {old}, which was taken out, has ended on {s.Vm(old).Owner!.Host}: "
                     + "it may be the same VM under another name"),
@@ -55,7 +55,7 @@ internal static class VmEligibility
                 q.Say("waits until its memory is known: its hypervisor's configuration could not be read yet"),
             Frozen when FreezePolicy.IsFrozen(s, q.Config, state) => q.Say(FreezePolicy.Reason(s, state)),
             StartOrder => q.Say(StartDependencies.WhyWait(s, vm)),
-            // What may move is tried elsewhere; what may not is tried here for ever, ever more slowly.
+            // A VM that may move is tried elsewhere. Any other is retried here indefinitely, with growing pauses.
             FailedTooOften when s.HasFailedTooOften(vm) && s.MayMove(vm) => q.Say("failed too often here"),
             GaveUpThere when state.GaveUpOn.Contains(host) => q.Say("failed too often there"),
             Backoff => WhyBackoff(s.Config.Timers, v!.Now, state, q.Own.Seen),

@@ -5,11 +5,11 @@ namespace ActorHa.Core;
 /// <param name="past">Past failovers.</param>
 public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover> past)
 {
-    /// <summary>How long a person took says nothing about the next time.</summary>
+    /// <summary>The time that an operator took to confirm a fence says nothing about the next failover.</summary>
     private readonly List<PastFailover> _past =
         [.. past.Where(failover => failover.Proof.Method != Proof.Person && failover.Took is not null)];
 
-    /// <summary>How many failovers the estimates go by. With none, they are the least that the timers allow.</summary>
+    /// <summary>How many failovers the estimates are based on. With none, they are the minimum that the timers allow.</summary>
     public int Count => _past.Count;
 
     /// <summary>For each VM that would start, the time from the host's death until its process runs.</summary>

@@ -32,15 +32,15 @@ public sealed record VmForecast(VmName Vm, MemberName? Target, string Reason, bo
 
 /// <summary>What would happen if a host lost its power now.</summary>
 /// <param name="Host">The host.</param>
-/// <param name="Obstacle">Why nothing would fail over without a person; null = nothing is in the way.</param>
+/// <param name="Obstacle">Why nothing would fail over without an operator; null = nothing is in the way.</param>
 /// <param name="WatchdogWait">How long the others would wait for its watchdog; null = its fence device is proof enough.</param>
 /// <param name="Vms">Those that would start, in that order; then those that would not run.</param>
 public sealed record HostForecast(MemberName Host, string? Obstacle, TimeSpan? WatchdogWait, ImmutableArray<VmForecast> Vms);
 
-/// <summary>Plays a host's loss on a copy of the state, with the events and the placement of a real failover.</summary>
+/// <summary>Simulates a host's loss on a copy of the state, with the events and the placement of a real failover.</summary>
 public static class Forecast
 {
-    /// <summary>The forecast for a living host. In observe mode it is that of a protected cluster.</summary>
+    /// <summary>The forecast for a running host. In observe mode it is that of a protected cluster.</summary>
     public static HostForecast Of(ClusterState state, View v, MemberName host, ForecastFacts facts)
     {
         var s = Trial.Of(state);

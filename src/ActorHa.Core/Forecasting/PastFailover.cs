@@ -15,7 +15,7 @@ public sealed record PastStart(
     public TimeSpan? Answered { get; init; }
 }
 
-/// <summary>A failover, as the journal tells it. Its times count from the host's last sign of life.</summary>
+/// <summary>A failover, as the journal has recorded it. Its times count from the host's last sign of life.</summary>
 /// <param name="Host">The host that was lost.</param>
 /// <param name="Request">The entry in which that was noticed.</param>
 /// <param name="ProofEntry">The entry in which it was proven off.</param>

@@ -5,7 +5,7 @@ namespace ActorHa.Core;
 /// </summary>
 internal sealed class GuestFindings
 {
-    /// <summary>One slow reading of a disk is no loss.</summary>
+    /// <summary>One slow reading does not mean that a disk is lost.</summary>
     private const int DiskMisses = 2;
 
     /// <summary>A guest whose disk is still full is paused again well within this time.</summary>

@@ -47,11 +47,11 @@ public sealed record GuestHealth
 
 /// <summary>A failure that a guest's host has noticed.</summary>
 /// <param name="Cause">Its kind.</param>
-/// <param name="Reason">For people.</param>
+/// <param name="Reason">Text for the operator.</param>
 /// <param name="Index">The entry that recorded it.</param>
 public sealed record GuestFailure(FailureCause Cause, string Reason, long Index)
 {
-    /// <summary>For people.</summary>
+    /// <summary>Text for the operator.</summary>
     public string Describe(VmName vm, MemberName host) => Cause switch
     {
         FailureCause.Probe => $"{vm} does not answer on {host} ({Reason})",
@@ -99,7 +99,7 @@ public enum CheckResult
 }
 
 /// <summary>A restart of a failed guest that was ordered.</summary>
-/// <param name="Reason">For people.</param>
+/// <param name="Reason">Text for the operator.</param>
 /// <param name="Cause">The kind of the failure.</param>
 /// <param name="Host">Where it is to be started.</param>
 /// <param name="IsMove">That is not its present host.</param>

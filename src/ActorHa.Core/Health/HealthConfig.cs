@@ -26,7 +26,7 @@ public sealed record HealthConfig
     /// <summary>Whether its host is fenced if the VM cannot be stopped and flushed there for that move.</summary>
     public bool StorageFence { get; init; }
 
-    /// <summary>By value.</summary>
+    /// <summary>Compares by value.</summary>
     public bool Equals(HealthConfig? other) =>
         other is not null
         && Probes.SequenceEqual(other.Probes)

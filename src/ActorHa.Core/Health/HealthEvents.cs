@@ -12,7 +12,7 @@ internal static class HealthChange
 }
 
 /// <summary>All probes of a guest answer.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Epoch">Its ownership.</param>
 /// <param name="Probes">See <see cref="GuestHealth.Verified"/>.</param>
 /// <param name="After">See <see cref="GuestHealth.AnsweredAfter"/>.</param>

@@ -18,20 +18,20 @@ public enum ProbeOutcome
     Unreachable,
 }
 
-/// <summary>The outcome of one probe, with its reason for people.</summary>
+/// <summary>The outcome of one probe, with its reason for the operator.</summary>
 public sealed record ProbeAnswer(ProbeOutcome Outcome, string Detail)
 {
     /// <summary>It answered.</summary>
     public static readonly ProbeAnswer Ok = new(ProbeOutcome.Answers, "");
 }
 
-/// <summary>What a hypervisor reports about a guest whose process lives.</summary>
+/// <summary>What a hypervisor reports about a guest whose process is running.</summary>
 public enum GuestSign
 {
     /// <summary>It runs.</summary>
     Running,
 
-    /// <summary>A person or a tool has paused it.</summary>
+    /// <summary>An operator or a tool has paused it.</summary>
     Paused,
 
     /// <summary>The hypervisor has paused it for an I/O error.</summary>
@@ -43,7 +43,7 @@ public enum GuestSign
     /// <summary>It has rebooted by itself, or its watchdog has reset it.</summary>
     ResetByGuest,
 
-    /// <summary>A person or a tool has reset it.</summary>
+    /// <summary>An operator or a tool has reset it.</summary>
     ResetByHost,
 }
 
@@ -52,14 +52,14 @@ public abstract record HealthEffect;
 
 /// <summary>Run a probe, and answer with <see cref="HealthMonitor.Hear(long, ProbeAnswer)"/>.</summary>
 /// <param name="Id">Repeated by the answer.</param>
-/// <param name="Vm">Whose.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Probe">Null = read the VM's disks from this host.</param>
 public sealed record RunProbe(long Id, VmName Vm, ProbeConfig? Probe) : HealthEffect;
 
 /// <summary>Resume the guest if it is still paused for an I/O error.</summary>
 public sealed record ResumeGuest(VmName Vm) : HealthEffect;
 
-/// <summary>Tell the decision loop.</summary>
+/// <summary>Report to the decision loop.</summary>
 public sealed record SayGuests(GuestsSaid Said) : HealthEffect;
 
 /// <summary>What this member has found out about the monitored guests.</summary>
@@ -78,13 +78,13 @@ public sealed record GuestsSaid(
 /// <param name="Epoch">Its ownership.</param>
 /// <param name="Pid">Its process.</param>
 /// <param name="Finding">The finding.</param>
-/// <param name="Detail">For people; for <see cref="GuestFinding.Answers"/>, the digest of the probes.</param>
+/// <param name="Detail">Text for the operator; for <see cref="GuestFinding.Answers"/>, the digest of the probes.</param>
 public sealed record GuestReport(Epoch Epoch, int Pid, GuestFinding Finding, string Detail)
 {
-    /// <summary>Of a guest that fails its probes: they have answered before, with the same targets.</summary>
+    /// <summary>For a guest that fails its probes: they have answered before, with the same targets.</summary>
     public bool IsVerified { get; init; }
 
-    /// <summary>Of a guest that fails its probes: its guest agent is silent too, which needs no network.</summary>
+    /// <summary>For a guest that fails its probes: its guest agent is silent too, which needs no network.</summary>
     public bool IsAgentSilent { get; init; }
 
     /// <summary>Since when this host has been unable to read its disks; null = it can, or cannot tell.</summary>

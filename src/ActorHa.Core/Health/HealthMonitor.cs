@@ -4,14 +4,14 @@ namespace ActorHa.Core;
 
 /// <summary>
 /// Decides when this member probes which guest, and reports its findings to the decision loop. A host probes its own guests at their
-/// interval. All members probe the others' guests less often, so that their word counts when they are asked to check a failure.
+/// interval. All members probe the others' guests less often, so that their result counts when they are asked to check a failure.
 /// </summary>
 public sealed class HealthMonitor
 {
     /// <summary>How long a reading of a VM's disks may take.</summary>
     public static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The shell steps at most this often, which with <see cref="MostPerStep"/> limits the probes to 200 a second.</summary>
+    /// <summary>The minimum time between two steps, which with <see cref="MostPerStep"/> limits the probes to 200 a second.</summary>
     public static readonly TimeSpan ShortestStep = TimeSpan.FromMilliseconds(100);
 
     private const int MostPerStep = 20;
@@ -34,17 +34,17 @@ public sealed class HealthMonitor
     private GuestsSaid _said = GuestsSaid.Nothing;
     private long _lastId;
 
-    /// <summary>When time alone calls for the next step; null = only news does.</summary>
+    /// <summary>When the next step is due without any input; null = never.</summary>
     public Instant? NextStep { get; private set; }
 
-    /// <summary>Takes in the answer to a <see cref="RunProbe"/>. It counts from the next step.</summary>
+    /// <summary>Accepts the answer to a <see cref="RunProbe"/>. It counts from the next step.</summary>
     public void Hear(long id, ProbeAnswer answer) => _answers.Add((id, answer with { Detail = PlainText.Short(answer.Detail, 200) }));
 
-    /// <summary>Takes in what the hypervisor reports about a process on this host.</summary>
+    /// <summary>Accepts the hypervisor's report about a process on this host.</summary>
     public void Hear(VmName vm, int pid, GuestSign sign, string detail, Instant now) =>
         Of(vm).Hear(pid, sign, PlainText.Short(detail), now);
 
-    /// <summary>Takes in the newest state and view; returns what to do.</summary>
+    /// <summary>Processes the newest state and view, and returns the effects.</summary>
     public IReadOnlyList<HealthEffect> Step(ClusterState s, View v, Instant now)
     {
         NextStep = null;
@@ -65,7 +65,7 @@ public sealed class HealthMonitor
         // A VM without a health block is followed from its hypervisor's first report, so that it is resumed after an I/O error.
         foreach (var (vm, config) in s.Config.Vms)
             if (config.Health is not null || _guests.ContainsKey(vm)) Of(vm).Follow(s, v, config, now);
-        // The view changes without news for this monitor.
+        // This monitor is not notified when the view changes.
         if (_guests.Values.Any(guest => guest.Config is not null || guest.MayNeedResume)) WakeAt(now + WhileBooting);
     }
 
@@ -74,7 +74,7 @@ public sealed class HealthMonitor
         foreach (var (id, answer) in _answers)
         {
             if (!_open.Remove(id, out var run) || run.Probe.Open != id) continue;
-            // A timeout proves nothing if this agent itself stood still meanwhile.
+            // A timeout proves nothing if this agent itself was stalled meanwhile.
             var wasLate = answer.Outcome != ProbeOutcome.Answers && v.LateAt >= run.Probe.Asked;
             run.Guest.Hear(run.Probe, wasLate ? new(ProbeOutcome.Unknown, $"the agent of {v.Self} was delayed") : answer);
         }

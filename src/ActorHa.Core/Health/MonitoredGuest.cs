@@ -95,7 +95,7 @@ internal sealed class MonitoredGuest(VmName vm)
         return _reported.Sign != GuestSign.Running;
     }
 
-    /// <summary>Takes in what the hypervisor reports about a process.</summary>
+    /// <summary>Processes the hypervisor's report about a process.</summary>
     public void Hear(int pid, GuestSign sign, string detail, Instant now)
     {
         if (sign == GuestSign.ResetByGuest && pid == Pid) _resets.Add(now);
@@ -106,7 +106,7 @@ internal sealed class MonitoredGuest(VmName vm)
         BeginAgain(now);
     }
 
-    /// <summary>Takes in a probe's answer.</summary>
+    /// <summary>Processes a probe's answer.</summary>
     public void Hear(ProbeState probe, ProbeAnswer answer)
     {
         probe.Hear(answer, IsInGrace(probe, probe.Asked!.Value));

@@ -41,7 +41,7 @@ internal sealed class ProbeState(string name, ProbeConfig? config)
 
     public void Ask(long id, Instant now) => (Open, Asked) = (id, now);
 
-    /// <summary>Takes in the answer of the open run. In the start-up grace, a miss is not counted.</summary>
+    /// <summary>Processes the answer of the open run. In the start-up grace, a miss is not counted.</summary>
     public void Hear(ProbeAnswer answer, bool isInGrace)
     {
         (Open, Last, LastAsked) = (0, answer, Asked);

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>What is to follow from a guest's failure at this moment.</summary>
-/// <param name="Sentence">For people.</param>
+/// <param name="Sentence">Text for the operator.</param>
 /// <param name="Host">Where it is to be restarted now; null = it is not.</param>
 /// <param name="IsAlarm">It is not restarted, and that does not pass within moments.</param>
 internal sealed record Recovery(string Sentence, MemberName? Host, bool IsAlarm)

@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 /// </summary>
 public static class StorageRules
 {
-    /// <summary>Stands in a fence request in the place of an operator. A living host contests any request without one.</summary>
+    /// <summary>Takes the place of an operator's name in a fence request. A running host contests any request without one.</summary>
     public const string Policy = "the storage policy";
 
     /// <summary>A kill and a flush that can succeed take seconds.</summary>

@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 /// <summary>A guest that a host has, managed or not, as its hypervisor reports it.</summary>
 /// <param name="Driver">Its hypervisor.</param>
 /// <param name="Id">What that hypervisor calls it, unique on the host: a Proxmox VM's ID, a domain's name, a QEMU process's name.</param>
-/// <param name="Name">Its name for people.</param>
+/// <param name="Name">Its name for messages.</param>
 public sealed record HostGuest(string Driver, string Id, string Name)
 {
     /// <summary>The managed VM that it is; null = none.</summary>

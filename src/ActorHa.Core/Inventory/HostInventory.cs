@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What a host has that ownership does not tell. A host that has recorded none has nothing else.</summary>
+/// <summary>What a host has besides the VMs that it owns. A host that has recorded no inventory has nothing else.</summary>
 /// <param name="Incarnation">The boot that it is about. Nothing of it runs once that boot is over.</param>
 public sealed record HostInventory(Incarnation Incarnation)
 {
@@ -10,14 +10,14 @@ public sealed record HostInventory(Incarnation Incarnation)
     public ImmutableSortedDictionary<string, HostGuest> Guests { get; init; } =
         ImmutableSortedDictionary.Create<string, HostGuest>(StringComparer.Ordinal);
 
-    /// <summary>Managed VMs of which people have started a process there during maintenance.</summary>
+    /// <summary>Managed VMs of which operators have started a process there during maintenance.</summary>
     public ImmutableSortedSet<VmName> Processes { get; init; } = [];
 
     /// <summary>For messages: "web (105), build", the unmanaged guests that run on a host; empty if none does.</summary>
     public static string RunningUnmanaged(ClusterState s, MemberName host) =>
         PlainText.Short(string.Join(", ", Unmanaged(s, host).Where(guest => guest.IsRunning)));
 
-    /// <summary>The same as the end of an entry's sentence.</summary>
+    /// <summary>The same as a suffix for an entry's explanation.</summary>
     internal static string Note(ClusterState s, MemberName host) =>
         RunningUnmanaged(s, host) is [_, ..] guests ? $"; {host} runs guests that ActorHa does not manage or move: {guests}" : "";
 

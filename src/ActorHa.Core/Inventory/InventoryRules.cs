@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>Each host records what it has that ownership does not tell. Maintenance suspends actions, never this.</summary>
+/// <summary>Each host records what it has besides the VMs that it owns. Maintenance suspends actions, but not these records.</summary>
 internal static class InventoryRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
@@ -31,7 +31,7 @@ internal static class InventoryRules
     }
 
     /// <summary>
-    /// The processes of managed VMs that people start in maintenance, and how they end. It comes after their disks are recorded.
+    /// The processes of managed VMs that operators start in maintenance, and how they end. It comes after their disks are recorded.
     /// </summary>
     public static Decision? Processes(ClusterState s, View v, Refusals no)
     {
@@ -71,7 +71,7 @@ internal static class InventoryRules
         return s.OperationOf(vm) is { IsMigrating: true, Migration.IsOurs: true } migration && migration.Involves(s, v.Self);
     }
 
-    /// <summary>A person's stop or hibernation of the last copy counts as it would have outside maintenance.</summary>
+    /// <summary>An operator's stop or hibernation of the last copy counts as it would have outside maintenance.</summary>
     private static Decision Ended(ClusterState s, View v, in SeenVm found, InventoryChanged gone)
     {
         var (vm, _, seen, _) = found;

@@ -19,7 +19,7 @@ public sealed record VmLeftCluster(VmName Vm, string Reason) : Event
         s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = new(Reason, index), SavedOn = null, RanByHand = true }) : s;
 }
 
-/// <summary>A member has received the VM after all, or a person says that it does not run outside the cluster.</summary>
+/// <summary>A member has received the VM after all, or an operator says that it does not run outside the cluster.</summary>
 [Since("0.4.0")]
 public sealed record VmReturned(VmName Vm) : Event
 {
@@ -28,7 +28,7 @@ public sealed record VmReturned(VmName Vm) : Event
         s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Outside = null, Waiting = null }) : s;
 }
 
-/// <summary>"Not found on any member" does not mean "runs nowhere": a VM that was migrated away waits for a person.</summary>
+/// <summary>"Not found on any member" does not mean "runs nowhere": a VM that was migrated away waits for an operator.</summary>
 internal static class OutsideRules
 {
     /// <summary>A member that has received the guest says so within this time.</summary>
@@ -59,7 +59,7 @@ internal static class OutsideRules
         found.Seen is { Condition: VmCondition.Running, Activity.CameByMigration: true }
         && (found.Seen.Activity.IsInert == false || s.OperationOf(found.Vm) is { IsMigration: true });
 
-    /// <summary>What records that a person's migration to an unknown target may have completed before its source was lost.</summary>
+    /// <summary>What records that an operator's migration to an unknown target may have completed before its source was lost.</summary>
     public static Event[] AfterLoss(ClusterState s, in SeenVm found, VmOperation operation)
     {
         // A hypervisor that commits migrations itself says where the VM is.
@@ -81,7 +81,7 @@ internal static class OutsideRules
         if (!seen.IsGone || seen.MigratedUnder != state.Epoch || found.Config is null) return null;
         // Once the journal has the VM's end here and its run elsewhere, the same departure is not recorded again.
         var wasOurs = owned && (state.Active || (!state.RanByHand && (state.Stop is not null || found.EndedUnwatched(v))));
-        // Of a process that people started: if another host has one now, it went there.
+        // For a process that operators started: if another host has one now, it went there.
         if (!wasOurs && !(Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm))) return null;
         if (s.OperationOf(vm)?.Migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true })
             return null;

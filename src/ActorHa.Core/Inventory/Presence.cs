@@ -18,13 +18,13 @@ public enum PresenceReason
     /// <summary>Yes: a search has found a process there.</summary>
     Copy,
 
-    /// <summary>Yes: the host has reported a process that people started, in maintenance or in observe mode.</summary>
+    /// <summary>Yes: the host has reported a process that operators started, in maintenance or in observe mode.</summary>
     Reported,
 
     /// <summary>Unknown: the VM may have gone there, or was new, and the host has not said yet.</summary>
     Unanswered,
 
-    /// <summary>Unknown: people are free to start the VM there, and the host has reported no process so far.</summary>
+    /// <summary>Unknown: operators are free to start the VM there, and the host has reported no process so far.</summary>
     Unguarded,
 }
 

@@ -21,7 +21,7 @@ public sealed record VmMoveNeedsRestart(VmName Vm, string Reason) : Event
         s.Vm(Vm).Move is { } plan ? s.With(Vm, v => v with { Move = plan with { Index = index, NeedsRestart = Reason } }) : s;
 }
 
-/// <summary>A live move is given up. The VM stays where it is.</summary>
+/// <summary>A live move has failed. The VM stays where it is.</summary>
 [Since("0.3.0")]
 public sealed record VmMoveFailed(VmName Vm, string Reason) : Event
 {
@@ -63,8 +63,8 @@ public sealed record VmHandedOver(VmName Vm, MemberName Host, Incarnation Incarn
             .With(Vm, v => v with { Active = true, Adopted = Pid, Writes = before.Writes, Operation = before.Operation });
 }
 
-/// <summary>A migration is to be given up. From here on the target may not take the VM over.</summary>
-/// <param name="Vm">Which.</param>
+/// <summary>A migration is to be aborted. From here on the target may not take the VM over.</summary>
+/// <param name="Vm">The VM.</param>
 /// <param name="Reason">Why.</param>
 /// <param name="IsImpossible">See <see cref="VmMigration.IsImpossible"/>.</param>
 [Since("0.3.0")]

@@ -51,7 +51,7 @@ public enum MigrationOutcome
     Impossible,
 
     /// <summary>
-    /// Of <see cref="MigrationStep.Send"/>: the guest is paused, and the copy waits for <see cref="MigrationStep.Finish"/>.
+    /// For <see cref="MigrationStep.Send"/>: the guest is paused, and the copy waits for <see cref="MigrationStep.Finish"/>.
     /// </summary>
     AtSwitchover,
 }
@@ -94,7 +94,7 @@ public sealed record MigrationAnswer(MigrationOutcome Outcome, string Text = "")
     /// <summary>Success without data.</summary>
     public static readonly MigrationAnswer Done = new(MigrationOutcome.Done);
 
-    /// <summary>Of <see cref="MigrationStep.Await"/>: the process.</summary>
+    /// <summary>For <see cref="MigrationStep.Await"/>: the process.</summary>
     public int Pid { get; init; }
 
     /// <summary>The epoch that this process carries.</summary>
@@ -141,7 +141,7 @@ internal sealed class MigrationSteps
     /// <summary>Whether a step is under way, also one of a migration that is over: it may still create a process.</summary>
     public bool IsWorking => _unanswered > 0;
 
-    /// <summary>Takes in a driver's answer.</summary>
+    /// <summary>Processes a driver's answer.</summary>
     public void Answer(VmMigrated answer)
     {
         _unanswered--;

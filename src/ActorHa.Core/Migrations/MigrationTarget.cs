@@ -39,7 +39,7 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
         if (_report[MigrationStep.Await] is not { } answer) return null;
         if (answer.HasFailed) return Fail(answer.Text, answer.Outcome == MigrationOutcome.Impossible);
         if (found.Seen.Condition != VmCondition.Running || found.Seen.Pid != answer.Pid) return Fail($"its process on {v.Self} has ended");
-        // Either passes within moments, or ends with this host's fence. The source does not wait for ever.
+        // That either ends within moments, or this host is fenced. The source does not wait forever.
         if (!s.Host(v.Self).IsFit) return null;
         if (HostEligibility.WhyUnarmed(s, v) is { } unarmed) return Fail(unarmed);
         var epoch = s.LastEpoch.Next();
@@ -62,7 +62,7 @@ internal readonly struct MigrationTarget(ClusterState s, View v, SeenVm found, V
         };
     }
 
-    /// <summary>A living source cancels and ends the migration.</summary>
+    /// <summary>If the source is still running, it cancels and ends the migration.</summary>
     private Decision Fail(string why, bool isImpossible = false) => _isSourceLost
         ? MigrationEnd.Record(s, _vm, $"{operation.Host} was lost during the migration of {_vm}, and {why}: all hosts search")
         : Decision.Record(

@@ -27,7 +27,7 @@ public sealed record MovePlan(long Index, MoveMode Mode, string Operator)
     public string? NeedsRestart { get; init; }
 }
 
-/// <summary>A live move that was given up, with the VM still on its source.</summary>
+/// <summary>A live move that has failed, with the VM still on its source.</summary>
 /// <param name="Index">The entry that says so.</param>
 /// <param name="Reason">Why.</param>
 public sealed record FailedMove(long Index, string Reason);
@@ -65,7 +65,7 @@ public sealed record VmMigration(MemberName Target, Incarnation Incarnation)
     /// <summary>The entry that planned the move, or else began the operation. Orders and reports repeat it.</summary>
     public long Id { get; init; }
 
-    /// <summary>ActorHa has begun it; otherwise a person or a tool has.</summary>
+    /// <summary>ActorHa has begun it; otherwise an operator or a tool has.</summary>
     public bool IsOurs { get; init; }
 
     /// <summary>The hypervisor resumes the guest on the target by itself, and the journal follows.</summary>
@@ -92,7 +92,7 @@ public sealed record VmMigration(MemberName Target, Incarnation Incarnation)
     /// <summary>The target's newest permission: to receive, or to resume.</summary>
     public StartPermission? TargetPermission { get; init; }
 
-    /// <summary>Why it is being given up; null = it is not.</summary>
+    /// <summary>Why it is being aborted; null = it is not.</summary>
     public string? Failure { get; init; }
 
     /// <summary>That failure means that the VM cannot be migrated live to this target at all.</summary>

@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Migrates VMs with <c>failback</c> back to the first host of their list, one at a time, and only live.</summary>
 internal static class FailbackRules
 {
-    /// <summary>After so many attempts a person has to look.</summary>
+    /// <summary>After so many attempts an operator has to look.</summary>
     public const int MostAttempts = 3;
 
     /// <summary>What records that an operator has chosen this host for these VMs.</summary>

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>The VM is moved together with others that it must run with.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="From">The host that it goes back to if one of the others stays there.</param>
 [Since("0.3.0")]
 public sealed record VmGroupMoveBegan(VmName Vm, MemberName From) : Event

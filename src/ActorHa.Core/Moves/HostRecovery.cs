@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>Measures how long a host has been healthy without a break, for failback. A restarted agent begins anew.</summary>
+/// <summary>Measures how long a host has been healthy without a break, for failback. A restarted agent begins again.</summary>
 internal static class HostRecovery
 {
     /// <summary>Notes the hosts that an entry has opened for VMs.</summary>
@@ -15,13 +15,13 @@ internal static class HostRecovery
         return recovered;
     }
 
-    /// <summary>Notes a peer that is heard well again. A few missed heartbeats were no break.</summary>
+    /// <summary>Notes a peer that is healthy again. A few missed heartbeats do not count as a break.</summary>
     public static View Hear(View v, MemberName peer, Verdict verdict, Instant now) =>
         verdict is Verdict.Alive or Verdict.Looking && v.Peer(peer).Verdict is not (Verdict.Alive or Verdict.Looking)
             ? v with { RecoveredAt = v.RecoveredAt.SetItem(peer, now) }
             : v;
 
-    /// <summary>How long a host that is open for VMs has been healthy; zero if it is not heard well now.</summary>
+    /// <summary>How long a host that is open for VMs has been healthy; zero if its verdict is not Alive now.</summary>
     public static TimeSpan HealthyFor(this View v, MemberName host)
     {
         if (v.Peer(host).Verdict != Verdict.Alive) return TimeSpan.Zero;

@@ -26,7 +26,7 @@ public sealed record VmLeftHost(VmName Vm, MemberName Host, LeaveCause? Cause) :
     });
 }
 
-/// <summary>The rules that move VMs by themselves share this memory, so that none sends a VM back to where it has just failed.</summary>
+/// <summary>The rules that move VMs automatically share this record, so that none sends a VM back to where it has just failed.</summary>
 internal static class LeftHosts
 {
     /// <summary>Why the VM has left the present boot of this host; null = it has not, or has worked there since.</summary>

@@ -136,7 +136,7 @@ internal static class MoveRules
     private static string? WhyNotLive(VmState state, VmConfig config)
     {
         if (state.Unsettled is { } unsettled) return unsettled;
-        // The others tell the target what the running VM is made of.
+        // The other hypervisors send the running VM's configuration to the target.
         var isBuiltFromDefinition = !config.HasOtherStarters;
         return isBuiltFromDefinition && (state.StartedWith is not null || state.Writes is not null)
             ? "its definition has changed since it was started"

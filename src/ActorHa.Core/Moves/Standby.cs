@@ -1,13 +1,16 @@
 namespace ActorHa.Core;
 
-/// <summary>Keeps a host free of VMs, or no longer.</summary>
+/// <summary>Begins or ends a host's standby.</summary>
 public sealed record SetStandby(MemberName Host, bool On, string Operator) : Command(Operator)
 {
     /// <summary>Its VMs do not wait for the operations that are open on them, such as a backup.</summary>
     public bool Force { get; init; }
 }
 
-/// <summary>A person keeps a host free of VMs: it votes and fences, and VMs run there only where no other host can take them. A reboot does not end it.</summary>
+/// <summary>
+/// An operator keeps a host free of VMs. It still votes and fences, and VMs run there only if no other host can take them. A reboot does
+/// not end it.
+/// </summary>
 public sealed record StandbyBegan(MemberName Host, string Operator) : Event
 {
     /// <inheritdoc/>
@@ -21,10 +24,10 @@ public sealed record StandbyEnded(MemberName Host, string Operator) : Event
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Standby = null });
 }
 
-/// <summary>Empties a host that a person set to standby: one VM after the other, as a person would move them (docs/cases.md, 48).</summary>
+/// <summary>Empties a host in standby, one VM after the other, with ordinary moves (docs/cases.md, 48).</summary>
 internal static class StandbyRules
 {
-    /// <summary>What a person's order records, or why it is refused.</summary>
+    /// <summary>Decides <c>actorha standby</c>.</summary>
     public static Decision Order(ClusterState s, SetStandby c)
     {
         if (!s.Config.Hosts.ContainsKey(c.Host)) return Decision.Refused($"there is no host {c.Host}");
@@ -101,8 +104,8 @@ internal static class StandbyRules
     private static string? WhyLater(ClusterState s, View v, VmName vm) => Eligibility.Of(Purpose.LeaveStandby, s, v, vm)?.Text;
 
     /// <summary>
-    /// One at a time is enough, and where one fails the next would fail, too: it is tried there, then elsewhere, or it waits and says why. What
-    /// may not move is tried for ever: nobody waits for that.
+    /// Whether the next move waits for this VM. If one move fails, the next would probably fail too, so the wait lasts until the VM runs or
+    /// has a recorded reason not to. A VM that may not move is retried indefinitely, so nothing waits for it.
     /// </summary>
     private static bool IsOnItsWay(VmState vm, VmConfig config)
     {

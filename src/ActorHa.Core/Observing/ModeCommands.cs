@@ -2,7 +2,7 @@ namespace ActorHa.Core;
 
 /// <summary>Ends observe mode.</summary>
 /// <param name="Voters">How many voting members etcd has; null = it did not say.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator's name.</param>
 public sealed record Protect(int? Voters, string Operator) : Command(Operator);
 
 /// <summary>Gives all VMs back to their hypervisors, and returns to observe mode.</summary>

@@ -11,7 +11,8 @@ public sealed record ObservationBegan(string Operator) : Event
 }
 
 /// <summary>
-/// Observe mode ends. People and other programs may have started any VM anywhere, so none is started before all hosts have searched for it.
+/// Observe mode ends. Operators and other programs may have started any VM anywhere, so none is started before all hosts have searched for
+/// it.
 /// </summary>
 [Since("0.3.0")]
 public sealed record ProtectionBegan(string Operator) : Event
@@ -31,7 +32,7 @@ public sealed record ProtectionBegan(string Operator) : Event
     }
 }
 
-/// <summary>The cluster gives all VMs up, running or not, and observes again. Each host then gives them back to its hypervisors.</summary>
+/// <summary>The cluster releases all VMs, running or not, and observes again. Each host then gives them back to its hypervisors.</summary>
 [Since("0.3.0")]
 public sealed record ProtectionEnded(string Operator) : Event
 {

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorHa.Core;
 
-/// <summary>What a member records in observe mode of what really happens.</summary>
+/// <summary>The rules that record what really happens in observe mode.</summary>
 internal static class ObserveRules
 {
     /// <summary>A task that has stopped a VM in order to start it again does so within this time.</summary>
@@ -83,7 +83,7 @@ internal static class ObserveRules
             new SilenceObserved(host, v.Self, length, onlyAgent));
     }
 
-    /// <summary>The promise that this host made while the cluster was protected is taken back. None is made.</summary>
+    /// <summary>Disarms a watchdog that was armed while the cluster was protected. None is armed in observe mode.</summary>
     public static Decision? Disarm(ClusterState s, View v, Refusals no) =>
         s.Host(v.Self).Watchdog is null ? null : WatchdogRules.Arm(s, v, no);
 

@@ -20,7 +20,7 @@ public sealed record Silences(ImmutableSortedDictionary<MemberName, Silence> Ope
     /// <summary>None was seen.</summary>
     public static readonly Silences None = new(ImmutableSortedDictionary<MemberName, Silence>.Empty, []);
 
-    /// <summary>Takes in the next verdict about a host. <paramref name="v"/> still has the one before.</summary>
+    /// <summary>Processes the next verdict about a host. <paramref name="v"/> still has the one before.</summary>
     public Silences Note(ClusterState s, View v, MemberName host, PeerView now)
     {
         var before = v.Peer(host);

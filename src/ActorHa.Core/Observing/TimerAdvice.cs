@@ -7,7 +7,7 @@ public sealed record TimerAdvice(TimeSpan SuspectAfter, TimeSpan? AgentGrace)
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Works them out from what was observed.</summary>
+    /// <summary>Computes them from what was observed.</summary>
     public static TimerAdvice Of(Observation o, ClusterConfig config)
     {
         var timers = config.Timers;

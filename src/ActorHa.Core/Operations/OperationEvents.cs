@@ -1,10 +1,10 @@
 namespace ActorHa.Core;
 
-/// <summary>A person or a tool works on a VM that this host owns. It replaces the operation that was open.</summary>
+/// <summary>An operator or a tool works on a VM that this host owns. It replaces the operation that was open.</summary>
 [Since("0.3.0")]
 public sealed record VmOperationBegan(VmName Vm, MemberName Host, Incarnation Incarnation, HypervisorTask Task) : Event
 {
-    /// <summary>Of a migration whose target is known.</summary>
+    /// <summary>For a migration whose target is known.</summary>
     public VmMigration? Migration { get; init; }
 
     /// <inheritdoc/>
@@ -49,7 +49,7 @@ public sealed record VmProcessAdopted(VmName Vm, Epoch Epoch, int Pid) : Event
 }
 
 /// <summary>The VM's process has ended, and that is no failure.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Epoch">The ownership under which it ran.</param>
 /// <param name="ByGuest">The guest has powered itself off, and is to be restarted.</param>
 [Since("0.3.0")]

@@ -1,8 +1,9 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// What people and tools do to a VM through its hypervisor is recorded as an operation, and is not undone. The owner follows it: it adopts
-/// the process that the operation starts, and records what is left when the task is over. For migrations see <see cref="MigrationRules"/>.
+/// What operators and tools do to a VM through its hypervisor is recorded as an operation, and is not undone. The owner follows it: it
+/// adopts the process that the operation starts, and records what is left when the task is over. For migrations see
+/// <see cref="MigrationRules"/>.
 /// </summary>
 internal static class OperationRules
 {
@@ -83,7 +84,7 @@ internal static class OperationRules
         // In maintenance nobody follows an operation.
         var opens = open?.Task != by && s.Maintenance is null;
         List<Event> events = opens ? [OperationRecords.Began(s, v, vm, by), exited, .. search] : [exited, .. search];
-        // A process that people have started since, here or elsewhere, is newer than this stop.
+        // A process that operators have started since, here or elsewhere, is newer than this stop.
         var isOvertaken = s.Config.Hosts.Keys.Any(host => Presence.IsReported(s, vm, host));
         var stays = isOvertaken ? [] : OperationRecords.StaysStopped(s, v, vm, by, config);
         if (stays.Length == 0) return Decision.Record("exit", $"{vm} was shut down on {v.Self} for {by}", events).On(by.Id);
@@ -118,7 +119,7 @@ internal static class OperationRules
     private static Decision Adopt(View v, in SeenVm own, VmOperation operation)
     {
         var (vm, state, seen, _) = own;
-        // These leave the VM stopped, so a new process comes from a snapshot with memory, or from a person's start just afterwards.
+        // These leave the VM stopped, so a new process comes from a snapshot with memory, or from an operator's start just afterwards.
         var isWanted = operation.Task.Kind is OperationKind.Rollback or OperationKind.Stop or OperationKind.Hibernate
             || operation is { WasStopped: true, Task.Kind: not (OperationKind.Backup or OperationKind.Reboot) };
         Event[] wanted = isWanted && !state.Wanted ? [new VmWanted(vm, true, operation.Task.User)] : [];

@@ -1,7 +1,7 @@
 namespace ActorHa.Core;
 
 /// <summary>A hypervisor's hook asks whether a process of the VM may be created on this member's host.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Task">The task that wants it. For a migration, this host is the target.</param>
 public sealed record RequestStart(VmName Vm, HypervisorTask Task) : Command(Task.User)
 {
@@ -12,7 +12,7 @@ public sealed record RequestStart(VmName Vm, HypervisorTask Task) : Command(Task
     public DiskSet? Disks { get; init; }
 }
 
-/// <summary>Decides whether a start by a person or a tool may pass the hook. It never needs an answer from the hypervisor.</summary>
+/// <summary>Decides whether a start by an operator or a tool may pass the hook. It never needs an answer from the hypervisor.</summary>
 internal static class StartGrants
 {
     /// <summary>The entry that grants it, or the reason against it.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Core;
 
-/// <summary>What a person or a tool does to a VM through its hypervisor.</summary>
+/// <summary>What an operator or a tool does to a VM through its hypervisor.</summary>
 public enum OperationKind
 {
     /// <summary>
@@ -63,10 +63,10 @@ public sealed record VmOperation(long Index, HypervisorTask Task, MemberName Hos
     /// <summary>An operator has forced a move or a stop, which does not wait for it.</summary>
     public bool IsOverridden { get; init; }
 
-    /// <summary>Of a migration: its target and progress; null while the target is not known.</summary>
+    /// <summary>For a migration: its target and progress; null while the target is not known.</summary>
     public VmMigration? Migration { get; init; }
 
-    /// <summary>Of a migration: its task is over, and it ends with the search that is open.</summary>
+    /// <summary>For a migration: its task is over, and it ends with the search that is open.</summary>
     public bool IsEnding { get; init; }
 
     /// <summary>Whether it involves other hosts than the owner.</summary>
@@ -91,7 +91,7 @@ public sealed record VmActivity
     /// <summary>Nothing.</summary>
     public static readonly VmActivity None = new();
 
-    /// <summary>The task that a person or a tool has begun; null = none.</summary>
+    /// <summary>The task that an operator or a tool has begun; null = none.</summary>
     public HypervisorTask? Task { get; init; }
 
     /// <summary>

@@ -45,7 +45,7 @@ internal static class ClusterStopRules
         return first.Count == 0 ? null : $"{own.Vm} is stopped on {v.Self} after {string.Join(", ", first)}";
     }
 
-    /// <summary>A second stop sets the time limit anew. A UPS's limit does not end a stop that a person holds without one.</summary>
+    /// <summary>A second stop restarts the time limit. A UPS's limit does not end a stop that an operator holds without one.</summary>
     private static bool Changes(StopCluster c, ClusterStop earlier)
     {
         if (c.Hold && !earlier.IsHeld) return true;

@@ -72,8 +72,8 @@ internal static class StartOrderRules
     }
 
     /// <summary>
-    /// Along a chain each VM gets its own timeout, counted from the last progress of those before it. Otherwise all would time out at
-    /// once. A VM that crashes again and again makes progress for ever, so the sum of the timeouts is the limit.
+    /// Along a chain each VM gets its own timeout, counted from the last progress of those before it. Otherwise all would time out at once.
+    /// A VM that crashes again and again makes progress forever, so the sum of the timeouts is the limit.
     /// </summary>
     private static bool HasTimedOut(ClusterState s, View v, VmName vm)
     {

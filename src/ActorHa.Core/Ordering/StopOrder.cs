@@ -3,7 +3,7 @@ namespace ActorHa.Core;
 /// <summary>When several VMs are stopped together, a VM stops after those that start after it.</summary>
 public static class StopOrder
 {
-    /// <summary>No VM waits longer for its turn, beyond the time for migrations. A UPS does not last for ever.</summary>
+    /// <summary>No VM waits longer for its turn, beyond the time for migrations. A UPS does not last forever.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     /// <summary>

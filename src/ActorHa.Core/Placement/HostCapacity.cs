@@ -3,9 +3,7 @@ namespace ActorHa.Core;
 /// <summary>Which hosts a VM may have, and how much memory they have left.</summary>
 public static class HostCapacity
 {
-    /// <summary>
-    /// Memory that VMs use on this host, MiB: those that it owns, also if they were taken out, and those that it migrates.
-    /// </summary>
+    /// <summary>Memory that VMs use on this host, MiB: those that it owns, also if they were removed, and those that it migrates.</summary>
     public static long MemoryUsed(ClusterState s, MemberName host) =>
         s.Vms.Where(v => (v.Value.Owner?.Host == host && s.IsOwned(v.Key)) || s.OperationOf(v.Key)?.Involves(s, host) == true)
             .Sum(v => s.Config.Vms.GetValueOrDefault(v.Key)?.MemoryMb ?? v.Value.MemoryMb);

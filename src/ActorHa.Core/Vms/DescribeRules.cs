@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>What a hypervisor's own configuration says of a VM that the cluster manages.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="MemoryMb">What it takes on a host, MiB, with what its process needs on top; 0 = it does not say.</param>
 /// <param name="Home">The host that its hypervisor would start it on by itself; null = none, or any.</param>
 /// <param name="Trouble">What an operator must know or do; empty if there is no problem.</param>

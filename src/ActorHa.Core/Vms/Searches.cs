@@ -23,7 +23,7 @@ public static class Searches
     /// </summary>
     public static Event[] Begin(ClusterState s, View v, VmName vm)
     {
-        // The end of maintenance begins one for every VM.
+        // The end of maintenance begins one forevery VM.
         if (s.Maintenance is not null) return [];
         // A copy that is known blocks the start already, and beginning again would only delay its adoption.
         if (CopyHosts(s, vm).Any(host => host != v.Self)) return [];

@@ -99,7 +99,7 @@ public sealed record VmSteady(VmName Vm, Epoch Epoch) : Event
 }
 
 /// <summary>It failed on every host that may run it, and is tried again: what it lacked may be there by now.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Tries">How often this has happened since it was last steady.</param>
 [Since("0.2.0")]
 public sealed record VmTriedAgain(VmName Vm, int Tries) : Event

@@ -36,7 +36,7 @@ public sealed record VmState
     public ImmutableSortedSet<MemberName> GaveUpOn { get; init; } = [];
 
     /// <summary>
-    /// How often it was tried again after it had failed on every host that may run it; cleared when it is steady or started by an operator.
+    /// How often it was retried after it had failed on every allowed host; cleared when it is steady or started by an operator.
     /// </summary>
     [Since("0.2.0")]
     public int Tries { get; init; }
@@ -65,11 +65,11 @@ public sealed record VmState
     [Since("0.2.0")]
     public int Adopted { get; init; }
 
-    /// <summary>What it takes on a host, MiB, where its hypervisor has said it, or it was taken out; 0 = not known.</summary>
+    /// <summary>What it takes on a host, MiB, where its hypervisor has said it, or it was removed; 0 = not known.</summary>
     [Since("0.2.0")]
     public long MemoryMb { get; init; }
 
-    /// <summary>Time for its guest's own shutdown where it was taken out of the configuration; null = not known.</summary>
+    /// <summary>Time for its guest's own shutdown where it was removed of the configuration; null = not known.</summary>
     [Since("0.2.0")]
     public TimeSpan? StopGrace { get; init; }
 

@@ -156,7 +156,6 @@ internal static class MemberRules
             var isKeptOut = h is { IsLiving: true, IsClosed: false } && h.Admitted != h.Joined;
             if (isKeptOut && WhyKeptOut(s, v, host) is { } why) no.Add(why);
             if (h.IsLiving) continue;
-            // Who ordered it, or empties it for planned work, knows.
             no.Alarm(
                 AlarmKind.NoTolerance,
                 host.Value,

@@ -4,13 +4,13 @@ using System.Security.Cryptography;
 namespace ActorHa.Core.Wire;
 
 /// <summary>
-/// Beats to bytes and back, authenticated, without allocating. All numbers big endian:
+/// Heartbeats to bytes and back, authenticated, without allocating. All numbers big endian:
 /// <code>
 ///   0  4  magic "AHAB"            48 16  boot id                 100  8  journal index
 ///   4  1  version 1               64  8  incarnation             108  n x 60: peer 32, boot prefix 8, incarnation 8,
 ///   5  1  health                  72  8  sequence                             sequence 8, age 4
 ///   6  1  n, sightings (0..8)     80  8  agent run               then 32  HMAC-SHA-256 of all before
-///   7  1  zero                    88  4  mind age
+///   7  1  zero                    88  4  loop age
 ///   8  8  cluster id              92  8  configuration number
 ///  16 32  sender
 /// </code>
