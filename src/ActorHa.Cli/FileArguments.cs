@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorHa.Cli;
 
-/// <summary>Words of a command line that name files. An empty one is a shell's variable that nobody has set.</summary>
+/// <summary>Command-line arguments that name files. An empty one is refused, because it is usually an unset variable.</summary>
 internal static class FileArguments
 {
     private const string Form = "FILE";

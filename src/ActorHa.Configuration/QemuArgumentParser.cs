@@ -5,7 +5,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
-/// <summary>Reads QEMU's arguments as far as two virtual machines, or two figures, may get in each other's way by them.</summary>
+/// <summary>Parses QEMU's arguments as far as is needed to find conflicts between two VMs or two settings.</summary>
 internal static partial class QemuArgumentParser
 {
     private const long Mebibyte = 1L << 20;

@@ -16,7 +16,7 @@ public sealed record Walk(FenceMessage Message) : FencerMessage;
 /// <summary>The NodeWatcher wants to know the power.</summary>
 public sealed record PowerWanted(IActorRef Watcher) : FencerMessage;
 
-/// <summary>A reading has come.</summary>
+/// <summary>The result of a power reading.</summary>
 public sealed record PowerReadingReceived(Instant Asked, PowerReading Reading, IActorRef? Watcher) : FencerMessage;
 
 /// <summary>Look whether fencing would work.</summary>

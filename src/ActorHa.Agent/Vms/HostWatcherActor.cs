@@ -41,7 +41,7 @@ public sealed record SearchDue : HostWatcherMessage;
 /// <summary>The hypervisor did not answer, or did not do as it was told.</summary>
 public sealed record NotFound(string Why) : HostWatcherMessage;
 
-/// <summary>The hypervisor noticed something.</summary>
+/// <summary>The hypervisor has reported an event about a VM.</summary>
 public sealed record HypervisorEventReceived(VmNotice Notice) : HostWatcherMessage;
 
 /// <summary>This host's life was declared over: every VM process is killed at once.</summary>

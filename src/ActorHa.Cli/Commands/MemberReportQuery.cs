@@ -2,13 +2,13 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>Asks for each member's own word. What else is shown, and the exit code, never wait for it nor depend on it.</summary>
+/// <summary>Requests each member's own status report. The rest of the output and the exit code do not depend on it.</summary>
 internal static class MemberReportQuery
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Asks for what the agent itself knows and for the words at once, and waits for them a second longer at most.</summary>
-    /// <returns>What the agent knows; the words, null where this agent knows no such question, or is too busy.</returns>
+    /// <summary>Requests the agent's status and the reports together, and waits at most a second longer for the reports.</summary>
+    /// <returns>The status, and the reports; those are null if the agent does not support the request, or is too busy.</returns>
     public static async Task<(StatusDto Status, SiteDto? Site)> WithStatusAsync(Call call)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(call.Cancel);

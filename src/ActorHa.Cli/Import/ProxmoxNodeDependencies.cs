@@ -2,7 +2,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
 
-/// <summary>What ties a virtual machine of Proxmox VE to the node that it is on.</summary>
+/// <summary>The resources of its node that a Proxmox VE VM depends on.</summary>
 internal sealed class ProxmoxNodeDependencies
 {
     private readonly ProxmoxStorages storages;

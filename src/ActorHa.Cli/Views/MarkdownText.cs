@@ -3,7 +3,7 @@ using Markdig.Syntax.Inlines;
 
 namespace ActorHa.Cli.Views;
 
-/// <summary>A sentence of the manual without its marks. Where a link leads is said, where that can be looked at from here.</summary>
+/// <summary>Converts inline Markdown to plain text. A link's target is shown if it can be opened from here.</summary>
 internal sealed class MarkdownText
 {
     /// <summary>A blank at which no line is broken.</summary>

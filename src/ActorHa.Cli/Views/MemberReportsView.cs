@@ -3,14 +3,14 @@ using Spectre.Console;
 
 namespace ActorHa.Cli.Views;
 
-/// <summary>What each member says of itself: one line each, and who is silent with the reason.</summary>
+/// <summary>Prints each member's own status report on one line, or the reason why there is none.</summary>
 internal static class MemberReportsView
 {
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);
 
     /// <param name="canvas">Where to.</param>
-    /// <param name="site">Their words.</param>
+    /// <param name="site">The members' reports.</param>
     /// <param name="seen">What the answering member sees of them: it also reads the figures of an etcd whose agent says nothing.</param>
     /// <param name="now">The clock of people.</param>
     public static void Print(IAnsiConsole canvas, SiteDto site, IReadOnlyList<MemberDto> seen, DateTimeOffset now)

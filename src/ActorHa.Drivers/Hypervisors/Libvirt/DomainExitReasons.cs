@@ -5,8 +5,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Why domains have ended, by what libvirt tells; in QEMU's words where it has some. A guest's own end is told while its process is still
-/// there, all others when libvirt has cleared away.
+/// Why domains have ended according to libvirt, in QEMU's terms where it has any. A guest's own shutdown is reported while its process
+/// still exists, and any other exit after libvirt has cleaned up.
 /// </summary>
 /// <param name="shutdownTimeout">See <see cref="LibvirtOptions.ShutdownTimeout"/>.</param>
 internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
