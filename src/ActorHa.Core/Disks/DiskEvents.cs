@@ -28,7 +28,7 @@ public sealed record VmDisksKept(VmName Vm, DiskSet Disks) : Event
 }
 
 /// <summary>The disks of a running VM were changed at its hypervisor. The definition in force follows; the file's text stays.</summary>
-/// <param name="Vm">Which.</param>
+/// <param name="Vm">The VM.</param>
 /// <param name="Epoch">The ownership under which it runs.</param>
 /// <param name="Definition">Its definition from now on.</param>
 /// <param name="Disks">The disks in that.</param>
@@ -56,7 +56,7 @@ public sealed record VmDisksChanged(
 }
 
 /// <summary>
-/// The file's definition of a VM, with these disks, is in force again: it has caught up, or a person goes back on purpose.
+/// The file's definition of a VM, with these disks, is in force again: it has caught up, or an operator goes back on purpose.
 /// </summary>
 [Since("0.3.0")]
 public sealed record VmDisksConfigured(VmName Vm, DiskSet Disks) : Event
@@ -67,7 +67,7 @@ public sealed record VmDisksConfigured(VmName Vm, DiskSet Disks) : Event
         : s.With(Vm, v => v with { File = null }) with { ReplacedDisks = s.ReplacedDisks.RemoveAll(disk => Disks.Has(disk.Name)) };
 }
 
-/// <summary>A disk of the VM may be exchanged at any moment, for this reason; null = not any more, or a person has looked.</summary>
+/// <summary>A disk of the VM may be exchanged at any moment, for this reason; null = not any more, or an operator has checked.</summary>
 [Since("0.3.0")]
 public sealed record VmDisksUnsettled(VmName Vm, string? Reason) : Event
 {

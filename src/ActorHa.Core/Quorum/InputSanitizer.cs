@@ -3,15 +3,15 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// What the world says comes into the mind as <see cref="PlainText"/>: each such text may end up in an entry, a refusal or a sentence, and
-/// one program that writes a megabyte must not keep all VMs of its host waiting.
+/// Converts external text to <see cref="PlainText"/> before the decision loop sees it. Any such text may end up in an entry or a refusal,
+/// and a program that writes a megabyte must not block all VMs of its host.
 /// </summary>
 internal static class InputSanitizer
 {
-    /// <summary>Longest sentence of an entry: it may name many VMs.</summary>
+    /// <summary>The maximum length of an entry's explanation, which may name many VMs.</summary>
     public const int MostSentence = 10_000;
 
-    /// <summary>Most lines of evidence of an entry.</summary>
+    /// <summary>The maximum number of lines of evidence in an entry.</summary>
     private const int MostEvidence = 64;
 
     /// <summary>Evidence as an entry keeps it.</summary>
@@ -21,10 +21,10 @@ internal static class InputSanitizer
         return [.. evidence.Take(MostEvidence).Select(e => PlainText.Short(e))];
     }
 
-    /// <summary>The message, or where one of its texts is not as it should be, the same with that mended.</summary>
+    /// <summary>The message with all its texts sanitised.</summary>
     public static QuorumMessage Plain(QuorumMessage message) => message switch
     {
-        VmSaid m => Plain(m),
+        VmStatusReported m => Plain(m),
         VmsDescribed m when m.Vms.Any(vm => IsOther(vm.Trouble, out _) || IsOther(vm.LocalDisk ?? "", out _)) =>
             new VmsDescribed([.. m.Vms.Select(Plain)]),
         GuestsListed m when m.Guests.Any(
@@ -38,13 +38,13 @@ internal static class InputSanitizer
         PeerSaid m when IsOther(m.View.Evidence, out var text) => m with { View = m.View with { Evidence = text } },
         ProtectionSaid m when IsOther(m.Protection.Detail, out var text) => m with { Protection = m.Protection with { Detail = text } },
         FencerSaid m => Plain(m),
-        Commanded { Command: RequestStart c } m =>
+        CommandReceived { Command: RequestStart c } m =>
             m with { Command = c with { Task = Plain(c.Task)!, Operator = PlainText.Short(c.Operator) } },
-        Commanded m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
+        CommandReceived m when IsOther(m.Command.Operator, out var text) => m with { Command = m.Command with { Operator = text } },
         _ => message,
     };
 
-    private static VmSaid Plain(VmSaid m)
+    private static VmStatusReported Plain(VmStatusReported m)
     {
         var seen = m.Seen;
         if (IsOther(seen.Detail, out var text)) seen = seen with { Detail = text };
