@@ -3,9 +3,11 @@ using System.Reflection;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Each rule has one name in the model, the decider, its tests, its story and its mutants: the table in docs/safety.md.</summary>
+/// <summary>Each rule has one name in the model, the decider, its tests, its story and its mutants: the table in RULES.md.</summary>
 public sealed class RuleNamesTests
 {
+    private const string Table = "tests/ActorHa.Core.Tests/RULES.md";
+
     private static readonly string? Root = FindRoot();
 
     /// <summary>The copy that ops/mutants makes has no model: there is nothing to compare.</summary>
@@ -65,7 +67,7 @@ public sealed class RuleNamesTests
 
     private static string Squeeze(string text) => string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
 
-    private static string[] Lines() => Root is null ? ["0 | no model here"] : [.. File.ReadLines(Path.Combine(Root, "docs/safety.md"))
+    private static string[] Lines() => Root is null ? ["0 | no model here"] : [.. File.ReadLines(Path.Combine(Root, Table))
         .Where(l => l.Length > 2 && l.StartsWith("| ", StringComparison.Ordinal) && char.IsAsciiDigit(l[2])).Select(l => l.Trim('|', ' '))];
 
     private static IEnumerable<string> Names(string cell) => cell == "–" ? [] : cell.Split(',', StringSplitOptions.TrimEntries);

@@ -44,7 +44,7 @@ public sealed partial class NamesInPagesTests
     [Fact]
     public async Task The_example_for_Proxmox_and_IPMI_is_a_configuration()
     {
-        var page = Page.Manual.Single(p => p.Path == "docs/hypervisors.md");
+        var page = Page.Manual.Single(p => p.Path == "docs/proxmox.md");
         var file = Path.GetTempFileName();
         try
         {
