@@ -3,16 +3,17 @@ using System.Text.RegularExpressions;
 
 namespace ActorHa.Cli.Tests.Pages;
 
-/// <summary>The page of hard cases names each case's stories and tests: who reads "case 27" finds them there.</summary>
+/// <summary>CASES.md names the scenarios and tests of each failure case in the manual.</summary>
 public sealed partial class HardCaseTests
 {
-    /// <summary>The row of each case, by its number.</summary>
-    private static readonly Dictionary<int, string> Rows = Page.All.Single(p => p.Path == "docs/cases.md").Text.Split('\n')
-        .Select(l => (Line: l, Number: Row().Match(l).Groups[1].Value)).Where(l => l.Number.Length > 0)
-        .ToDictionary(l => Number(l.Number), l => l.Line);
+    /// <summary>The row that names each case's tests, by its number.</summary>
+    private static readonly Dictionary<int, string> Rows = RowsOf("tests/ActorHa.Scenarios/CASES.md");
 
     [Fact]
     public void No_case_is_missing() => Assert.Equal(Enumerable.Range(1, Rows.Count), Rows.Keys.Order());
+
+    [Fact]
+    public void Every_case_of_the_manual_has_its_tests() => Assert.Equal(RowsOf("docs/cases.md").Keys.Order(), Rows.Keys.Order());
 
     [Fact]
     public void Every_story_stands_in_the_row_of_its_case()
@@ -33,6 +34,10 @@ public sealed partial class HardCaseTests
         Assert.True(tests.Count > 25);
         Page.None(tests.Where(t => !IsIn(t.Case, t.File)).Select(t => $"case {t.Case}: {t.File}"));
     }
+
+    private static Dictionary<int, string> RowsOf(string path) => Page.All.Single(p => p.Path == path).Text.Split('\n')
+        .Select(l => (Line: l, Number: Row().Match(l).Groups[1].Value)).Where(l => l.Number.Length > 0)
+        .ToDictionary(l => Number(l.Number), l => l.Line);
 
     private static bool IsIn(int number, string file) =>
         Rows.TryGetValue(number, out var row) && row.Contains($"/{file})", StringComparison.Ordinal);
