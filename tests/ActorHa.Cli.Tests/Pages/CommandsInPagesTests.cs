@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Reflection;
 using System.Text.RegularExpressions;
 
@@ -15,17 +16,35 @@ public sealed partial class CommandsInPagesTests
     [Fact]
     public void Every_command_in_the_pages_is_one()
     {
-        var typed = Page.All.Where(p => p.Path != "CHANGELOG.md").SelectMany(p => Typed(p).Select(c => (p.Path, Command: c))).ToList();
-        Assert.True(typed.Count > 80);
-        Page.None(typed.SelectMany(t => ErrorsOf(t.Command).Select(e => $"{t.Path}: {t.Command}: {e}")));
+        Assert.True(Page.Manual.Sum(p => Typed(p).Count()) > 300);
+        Page.None(Page.All.Where(p => p.Path != "CHANGELOG.md").SelectMany(ErrorsOf));
     }
 
     [Theory]
-    [InlineData("actorha vm dance mail")]
-    [InlineData("actorha status --wach")]
-    [InlineData("actorha vm start mail applejack")]
-    [InlineData("actorha power on HOST [--force]")]
-    public void A_command_that_is_none_is_seen(string command) => Assert.NotEmpty(ErrorsOf(command));
+    [InlineData("Run `actorha vm dance mail`.")]
+    [InlineData("Run `actorha status --wach`.")]
+    [InlineData("Run `actorha vm start mail\n  applejack`.")]
+    [InlineData("| `actorha power on HOST [--force]` |")]
+    [InlineData("Run `actorha vm move mail --liv`.")]
+    [InlineData("Run `actorha alarm not-protcted`.")]
+    [InlineData("```\nactorha join\n```")]
+    [InlineData("```\nsudo actorha protct\n```")]
+    [InlineData("```\nactorha status && actorha protct\n```")]
+    [InlineData("```\nactorha init --name office \\\n  --witnes spike=192.0.2.3\n```")]
+    [InlineData("```\nactorha status   # then stop it (actorha vm halt VM)\n```")]
+    [InlineData("```\nSHUTDOWNCMD \"/usr/bin/actorha cluster stop --for ever; /bin/systemctl poweroff\"\n```")]
+    public void A_command_that_is_none_is_seen(string text) => Assert.NotEmpty(ErrorsOf(new Page("page.md", text)));
+
+    [Theory]
+    [InlineData("Run the `actorha join` that it prints.")]
+    [InlineData("```\nactorha history --since \"2026-01-31 14:00\" | less\n```")]
+    [InlineData("```\nactorha protect   # also actorha hook on, on each host\n```")]
+    public void A_command_is_told_from_the_text_around_it(string text)
+    {
+        var page = new Page("page.md", text);
+        Assert.NotEmpty(Typed(page));
+        Page.None(ErrorsOf(page));
+    }
 
     [Fact]
     public void Every_command_and_each_of_its_options_is_in_the_manual()
@@ -36,18 +55,27 @@ public sealed partial class CommandsInPagesTests
         Page.None(commands.SelectMany(c => OptionsOf(c.Command).Where(o => !IsTold(told, c.Line, o)).Select(o => $"{c.Line} {o}")));
     }
 
-    /// <summary>Commands in sentences and in blocks; a comment may follow, or what the shell does with them.</summary>
-    private static IEnumerable<string> Typed(Page page) => page.Spans
-        .Concat(page.Blocks.SelectMany(b => b.Split('\n')))
-        .Select(l => Rest().Replace(l, "").Trim())
-        .Where(l => l.StartsWith("actorha ", StringComparison.Ordinal));
-
-    /// <summary>Why the command line does not take it. What is in brackets is typed, too; a bare name only speaks of a command.</summary>
-    private static IEnumerable<string> ErrorsOf(string command)
+    /// <summary>The arguments of each command, wherever it stands in a span or in a line of a block.</summary>
+    private static IEnumerable<(string Arguments, bool IsInBlock)> Typed(Page page)
     {
-        var words = command.Replace("[", "").Replace("]", "").Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..];
-        if (IsName(words)) return [];
-        return Tree.Parse([.. words.Select(w => Examples.GetValueOrDefault(w, w))]).Errors.Select(e => e.Message);
+        var lines = page.Blocks.SelectMany(b => b.Replace("\\\n", " ", StringComparison.Ordinal).Split('\n'));
+        return page.Spans.Select(s => (Text: s, IsInBlock: false)).Concat(lines.Select(l => (Text: l, IsInBlock: true)))
+            .SelectMany(code => Invocation().Matches(code.Text).Select(m => (m.Groups[1].Value.Trim(), code.IsInBlock)));
+    }
+
+    private static IEnumerable<string> ErrorsOf(Page page) => Typed(page)
+        .SelectMany(c => ErrorsOf(c.Arguments, c.IsInBlock).Select(error => $"{page.Path}: actorha {c.Arguments}: {error}"));
+
+    /// <summary>Why the command line does not take it. What is in brackets is typed, too; a sentence may only name a command.</summary>
+    private static IEnumerable<string> ErrorsOf(string arguments, bool isInBlock)
+    {
+        var words = CommandLineParser.SplitCommandLine(arguments.Replace("[", "").Replace("]", "")).ToList();
+        if (!isInBlock && IsName(words)) return [];
+        if (words is ["alarm", not "NAME" and var alarm] && !LinkTests.Exists($"docs/alarms/{alarm}.md")) return ["no such runbook"];
+        var parsed = Tree.Parse([.. words.Select(w => Examples.GetValueOrDefault(w, w))]);
+        // The parser takes an unknown option for an optional argument.
+        var unknown = parsed.Tokens.Where(t => t.Type == TokenType.Argument && t.Value.StartsWith("--", StringComparison.Ordinal));
+        return parsed.Errors.Select(e => e.Message).Concat(unknown.Select(t => $"no option {t.Value}"));
     }
 
     private static bool IsName(IEnumerable<string> words)
@@ -70,6 +98,7 @@ public sealed partial class CommandsInPagesTests
     private static RootCommand TreeOf(CommandLine line) =>
         (RootCommand)typeof(CommandLine).GetField("root", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(line)!;
 
-    [GeneratedRegex(@"( +#|[|;&]).*$")]
-    private static partial Regex Rest();
+    /// <summary>A command ends at a shell operator, at a comment, or inside a comment at its punctuation.</summary>
+    [GeneratedRegex(@"(?<![\w./-])(?:/usr/bin/)?actorha +(?=[a-z-])(.*?)(?= +#|[|;&>)]|, |$)")]
+    private static partial Regex Invocation();
 }
