@@ -5,10 +5,17 @@ namespace ActorHa.Cli.Tests.Pages;
 /// <summary>Files, scripts and names of the code that the manual tells of are there; its examples are understood.</summary>
 public sealed partial class NamesInPagesTests
 {
+    /// <summary>The manual, and the developers' pages that it leads to.</summary>
+    private static readonly Page[] Guides =
+    [
+        .. Page.Manual,
+        .. Page.All.Where(p => p.Path is "src/README.md" or "src/EXTENDING.md" or "tests/ActorHa.Core.Tests/RULES.md"),
+    ];
+
     [Fact]
     public void Every_path_in_the_manual_exists()
     {
-        var named = Page.Manual.SelectMany(p => PathsOf(p).Select(n => (p.Path, Name: n))).ToList();
+        var named = Guides.SelectMany(p => PathsOf(p).Select(n => (p.Path, Name: n))).ToList();
         Assert.True(named.Count > 50);
         Page.None(named.Where(n => !LinkTests.Exists(n.Name)).Select(n => $"{n.Path}: {n.Name}"));
     }
@@ -18,7 +25,7 @@ public sealed partial class NamesInPagesTests
     {
         var files = Page.Find(Page.Root, "*.cs").Concat(Page.Find(Page.Root, "*.csproj"));
         var source = files.SelectMany(f => Word().Matches(File.ReadAllText(f)).Select(m => m.Value)).ToHashSet();
-        var named = Page.Manual.SelectMany(p => NamesOf(p).Select(n => (p.Path, Name: n))).ToList();
+        var named = Guides.SelectMany(p => NamesOf(p).Select(n => (p.Path, Name: n))).ToList();
         Assert.True(named.Count > 150);
         Page.None(named.Where(n => !n.Name.Split('.').All(source.Contains)).Select(n => $"{n.Path}: {n.Name}").Distinct());
     }
@@ -56,6 +63,22 @@ public sealed partial class NamesInPagesTests
         {
             File.Delete(file);
         }
+    }
+
+    [Fact]
+    public async Task The_status_example_has_the_columns_of_the_real_status()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /status"] = Samples.Well;
+        var (_, printed, _) = await Run.Plain(agent, "status");
+        var page = Page.Manual.Single(p => p.Path == "docs/operate.md");
+        var example = page.Blocks.Single(b => b.Contains("\nMEMBER ", StringComparison.Ordinal));
+        Assert.Equal(Columns(printed), Columns(example));
+
+        static IEnumerable<string> Columns(string status) => status.Split('\n')
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Where(words => words is ["MEMBER" or "VM", ..])
+            .SelectMany(words => words);
     }
 
     /// <summary>Who follows the installation fills both in, side by side.</summary>
