@@ -4,7 +4,7 @@ namespace ActorHa.World;
 
 /// <summary>
 /// What a host's hypervisor holds: its tasks, its hook and saved memory. It outlives the agent, and all but saved memory ends with the
-/// host's power. The VM's driver says whose behaviour it has; the sources are in docs/hypervisors.md.
+/// host's power. The VM's driver says whose behaviour it has; the sources are in docs/proxmox.md and docs/libvirt.md.
 /// </summary>
 public sealed class SimHypervisor(WorldModel world, SimMember host)
 {
