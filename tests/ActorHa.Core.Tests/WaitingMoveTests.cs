@@ -70,4 +70,11 @@ public sealed class WaitingMoveTests
         c.Decides().ThenNothing("the move of mail to rainbowdash has not begun: it waits for rainbowdash to search");
         c.Later(61).Decides().ThenRecords<VmMoveFailed>();
     }
+
+    [Fact]
+    public void Standby_orders_a_move_that_waits_for_a_block_job_only_once()
+    {
+        var c = Ordered(MoveMode.PreferLive).And(new VmDisksUnsettled(Mail, "a block commit is running"), new StandbyBegan(A, "bob"));
+        Assert.DoesNotContain(c.Settle(), e => e is VmMoveOrdered move && move.Vm == Mail);
+    }
 }

@@ -27,7 +27,10 @@ public sealed partial class Audit
         _blocked.Remove(vm);
         _onlyCopies.Remove(vm);
         if (!process.ByHand || !process.Guest.IsExecuting || !world.HasOtherStarters(vm) || world.Outside.Has(vm)) return;
-        if (s.PhaseOf(vm) != VmPhase.Stopped || s.IsStopped || s.Vm(vm).Stray is not null || world.RunsOn(vm.Value).Length > 1) return;
+        var isJustStopped = s.Vm(vm) is { Wanted: false, Active: false, Stop: null }
+            && s.OperationOf(vm) is { Task.Kind: OperationKind.Stop };
+        if (s.PhaseOf(vm) != VmPhase.Stopped && !isJustStopped) return;
+        if (s.IsStopped || s.Vm(vm).Stray is not null || world.RunsOn(vm.Value).Length > 1) return;
         if (!HasOldOrUsedDisks(process)) _onlyCopies[vm] = process.Guest;
     }
 

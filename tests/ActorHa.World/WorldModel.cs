@@ -268,6 +268,7 @@ public sealed class WorldModel
     {
         Audit.Committed(sender, before, entry);
         Audit.CheckHealth(before, entry);
+        Audit.CheckRepeats(entry);
         Say(entry.Who.Value, entry.Because);
         foreach (var m in Members)
         {

@@ -58,6 +58,7 @@ internal enum ObstacleKind
     FailedThere,
     Backoff,
     MoveJustFailed,
+    MoveOrdered,
     NotAnswering,
 
     // DiskAccess: whether the host has the VM's current data.

@@ -74,7 +74,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose Failback = new(Subject.Name, [FailedThere, Operation, Search, Stray, GaveUpThere, NotAnswering]);
 
     /// <summary>A host in standby moves a VM away.</summary>
-    public static readonly Purpose LeaveStandby = new(Subject.It, [ObstacleKind.Task, MoveJustFailed]);
+    public static readonly Purpose LeaveStandby = new(Subject.It, [ObstacleKind.Task, MoveJustFailed, MoveOrdered]);
 }
 
 /// <summary>How a sentence about a VM begins.</summary>

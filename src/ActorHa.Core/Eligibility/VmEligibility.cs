@@ -61,6 +61,8 @@ internal static class VmEligibility
             Backoff => WhyBackoff(s.Config.Timers, v!.Now, state, q.Own.Seen),
             MoveJustFailed when state.FailedMove is { } failed && v!.SinceLearned(failed.Index) < RetryMoveAfter =>
                 $"its move is tried again within a minute, or run actorha vm move --offline {vm}: {failed.Reason}",
+            MoveOrdered when state.MoveTo is { } target && !s.Owns(target, vm) =>
+                q.Say(WhyMoveWaitsForDisks(state) ?? $"is being moved to {target}"),
             NotAnswering when !s.Answers(vm) => q.Say("does not answer"),
             _ => null,
         };

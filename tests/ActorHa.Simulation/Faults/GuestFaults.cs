@@ -30,6 +30,13 @@ internal static class GuestFaults
 
     public static readonly FaultKind StartedPastTheHook = Script.Kind("stopped, and started without the hook", Class, s =>
     {
+        if (s.OneIn(3))
+        {
+            var host = s.Host;
+            s.Task(TaskScript.Shutdown, 0.5);
+            s.When(() => !s.World.Journal.State.Vm(s.Vm).Wanted, () => People.StartPastTheHook(s.World, host, s.Vm));
+            return;
+        }
         s.Command(new WantVm(s.Vm, false, Script.Operator));
         s.After(s.UpTo(8), () => People.StartPastTheHook(s.World, s.Pick(s.Host, s.OtherHost()), s.Vm));
     });
