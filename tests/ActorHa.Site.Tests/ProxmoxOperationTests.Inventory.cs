@@ -22,7 +22,8 @@ public sealed partial class ProxmoxOperationTests
         var (process, configuration) = ((await VmProcessesAsync(A))["newcomer"], Site.ConfigurationOf("lists"));
         await AlarmAsync("vm-destroyed", "lists");
         await Running.PostAsync("witness", ApiContract.Vm, new VmCommand("lists", VmAction.Start, null, "test"));
-        await Site.ConfigureAsync($"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}\ncluster.vms.lists = null\n");
+        var lines = await File.ReadAllLinesAsync(Site.Paths.ClusterConf);
+        await Site.ConfigureAsync(string.Join('\n', lines.Where(line => !line.EndsWith($"= {Lists} }}", StringComparison.Ordinal))));
         var note = Path.Combine(Path.GetDirectoryName(Site.StorageConfiguration)!, "actorha", "onboot", Lists);
         await AwaitAsync("lists to be forgotten", async () => await Site.VmAsync("lists") is null && !File.Exists(note));
         Assert.Equal((process, configuration), ((await VmProcessesAsync(A))["newcomer"], Site.ConfigurationOf("lists")));
@@ -64,11 +65,11 @@ public sealed partial class ProxmoxOperationTests
     {
         const string Disk = "ceph:vm-101-disk-0";
         await File.WriteAllTextAsync(Site.StorageConfiguration, "rbd: ceph\n\tpool vms\n");
+        Site.Edit("mail", text => $"scsi0: {Disk}\n{text}");
+        await CreateAsync(B, "200", "--scsi0", Disk);
+        await AlarmAsync("vm-disks", Disk);
         await DoAsync(A, "api", Ann, "stop", Mail);
         await IsStoppedAsync("mail");
-        Site.Edit("mail", text => $"scsi0: {Disk}\n{text}");
-        await AwaitAsync("the disk to be recorded", async () => (await HistoryAsync()).Any(e => e.Events.Any(text => text.Contains(Disk))));
-        await CreateAsync(B, "200", "--scsi0", Disk);
         var drill = await Running.PostAsync("witness", ApiContract.FenceDrill, new FenceDrillCommand(B, "test"));
         Assert.True(!drill.Accepted && drill.Because.Contains("newcomer", StringComparison.Ordinal), drill.Because);
 
