@@ -269,4 +269,12 @@ public sealed class AdoptionTests
     }
 
     private static void Tells(Case c, VmDescription told) => c.Sees(v => v with { Described = v.Described.SetItem(told.Vm, told) });
+
+    [Fact]
+    public void One_that_is_stopped_before_its_host_has_reported_is_shut_down_and_not_killed()
+    {
+        var events = Configured().And(new VmWanted(Wiki, false, "ann")).As(A).Sees(Wiki, VmCondition.Running).Settle();
+        Assert.Contains(events, e => e is VmStopping stop && stop.Vm == Wiki);
+        Assert.DoesNotContain(events, e => e is VmStrayFound);
+    }
 }

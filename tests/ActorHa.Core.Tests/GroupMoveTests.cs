@@ -105,4 +105,13 @@ public sealed class GroupMoveTests
             .Sees(v => v with { CanMigrate = true, LeavingSince = v.Now });
         Assert.Equal("tickets to twilight", c.Decides().Moves());
     }
+
+    [Fact]
+    public void A_VM_that_waits_for_the_end_of_its_groups_move_is_still_waited_for()
+    {
+        var c = Site(
+            (Tickets, vm => vm with { With = [Mail], ApartFrom = [Lists] }), (MonitorVm, vm => vm with { After = [Tickets] }));
+        c.Moved(Lists, B).And(new VmReleased(Tickets, c.State.Vm(Tickets).Epoch, false), new VmMoveOrdered(Mail, B, "ann"));
+        Assert.Equal([Tickets], StartDependencies.Missing(c.State, MonitorVm));
+    }
 }

@@ -43,4 +43,13 @@ public sealed class IdentityTests
         c.After(FileWith(c, Defined("proxmox", (Mail, "110")))).Sees(Is("second")).Settle();
         Assert.Equal("second", VmIdentity.Of(c.State, Mail));
     }
+
+    [Fact]
+    public void A_destroyed_vm_that_gets_a_driver_without_identities_is_started()
+    {
+        var c = Stopped().Sees(Is(null));
+        c.Settle();
+        c.After(FileWith(c, Defined("qemu"))).Sees(new VmDescription(Mail, 0, null, ""));
+        Assert.Contains(c.Settle(), e => e is VmStarting start && start.Vm == Mail);
+    }
 }

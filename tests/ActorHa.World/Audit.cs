@@ -189,7 +189,7 @@ public sealed partial class Audit(WorldModel world)
         if (entry.Who != sender.Name) Breach("I2", $"{sender.Name} writes in the name of {entry.Who}");
         if (Invariants.Breach(before, entry, world.Journal.State) is { } breach) Breach(breach[..2], breach[4..]);
         var closed = world.Journal.State.Config.Hosts.Keys.Count(h =>
-            world.Journal.State.Host(h) is { IsClosed: true, Request: not { IsStalled: true } });
+            world.Journal.State.Host(h) is { IsClosed: true, Joined.Number: > 0, Request: not { IsStalled: true } });
         if (closed > 1 && closed * 2 >= world.Hosts.Length) Breach("I4", $"{closed} of {world.Hosts.Length} hosts are closed at once");
         Rules[entry.Command] = Rules.GetValueOrDefault(entry.Command) + 1;
         if (entry.Events.Any(IsOrder)) Orders++;

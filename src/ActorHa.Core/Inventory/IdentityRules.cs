@@ -10,8 +10,13 @@ internal static class IdentityRules
     public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
         foreach (var (vm, state) in s.Derived.Vms)
-            if (state.Destroyed is { } why && s.Config.Vms.ContainsKey(vm))
-                no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or remove it from the configuration");
+        {
+            if (state.Destroyed is not { } why || !s.Config.Vms.ContainsKey(vm)) continue;
+            // Its new driver may never report an identity.
+            if (VmIdentity.Of(s, vm) is null && DescribeRules.IsMine(s, v, vm))
+                return Decision.Record("identity", $"{vm} has a new definition since it was destroyed", new VmIdentified(vm, null));
+            no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or remove it from the configuration");
+        }
         List<VmIdentified>? identified = null;
         foreach (var (vm, told) in v.Described)
         {
@@ -21,7 +26,7 @@ internal static class IdentityRules
         }
         if (identified is null) return null;
         return Decision.Record(
-            "identity", string.Join(", ", identified.Select(e => $"{e.Vm} is the guest {e.Identity.Value}")), identified);
+            "identity", string.Join(", ", identified.Select(e => $"{e.Vm} is the guest {e.Identity!.Value}")), identified);
     }
 
     private static Event? Change(ClusterState s, VmDescription told)

@@ -14,9 +14,9 @@ public sealed record VmIdentity(string Value, string Definition)
     }
 }
 
-/// <summary>The VM is this guest of its hypervisor: for the first time, or again after a restore.</summary>
+/// <summary>The VM is this guest of its hypervisor: for the first time, or again after a restore. Null = it was redefined.</summary>
 [Since("0.4.0")]
-public sealed record VmIdentified(VmName Vm, VmIdentity Identity) : Event
+public sealed record VmIdentified(VmName Vm, VmIdentity? Identity) : Event
 {
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>

@@ -195,6 +195,9 @@ internal static class RestoreRules
     {
         if (seen.Condition != VmCondition.Running || seen.Epoch is not null) return false;
         if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return false;
-        return s.Vm(vm) is { Wanted: true, Stray: null } state && state.Epoch == Epoch.None;
+        var state = s.Vm(vm);
+        // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
+        var isJustStopped = state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
+        return (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
     }
 }

@@ -19,8 +19,13 @@ public static class StartDependencies
         s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
         && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
 
-    private static bool IsKeptDown(ClusterState s, VmName vm) =>
-        !s.IsOwned(vm) && s.Derived.Relations.HasPlacementRules(vm) && new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
+    /// <summary>A VM that only waits for the end of its group's move is not.</summary>
+    private static bool IsKeptDown(ClusterState s, VmName vm)
+    {
+        if (s.IsOwned(vm) || !s.Derived.Relations.HasPlacementRules(vm)) return false;
+        if (s.Derived.Relations.With(vm).Any(other => s.Vm(other).MoveTo is not null)) return false;
+        return new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
+    }
 
     /// <summary>At a shutdown the dependent VM stops first. It must not start elsewhere before the other one has stopped.</summary>
     private static bool IsAboutToStop(ClusterState s, VmName vm)

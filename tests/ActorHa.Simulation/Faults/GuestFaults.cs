@@ -12,8 +12,14 @@ internal static class GuestFaults
     {
         var (source, takes) = (s.Host, s.UpTo(s.Pick(1, 12)));
         s.World.Outside.Take(source, s.Vm, TimeSpan.FromSeconds(takes));
-        // The first delay is too short for the source to record that the guest has left.
-        if (s.OneIn(2)) s.After(takes + s.UpTo(s.Pick(0.001, 0.01, 15)), () => s.PowerOff(source));
+        if (takes > 5 && s.OneIn(2))
+        {
+            // The journal has the migration, and never learns of its end.
+            s.After(takes - 0.3, () => s.World.Network.Separate([source]));
+            s.After(takes + 0.3, () => s.PowerOff(source));
+            s.AtTheEnd(() => s.World.Network.Separate([source], cut: false));
+        }
+        else if (s.OneIn(3)) s.After(takes + s.UpTo(s.Pick(0.01, 15)), () => s.PowerOff(source));
         else if (s.OneIn(3)) source.CrashAgent(TimeSpan.FromSeconds(takes + s.UpTo(3)));
         if (s.OneIn(2)) s.After(takes + s.UpTo(s.Fault.For), () => s.World.Outside.GiveBack(s.Vm, s.Pick(s.Host, s.OtherHost())));
     });
