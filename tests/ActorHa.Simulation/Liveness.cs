@@ -185,6 +185,10 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (Says($"{host.Name}, which was shut down")) _core.Command(new PowerHost(host.Name, false, true, Caretaker));
             if (Says("or switch the host off") || Says($"(or actorha power off {host.Name})")) host.Machine.PowerOff(fence: false);
         }
+        // It was removed from the configuration while people ran it, and is theirs to shut down.
+        foreach (var vm in s.Vms.Keys.Except(s.Config.Vms.Keys).Where(vm => Says($": {vm} may write to it")))
+            foreach (var host in Healed.Where(host => host.Hypervisor.ProcessOf(vm) is { ByHand: true }))
+                WorldModel.EndVm(host, host.Hypervisor.ProcessOf(vm)!, byGuest: true);
         foreach (var vm in s.Config.Vms.Keys)
         {
             if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
