@@ -49,7 +49,7 @@ public sealed class IdentityTests
     {
         var c = Stopped().Sees(Is(null));
         c.Settle();
-        c.After(FileWith(c, Defined("qemu"))).Sees(new VmDescription(Mail, 0, null, ""));
+        c.After(FileWith(c, Defined("qemu", (Mail, c.State.Config.Vms[Mail].Definition)))).Sees(new VmDescription(Mail, 0, null, ""));
         Assert.Contains(c.Settle(), e => e is VmStarting start && start.Vm == Mail);
     }
 }

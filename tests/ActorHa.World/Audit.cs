@@ -231,9 +231,10 @@ public sealed partial class Audit(WorldModel world)
                 && s.Owns(t.Host, t.Vm):
                 Breach("I2", $"{t.Host} is about to kill {t.Vm}, which it may run");
                 break;
-            // A journal that was put back may know the VM as it was before people took it out.
+            // A journal that was put back may know the VM as it was before people took it out. Of two copies, one must go.
             case VmStrayFound t
-                when s.Restored == 0 && world.Member(t.Host).Machine.Processes.Exists(p => p.Vm == t.Vm && p.Pid == t.Pid && p.ByRight):
+                when s.Restored == 0 && world.RunsOn(t.Vm.Value).Length < 2
+                    && world.Member(t.Host).Machine.Processes.Exists(p => p.Vm == t.Vm && p.Pid == t.Pid && p.ByRight):
                 Breach("I2", $"{t.Host} is about to kill {t.Vm}, which people had running before it came to the cluster");
                 break;
             case VmStrayFound t:

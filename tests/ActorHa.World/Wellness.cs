@@ -44,9 +44,13 @@ internal static class Wellness
         return null;
     }
 
-    /// <summary>A host without an etcd member has no process that answers a probe.</summary>
+    /// <summary>
+    /// A host without an etcd member has no process that answers a probe. Another member may learn of a request only with the next
+    /// heartbeat, which is too late for a shorter challenge.
+    /// </summary>
     private static bool IsSpokenFor(WorldModel world, SimMember host) =>
-        host.IsVoter && world.Members.Any(m => m != host && SpeaksFor(world, m, host));
+        host.IsVoter && world.Journal.State.Config.Timers is var timers && timers.Challenge > timers.Beat
+        && world.Members.Any(m => m != host && SpeaksFor(world, m, host));
 
     /// <summary>
     /// A host without an agent cannot refute: a member that reaches it has to, whose mind works, knows the journal as it is

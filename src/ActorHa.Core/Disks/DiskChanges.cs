@@ -99,8 +99,8 @@ internal sealed class DiskChanges
         // An adopted process has no start at which its older definition could be noted.
         var isRedefined = state.Adopted != 0 && Config.Vms.GetValueOrDefault(vm)?.Definition != _s.Config.Vms[vm].Definition;
         if (Before(vm).Equals(After(vm)) && !isRedefined) return null;
-        // One that is being started may get either definition.
-        if (state is { Active: true, Writes: not null }) return null;
+        // One that is being started may get either definition, and so may one that an operator restarts in maintenance.
+        if (state is { Active: true, Writes: not null } && _s.Maintenance is null) return null;
         return new(vm, Before(vm).Union(state.Writes).Union(_v.Described.GetValueOrDefault(vm)?.Disks));
     }
 

@@ -36,7 +36,7 @@ internal static class IdentityRules
         var known = VmIdentity.Of(s, vm);
         if (state.Destroyed is null && known == told.Identity) return null;
         if (told.Identity is { } found && (known is null || known == found))
-            return new VmIdentified(vm, new(found, OlderDefinitions.DigestOf(config)));
+            return new VmIdentified(vm, new(found, VmIdentity.DigestOf(config)));
         if (known is null) return null;
         var reason = told.IsMissing ? "its hypervisor no longer has it" : "another guest has its name or ID now, and is left alone";
         return state.Destroyed == reason ? null : new VmDestroyed(vm, reason);

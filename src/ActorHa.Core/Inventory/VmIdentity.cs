@@ -5,11 +5,14 @@ namespace ActorHa.Core;
 /// <param name="Definition">Digest of the definition that named it. Another definition may name another guest.</param>
 public sealed record VmIdentity(string Value, string Definition)
 {
+    /// <summary>See <see cref="Definition"/>. The same text names another guest under another driver.</summary>
+    internal static string DigestOf(VmConfig config) => $"{config.Driver} {OlderDefinitions.DigestOf(config)}";
+
     /// <summary>The identity that a hypervisor's driver is told; null = any guest under the VM's name or number is the VM.</summary>
     public static string? Of(ClusterState s, VmName vm)
     {
         if (s.Vm(vm).Identity is not { } identity) return null;
-        var isRedefined = s.Config.Vms.TryGetValue(vm, out var config) && OlderDefinitions.DigestOf(config) != identity.Definition;
+        var isRedefined = s.Config.Vms.TryGetValue(vm, out var config) && DigestOf(config) != identity.Definition;
         return isRedefined ? null : identity.Value;
     }
 }
