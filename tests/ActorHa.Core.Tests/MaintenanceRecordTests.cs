@@ -67,4 +67,13 @@ public sealed class MaintenanceRecordTests
         c.Sees(Mail, seen => seen with { Disks = new(7, "@base", "@overlay") }).Settle();
         Assert.Equal("@overlay", c.State.Config.Vms[Mail].Definition);
     }
+
+    [Fact]
+    public void It_may_have_the_disks_of_any_file_that_was_applied_meanwhile()
+    {
+        var c = SiteOf("libvirt", (Mail, "@first")).And(new MaintenanceBegan("ann", null));
+        c.After(FileWith(c, Defined("libvirt", (Mail, "@second"))));
+        c.After(FileWith(c, Defined("libvirt", (Mail, "@third"))));
+        Assert.Equal(new(["first", "second"]), c.State.Vm(Mail).Writes);
+    }
 }

@@ -36,4 +36,9 @@ public sealed class OnlyCopyTests
         .And(new VmOperationBegan(Mail, A, I(1), new(OperationKind.Stop, "ann", "")), new VmExited(Mail, E(1), false))
         .And(new VmWanted(Mail, false, "ann")).As(A).Sees(Mail, VmCondition.Running)
         .Decides().ThenRecords<VmProcessAdopted>().ThenRecords<VmWanted>(e => e.Running);
+
+    [Fact]
+    public void A_stop_that_a_reboot_of_its_host_has_interrupted_does_not_count() => SiteOf("proxmox")
+        .And(new VmWanted(Mail, false, "ann"), new VmStopping(Mail, E(1), RunOf(A), "stop"), Joins(A, life: 2), Admits(A, life: 2))
+        .Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmAdopted>();
 }

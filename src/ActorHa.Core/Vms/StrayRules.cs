@@ -70,7 +70,8 @@ internal static class StrayRules
     private static bool IsOnlyCopy(ClusterState s, View v, in SeenVm found)
     {
         var (vm, state, seen, _) = found;
-        if (found.Config is not { HasOtherStarters: true } config || seen.Activity.IsInert != false || state.Stop is not null) return false;
+        if (found.Config is not { HasOtherStarters: true } config || seen.Activity.IsInert != false) return false;
+        if (s.IsOwned(vm) && state.Stop is not null) return false;
         // Other rules adopt these.
         if (RestoreRules.IsToAdopt(s, vm, seen) || OperationRules.IsToAdopt(s, found)) return false;
         if (state.Outside is not null && !OutsideRules.IsTheOneThatLeft(s, found)) return false;
