@@ -126,6 +126,7 @@ public static class ClusterConfigReader
         {
             Notify = notify,
             ObserveFirst = observeFirst,
+            Ignored = ReadIgnored(cluster),
         };
         // What could not be read may hold them.
         if (reader.Broken) return config;
@@ -146,6 +147,8 @@ public static class ClusterConfigReader
         PowerOnAfterFence = section.OneOf("power-on-after-fence", ("stay-off", PowerOnPolicy.StayOff), ("on", PowerOnPolicy.On)),
         Shutdown = section.OneOf(
             "shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze), ("migrate", ShutdownPolicy.Migrate)),
+        NewGuests = section.OneOf(
+            "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
         MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),
         FreezeAtMost = section.Value("freeze-at-most") is null
             ? null
@@ -161,6 +164,14 @@ public static class ClusterConfigReader
                 e.Section.Size("memory", Mebibyte, MostMemory) / Mebibyte,
                 FencingReader.Read(e.Section, e.Name, devices, owners),
                 WatchdogReader.Read(e.Section, timers)));
+    }
+
+    private static ImmutableSortedSet<string> ReadIgnored(Section cluster)
+    {
+        var entries = cluster.Texts("ignored");
+        foreach (var entry in entries.Where(entry => entry.Text.IndexOf('/') <= 0))
+            cluster.Refuse("ignored", entry.Origin, entry.Describe(), "DRIVER/ID, such as \"proxmox/105\" or \"libvirt/build\"");
+        return [.. entries.Select(entry => entry.Text)];
     }
 
     private static ImmutableSortedSet<MemberName> ReadWitnesses(Section cluster, ImmutableSortedDictionary<MemberName, HostConfig> hosts)

@@ -5,6 +5,15 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
+/// <summary>One difference between two configurations.</summary>
+/// <param name="Key">Its key below <c>cluster</c>.</param>
+/// <param name="Text">What happens to it.</param>
+public sealed record ConfigChange(string Key, string Text)
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Key}: {Text}";
+}
+
 /// <summary>The difference between two configurations as an operator reads it before saying yes.</summary>
 public static class ConfigDiff
 {
@@ -12,9 +21,13 @@ public static class ConfigDiff
     /// One line for each change, in a fixed order: <c>timers.suspect-after: 2s → 3s</c>, <c>vms.mail: added</c>.
     /// Empty when both mean the same, however they were written.
     /// </summary>
-    public static IReadOnlyList<string> Between(ClusterConfig before, ClusterConfig after)
+    public static IReadOnlyList<string> Between(ClusterConfig before, ClusterConfig after) =>
+        [.. Changes(before, after).Select(c => $"{c}")];
+
+    /// <summary>The same, with their keys.</summary>
+    public static IReadOnlyList<ConfigChange> Changes(ClusterConfig before, ClusterConfig after)
     {
-        var lines = new List<string>();
+        var lines = new List<ConfigChange>();
         Compare(lines, "name", before.Name, after.Name);
         Compare(lines, "observe-first", YesNo(before.ObserveFirst), YesNo(after.ObserveFirst));
         foreach (var key in TimerKeys.All)
@@ -24,14 +37,16 @@ public static class ConfigDiff
         CompareEntries(lines, "hosts", before.Hosts, after.Hosts, Show);
         foreach (var witness in before.Witnesses.Union(after.Witnesses))
             if (before.Witnesses.Contains(witness) != after.Witnesses.Contains(witness))
-                lines.Add($"witnesses.{witness}: {(after.Witnesses.Contains(witness) ? "added" : "removed")}");
+                lines.Add(new($"witnesses.{witness}", after.Witnesses.Contains(witness) ? "added" : "removed"));
+        foreach (var guest in before.Ignored.SymmetricExcept(after.Ignored))
+            lines.Add(new($"ignored.{guest}", after.Ignored.Contains(guest) ? "added" : "removed"));
         CompareEntries(lines, "vms", before.Vms, after.Vms, Show, (path, was, becomes) => CompareDefinitions(lines, path, was, becomes));
         CompareEntries(lines, "notify", before.Notify, after.Notify, n => [("by", n.By), .. n.Options.Select(o => (o.Key, o.Value))]);
         return lines;
     }
 
     private static void CompareEntries<TKey, TValue>(
-        List<string> lines, string group, IReadOnlyDictionary<TKey, TValue> before, IReadOnlyDictionary<TKey, TValue> after,
+        List<ConfigChange> lines, string group, IReadOnlyDictionary<TKey, TValue> before, IReadOnlyDictionary<TKey, TValue> after,
         Func<TValue, List<(string, string)>> show, Action<string, TValue, TValue>? more = null) where TKey : notnull
     {
         foreach (var key in before.Keys.Union(after.Keys).OrderBy(k => k.ToString(), StringComparer.Ordinal))
@@ -43,19 +58,20 @@ public static class ConfigDiff
                 CompareValues(lines, $"{group}.{key}", show(old!), show(@new!));
                 more?.Invoke($"{group}.{key}", old!, @new!);
             }
-            else lines.Add($"{group}.{key}: {(becomes ? "added" : "removed")}");
+            else lines.Add(new($"{group}.{key}", becomes ? "added" : "removed"));
         }
     }
 
-    private static void CompareDefinitions(List<string> lines, string path, VmConfig before, VmConfig after)
+    private static void CompareDefinitions(List<ConfigChange> lines, string path, VmConfig before, VmConfig after)
     {
         if (before.Definition == after.Definition) return;
         if (DefinitionDiff.Between(before.Definition, after.Definition) is { } changes)
-            lines.AddRange(changes.Select(c => $"{path}.definition: {c}"));
+            lines.AddRange(changes.Select(c => new ConfigChange($"{path}.definition", c)));
         else Compare(lines, $"{path}.definition", before.Definition, after.Definition);
     }
 
-    private static void CompareValues(List<string> lines, string path, List<(string Key, string Value)> before, List<(string Key, string Value)> after)
+    private static void CompareValues(
+        List<ConfigChange> lines, string path, List<(string Key, string Value)> before, List<(string Key, string Value)> after)
     {
         foreach (var key in before.Concat(after).Select(v => v.Key).Distinct())
             Compare(lines, $"{path}.{key}", Of(before, key), Of(after, key));
@@ -63,9 +79,11 @@ public static class ConfigDiff
         static string Of(List<(string Key, string Value)> values, string key) => values.Where(v => v.Key == key).Select(v => v.Value).FirstOrDefault("(not set)");
     }
 
-    private static void Compare(List<string> lines, string path, string before, string after)
+    private static void Compare(List<ConfigChange> lines, string path, string before, string after)
     {
-        if (before != after) lines.Add($"{path}: {(before.Length > 0 ? before : "(empty)")} → {(after.Length > 0 ? after : "(empty)")}");
+        if (before != after) lines.Add(new(path, $"{Shown(before)} → {Shown(after)}"));
+
+        static string Shown(string value) => value.Length > 0 ? value : "(empty)";
     }
 
     /// <summary>A choice as the file has it: <c>stay-off</c>.</summary>
@@ -82,7 +100,7 @@ public static class ConfigDiff
         ("max-fences", Number(p.MaxFences)), ("fence-when-agent-lost", YesNo(p.FenceWhenAgentLost)), ("require-two-proofs", YesNo(p.RequireTwoProofs)),
         ("starts-at-once", Number(p.StartsAtOnce)), ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : "on"),
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
-        ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"),
+        ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
     ];
 
     private static List<(string, string)> Show(DeviceConfig d) => [("driver", d.Driver), .. d.Options.Select(o => (o.Key, o.Value))];

@@ -11,10 +11,30 @@ internal static class DefinitionDiff
     /// <summary>So many pairs of arguments are compared; of more, all between the first and the last difference is one change.</summary>
     private const int MostPairs = 1 << 20;
 
-    /// <summary>The changes; null where one of both is no list of arguments.</summary>
-    public static IReadOnlyList<string>? Between(string before, string after) =>
-        Arguments(before) is { } old && Arguments(after) is { } now ? [.. Changes(old, now)] : null;
+    /// <summary>The changes; null unless both are lists of arguments, or both are XML.</summary>
+    public static IReadOnlyList<string>? Between(string before, string after)
+    {
+        if (Arguments(before) is { } old && Arguments(after) is { } now) return [.. Changes(old, now)];
+        if (XmlLines(before) is not { } oldLines || XmlLines(after) is not { } lines) return null;
+        return [.. ChangedLines(oldLines, lines).DefaultIfEmpty("only its layout changes")];
+    }
 
+    /// <summary>One element a line, however the text was laid out.</summary>
+    private static string[]? XmlLines(string definition) => definition.AsSpan().TrimStart() is ['<', ..]
+        ? definition.Replace("><", ">\n<", StringComparison.Ordinal)
+            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        : null;
+
+    private static IEnumerable<string> ChangedLines(string[] old, string[] now)
+    {
+        var (a, b) = (0, 0);
+        foreach (var (inOld, inNow) in Kept(old, now).Append((old.Length, now.Length)))
+        {
+            foreach (var line in old[a..inOld]) yield return $"- {line}";
+            foreach (var line in now[b..inNow]) yield return $"+ {line}";
+            (a, b) = (inOld + 1, inNow + 1);
+        }
+    }
     private static string[]? Arguments(string definition)
     {
         try

@@ -33,6 +33,10 @@ public sealed record ClusterConfig(
     /// <summary>A cluster whose first configuration says so begins in observe mode. In a later configuration it changes nothing.</summary>
     [Since("0.3.0")]
     public bool ObserveFirst { get; init; }
+
+    /// <summary>Unmanaged guests that are meant to be unprotected. See <see cref="NewGuests.IgnoreEntry"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedSet<string> Ignored { get; init; } = [];
 }
 
 /// <summary>A notification channel.</summary>
@@ -299,6 +303,10 @@ public sealed record Policies
     /// <summary>A live migration is cancelled after this. A host that is being shut down migrates all its VMs within it.</summary>
     [Since("0.3.0")]
     public TimeSpan MigrationTimeout { get; init; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>What becomes of a guest that the configuration does not name.</summary>
+    [Since("0.4.0")]
+    public NewGuestPolicy NewGuests { get; init; }
 }
 
 /// <summary>What becomes of a fenced host.</summary>

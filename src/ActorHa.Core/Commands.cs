@@ -49,6 +49,12 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
 
     /// <summary>VMs that get the disks which the file names, also where they have written to newer ones.</summary>
     public IReadOnlyList<VmName> AllowOldDisks { get; init; } = [];
+
+    /// <summary>VMs that it removes, and that go back to their hypervisors instead of being shut down.</summary>
+    public IReadOnlyList<VmName> Release { get; init; } = [];
+
+    /// <summary>VMs that it adds, and that were stopped when they were last seen.</summary>
+    public IReadOnlyList<VmName> KeepStopped { get; init; } = [];
 }
 
 /// <summary>The agent will stop and be back.</summary>

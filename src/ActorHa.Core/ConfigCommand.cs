@@ -36,6 +36,6 @@ internal static class ConfigCommand
         return Decision.Record(
             "config apply",
             $"{c.Operator} applied configuration {number}{disks.Notes}{mode}{guests}",
-            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals]);
+            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals, .. NewGuests.KeptStopped(s, c)]);
     }
 }

@@ -14,9 +14,11 @@ public static class HoconPrinter
         return text.ToString();
     }
 
+    internal static string Key(string key) => NeedsNoQuotes(key) ? key : Escaped(key);
+
     private static void Field(StringBuilder text, string key, HoconValue value, int level)
     {
-        text.Append(' ', 2 * level).Append(NeedsNoQuotes(key) ? key : Escaped(key));
+        text.Append(' ', 2 * level).Append(Key(key));
         if (value is not HoconObject) text.Append(" =");
         text.Append(' ');
         Value(text, value, level);

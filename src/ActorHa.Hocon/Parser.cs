@@ -14,9 +14,13 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     private long characters;
     private bool spent;
     private int dotted;
+    private int lists;
 
     /// <summary>What one file says twice.</summary>
     public List<HoconTwice> Twice { get; } = [];
+
+    /// <summary>Collects where each key outside of lists stands in the text; null = nobody asks.</summary>
+    public List<KeySpan>? Spans { get; init; }
 
     /// <summary>Whether any file was included.</summary>
     public bool Included { get; private set; }
@@ -90,7 +94,7 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     private bool Member(RawObject into, int depth)
     {
         if (IncludeFollows()) return Include(into);
-        var origin = scan.Here;
+        var (origin, start) = (scan.Here, scan.Offset);
         if (KeyPath() is not { } keys) return false;
         path.AddRange(keys);
         if (keys.Count > 1) dotted++;
@@ -104,7 +108,9 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
                 scan.SkipLines();
             }
             if (depth + keys.Count > HoconLimits.Depth) return TooDeep();
+            var valueStart = scan.Offset;
             if (Value(depth + keys.Count) is not { } value) return false;
+            if (lists == 0) Spans?.Add(new([.. path], start, valueStart, scan.Offset));
             for (var i = keys.Count - 1; i > 0; i--)
             {
                 var around = new RawObject(origin);
@@ -179,7 +185,10 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
                 return child;
             case '[':
                 scan.Next();
-                return List(origin, depth);
+                lists++;
+                var list = List(origin, depth);
+                lists--;
+                return list;
             case '"' when scan.At(1) == '"' && scan.At(2) == '"':
                 if (scan.TakeTripleQuoted() is { } lines) return new RawScalar(origin, lines, true);
                 errors.Add(origin, Key, "a text whose closing \"\"\" is missing", "a text between triple quotes");

@@ -11,6 +11,9 @@ internal sealed class Scanner(string text, string file)
 
     public Origin Here => new(file, line, column);
 
+    /// <summary>How many characters have been read.</summary>
+    public int Offset => at;
+
     public bool End => at >= text.Length;
 
     public char Current => At(0);

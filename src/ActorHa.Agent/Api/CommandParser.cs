@@ -94,8 +94,12 @@ public sealed class CommandParser
         return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator)
         {
             NewKeys = read.NewKeys,
-            AllowOldDisks = [.. (c.AllowOldDisks ?? []).Select(vm => new VmName(vm ?? ""))],
+            AllowOldDisks = Vms(c.AllowOldDisks),
+            Release = Vms(c.Release),
+            KeepStopped = Vms(c.KeepStopped),
         };
+
+        static List<VmName> Vms(IReadOnlyList<string>? names) => [.. (names ?? []).Select(vm => new VmName(vm ?? ""))];
     }
 }
 

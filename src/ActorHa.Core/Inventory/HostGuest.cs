@@ -27,6 +27,9 @@ public sealed record HostGuest(string Driver, string Id, string Name)
     /// <summary>Whether its hypervisor holds saved memory of it.</summary>
     public bool HasSavedMemory { get; init; }
 
+    /// <summary>A person has marked it in its hypervisor as one that is to be protected.</summary>
+    public bool IsTagged { get; init; }
+
     /// <summary>Its key in its host's inventory.</summary>
     [JsonIgnore]
     public string Key => $"{Driver}/{Id}";

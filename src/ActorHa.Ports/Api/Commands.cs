@@ -11,6 +11,14 @@ public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string
     /// <summary>VMs that get the disks which the text names, also where they have written to newer ones; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? AllowOldDisks { get; init; }
+
+    /// <summary>VMs that the text removes, and that go back to their hypervisors still running; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Release { get; init; }
+
+    /// <summary>VMs that the text adds, and that are not started unless they turn out to run; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? KeepStopped { get; init; }
 }
 
 /// <summary>What to do with a VM.</summary>

@@ -1,0 +1,46 @@
+namespace ActorHa.Core;
+
+/// <summary>What becomes of a guest that the configuration does not name.</summary>
+public enum NewGuestPolicy
+{
+    /// <summary>It is named as unprotected.</summary>
+    Warn,
+
+    /// <summary>It is added to the configuration.</summary>
+    Protect,
+
+    /// <summary>It is meant to be unprotected.</summary>
+    Ignore,
+}
+
+/// <summary>The guests that the cluster does not manage: which of them are meant to be so, and which are to be added.</summary>
+public static class NewGuests
+{
+    /// <summary>A guest's entry in <c>cluster.ignored</c>. With its identity, so that the next guest under its ID is not ignored.</summary>
+    public static string IgnoreEntry(HostGuest guest) => guest.Identity.Length == 0 ? guest.Key : $"{guest.Key}/{guest.Identity}";
+
+    /// <summary>Whether an unmanaged guest is meant to be unprotected.</summary>
+    public static bool IsIgnored(ClusterConfig config, HostGuest guest)
+    {
+        if (guest.IsTagged) return false;
+        if (config.Policies.NewGuests == NewGuestPolicy.Ignore) return true;
+        return config.Ignored.Contains(guest.Key) || config.Ignored.Contains(IgnoreEntry(guest));
+    }
+
+    /// <summary>Whether an unmanaged guest is to be added without a command. Nobody knows how to start a bare QEMU process again.</summary>
+    public static bool IsToAdd(ClusterConfig config, HostGuest guest)
+    {
+        if (!DriverCapabilities.Of(guest.Driver).HasOtherStarters || IsIgnored(config, guest)) return false;
+        return guest.IsTagged || config.Policies.NewGuests == NewGuestPolicy.Protect;
+    }
+
+    /// <summary>
+    /// What keeps added VMs stopped. One may have been started since it was last seen, so all hosts search for it, and a copy that they
+    /// find is adopted and wanted. In observe mode, <c>protect</c> does the same.
+    /// </summary>
+    internal static IEnumerable<Event> KeptStopped(ClusterState s, ApplyConfig c) =>
+        from vm in c.KeepStopped.Distinct()
+        where !s.IsObserving && c.Config.Vms.ContainsKey(vm) && !s.Vms.ContainsKey(vm)
+        from e in new Event[] { new VmWanted(vm, false, c.Operator), new VmSearchBegan(vm, AfterMaintenance: true) }
+        select e;
+}
