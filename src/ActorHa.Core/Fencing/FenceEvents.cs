@@ -104,6 +104,16 @@ public sealed record FenceChallenged(Epoch Request, MemberName Host) : Event
 /// </summary>
 public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Incarnation, Proof Proof) : Event
 {
+    /// <summary>The host had been shut down in order, and had released all its VMs.</summary>
+    [Since("0.4.0")]
+    public bool WasShutDown { get; init; }
+
+    /// <summary>The same proof, marked as <see cref="WasShutDown"/> where that is so and all members can read it.</summary>
+    internal HostFenced Marked(ClusterState s) =>
+        s.Host(Host).Leaving && Presence.Vms(s, Host).Count == 0 && this with { WasShutDown = true } is var marked && s.AllRead(marked)
+            ? marked
+            : this;
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is not { } r || r.Number != Request || r.Incarnation != Incarnation
         ? s
@@ -112,8 +122,8 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             Request = null,
             Reported = s.Restored > 0 || s.Vms.Any(vm => vm.Value.Added > h.Reported) ? index : h.Reported,
             Over = Incarnation > h.Over ? Incarnation : h.Over,
-            // A power-off by an operator does not count against the host.
-            Fences = h.Fences + (r.Operator is null ? 1 : 0),
+            // Neither a power-off by an operator nor a shutdown counts against the host.
+            Fences = h.Fences + (r.Operator is null && !WasShutDown ? 1 : 0),
             Announced = null,
             Leaving = false,
             SwitchedOff = Proof.ByDevice ? new SwitchedOff(r.Level, r.Operator is not null, 0, index) : h.SwitchedOff,

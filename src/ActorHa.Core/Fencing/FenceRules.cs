@@ -111,7 +111,7 @@ internal static class FenceRules
             var events = ImmutableArray.CreateBuilder<Event>();
             if (report.AllAnswered)
                 events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged"));
-            events.Add(new HostFenced(r.Number, host, r.Incarnation, proof));
+            events.Add(new HostFenced(r.Number, host, r.Incarnation, proof).Marked(s));
             var after = s.Evolve(events, s.Index + 1);
             var takes = Takeover.Takes(after, v);
             events.AddRange(takes.Events);
