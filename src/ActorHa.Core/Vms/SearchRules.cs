@@ -131,9 +131,10 @@ internal static class SearchRules
         var copies = results.Where(result => result.Pid > 0).Select(result => $"{result.Vm} (pid {result.Pid})").ToList();
         var found = copies.Count == 0 ? "no VM" : string.Join(", ", copies);
         var isExpected = results.TrueForAll(result => s.Vm(result.Vm).Operation is { IsMigration: true });
+        var mayBeMeant = copies.Count > 0 && results.TrueForAll(result => s.Vm(result.Vm).Search!.AfterMaintenance);
         var searched = isExpected
             ? $"{v.Self} has searched after the migration and found {(copies.Count == 0 ? "no other process" : found)}"
-            : $"{v.Self} has searched and found {found} running without permission";
+            : $"{v.Self} has searched and found {found} running {(mayBeMeant ? "outside ActorHa" : "without permission")}";
         return ended.Length == 0 ? searched : $"{searched}; {ended}";
     }
 }

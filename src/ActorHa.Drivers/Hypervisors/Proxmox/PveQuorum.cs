@@ -83,7 +83,8 @@ internal sealed class PveQuorum(
         {
             (null, _) => "corosync.conf does not list this node",
             (_, [_, ..]) => $"its cluster has nodes that ActorHa cannot prove off ({string.Join(", ", strangers)})",
-            _ => $"{string.Join(", ", others.Where(node => !hosts.IsOver(node)))} is not proven off",
+            _ when others.FindAll(node => !hosts.IsOver(node)) is [_, ..] up => $"{string.Join(", ", up)} is not proven off",
+            _ => "the other nodes have only just been proven off",
         };
         // With a third vote the other host may hold the quorum. A failure lets the VM go there; waiting would keep it down for good.
         Interlocked.CompareExchange(ref _blockedSince, Stopwatch.GetTimestamp(), 0);
