@@ -36,7 +36,7 @@ public static class HoconEditor
         if (Says(added, expected)) return added;
         return Says(Appended(), expected) ? Appended() : HoconPrinter.Print(expected);
 
-        string Appended() => $"{text.TrimEnd()}{NewLine(text)}{Indented(Nested(parent, members), "", NewLine(text))}";
+        string Appended() => $"{text.TrimEnd()}{NewLine(text)}{NewLine(text)}{Indented(Nested(parent, members), "", NewLine(text))}";
     }
 
     /// <summary>Removes keys, with the comments directly above and behind them.</summary>
