@@ -68,8 +68,8 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 foreach (var line in Configuration.Read(node, id, code: 2).Current) Console.WriteLine(line);
                 return 0;
             case "set":
-                options.MustBe(node, command, "--onboot", "--delete");
-                if (options["--delete"] is not (null or "vmstate")) throw Unknown(words);
+                options.MustBe(node, command, "--onboot", "--tags", "--delete");
+                if (options["--delete"] is not (null or "vmstate" or "tags")) throw Unknown(words);
                 tasks.Change(id, c => Set(c, options));
                 return 0;
             case "unlock":
@@ -98,9 +98,10 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
     /// <summary>qemu-server, <c>update_vm</c>: deleting <c>vmstate</c> is allowed for a hibernated VM, and removes its lock.</summary>
     private static void Set(Configuration configuration, Options options)
     {
-        if (options["--delete"] is not null && configuration["lock"] == "suspended") configuration.Set("lock", null);
+        if (options["--delete"] == "vmstate" && configuration["lock"] == "suspended") configuration.Set("lock", null);
         configuration.MustBeUnlocked();
-        if (options["--delete"] is not null) configuration.DeleteSavedMemory();
+        if (options["--delete"] == "vmstate") configuration.DeleteSavedMemory();
+        if (options["--delete"] == "tags" || options["--tags"] is not null) configuration.Set("tags", options["--tags"]);
         if (options["--onboot"] is { } onboot) configuration.Set("onboot", onboot);
     }
 

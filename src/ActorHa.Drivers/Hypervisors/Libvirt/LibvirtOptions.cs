@@ -29,7 +29,7 @@ public sealed record LibvirtOptions
     }
 
     /// <summary>Where libvirt keeps its persistent definitions.</summary>
-    internal string DefinitionDirectory
+    public string DefinitionDirectory
     {
         get => field ?? (IsSession ? $"{XdgDirectory("CONFIG")}/libvirt/qemu" : "/etc/libvirt/qemu");
         init;

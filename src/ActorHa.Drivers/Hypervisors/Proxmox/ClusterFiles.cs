@@ -144,6 +144,8 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// <summary>Our notes, which all hosts share: one small file for each VM whose <c>onboot</c> we have taken.</summary>
     internal string Notes => Path.Combine(root, "actorha", "onboot");
 
+    /// <summary>See <see cref="ManagedTag"/>.</summary>
+    internal string TagNotes => Path.Combine(root, "actorha", "tags");
     /// <summary>The markers of <see cref="SavedMemory"/>, which all hosts share.</summary>
     internal string Restores => Path.Combine(root, "actorha", "restores");
 

@@ -17,8 +17,10 @@ internal sealed class NodeGuests(ClusterFiles files, MemberName self)
     {
         if (!files.IsInstalled) return [];
         if (Stopwatch.GetElapsedTime(_readAllAt) > ReadAllAfter) (_known, _readAllAt) = ([], Stopwatch.GetTimestamp());
+        var noted = ManagedTag.Noted(files);
         _known = files.Listed().Where(vm => vm.Value.Node == self).ToDictionary(vm => vm.Key, vm => Current(vm.Key, vm.Value.Version));
-        return [.. _known.Values.Select(vm => vm.Guest).OfType<HostGuest>()];
+        var guests = _known.Values.Select(vm => vm.Guest).OfType<HostGuest>();
+        return [.. guests.Select(guest => noted.Contains(guest.Id) ? guest with { IsTagged = false } : guest)];
     }
 
     private (string Version, HostGuest? Guest) Current(string id, string version) =>
@@ -33,6 +35,7 @@ internal sealed class NodeGuests(ClusterFiles files, MemberName self)
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
             HasSavedMemory = file.HasSavedMemory,
+            IsTagged = file.HasTag(ManagedTag.Name),
         };
     }
 }

@@ -12,6 +12,6 @@ internal sealed partial class ProxmoxBackend
     /// <summary>Which VMs had onboot is noted in the cluster's file system, where each node finds it.</summary>
     public async Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel) =>
         await _descriptions.GiveBackAsync(_options.Patience, cancel) is { Count: > 0 } left
-            ? $"the onboot of VM {string.Join(", ", left)} is not restored yet; the agent's log says why"
+            ? $"the onboot or tag of VM {string.Join(", ", left)} is not restored yet; the agent's log says why"
             : null;
 }

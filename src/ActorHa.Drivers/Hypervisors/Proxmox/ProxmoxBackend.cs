@@ -74,6 +74,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory)
         {
             RunsByOurStart = RunsByOurStart,
+            Tag = new ManagedTag(_files, _numbers, (id, options) => Call("set", id, options)),
         };
         _inventory = new NodeGuests(_files, _self);
         _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);

@@ -45,11 +45,15 @@ internal sealed class VmDescriber
         (_hosts, _quorum, _isRunning, _memory) = (hosts, quorum, isRunning, memory);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Look);
         _inspection = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Inspect);
-        _taken = new SingleFlightWorker<List<string>>(() => [.. _boots.Taken.Where(id => _files.Find(id)?.Node == _self)]);
+        _taken = new SingleFlightWorker<List<string>>(
+            () => [.. _boots.Taken.Union(ManagedTag.Noted(_files)).Where(id => _files.Find(id)?.Node == _self)]);
     }
 
     /// <summary>Whether the process under a number is one that ActorHa has started.</summary>
     internal required Func<string, bool> RunsByOurStart { get; init; }
+
+    /// <summary>Keeps the tag of managed VMs.</summary>
+    internal required ManagedTag Tag { get; init; }
 
     /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
     /// <exception cref="TimeoutException">It does at this moment.</exception>
@@ -61,7 +65,7 @@ internal sealed class VmDescriber
     internal Task<IReadOnlyList<VmDescription>> InspectAsync(TimeSpan patience, CancellationToken cancel) =>
         _inspection.Ask().WaitAsync(patience, cancel);
 
-    /// <summary>Looks, and returns the VMs of this node whose onboot is still overridden.</summary>
+    /// <summary>Looks, and returns the VMs of this node whose onboot or tag is not restored yet.</summary>
     internal async Task<List<string>> GiveBackAsync(TimeSpan patience, CancellationToken cancel)
     {
         await AskAsync(patience, cancel);
@@ -119,14 +123,17 @@ internal sealed class VmDescriber
     {
         var managed = _numbers.Managed;
         // On a host without Proxmox there is nothing to look at, and nothing to say.
-        if (managed.Count == 0 && !Directory.Exists(_files.Notes)) return [];
+        if (managed.Count == 0 && !Directory.Exists(_files.Notes) && !Directory.Exists(_files.TagNotes)) return [];
         var isCurrent = IsCurrent();
         var nodes = _files.Nodes();
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
         var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
         _boots.GiveBack(id => nodes.TryGetValue(id, out var node) && node == _self);
+        if (isCurrent) Tag.Follow(nodes.Where(vm => vm.Value == _self).Select(vm => vm.Key), Changeable);
         return told;
+
+        VmFile? Changeable(string id) => _files.Find(id, _self) is { Lock: null } file && file.Node == _self ? file : null;
     }
 
     private VmDescription Describe(string id, VmName vm, IReadOnlyDictionary<string, MemberName> nodes, bool isCurrent)

@@ -70,6 +70,9 @@ internal sealed class VmFile
     /// <summary>Its node starts it at boot.</summary>
     internal bool StartsAtBoot => _now.GetValueOrDefault("onboot") == "1";
 
+    /// <summary>Its tags.</summary>
+    internal string[] Tags => ProxmoxValue.List(_now.GetValueOrDefault("tags", ""));
+
     /// <summary>Changes wait for its next start.</summary>
     private bool HasPending { get; }
 
@@ -91,6 +94,9 @@ internal sealed class VmFile
             return guest + LibvirtDomain.ProcessMb(guest);
         }
     }
+
+    /// <summary>Proxmox compares tags without regard to letter case, unless it is told otherwise.</summary>
+    internal bool HasTag(string tag) => Tags.Contains(tag, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The numbered settings of these kinds that its running process has.</summary>
     internal IEnumerable<VmSetting> Now(params string[] kinds) => Numbered(_now, false, kinds);
