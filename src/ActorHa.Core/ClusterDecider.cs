@@ -59,6 +59,7 @@ public static class ClusterDecider
         (MoveRules.Begin, Modes.Normal),
         (MoveRules.ConfirmRestart, Modes.Normal),
         (Evacuation.Next, Modes.Normal),
+        (CheckPauseRules.End, Modes.Protected),
         (HealthRules.Record, Modes.Protected),
         (VmRules.Release, Modes.Protected),
         (RetryRules.TryAgain, Modes.Normal),

@@ -98,6 +98,7 @@ public static class CommandDecider
         Unprotect c => ModeCommands.Decide(s, c),
         WantVm c => Want(s, c),
         MoveVm c => MoveCommand.Decide(s, c),
+        PauseChecks c => CheckPauseRules.Decide(s, c),
         CancelMove c => GroupMoves.Cancel(s, c),
         RequestStart c => StartGrants.Decide(s, v, c),
         SetMaintenance c => Maintain(s, c),

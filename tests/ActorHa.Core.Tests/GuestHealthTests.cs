@@ -22,6 +22,28 @@ public sealed class GuestHealthTests
     }
 
     [Fact]
+    public void A_guest_whose_checks_are_paused_does_not_fail_until_the_pause_is_over()
+    {
+        var c = Answering(ProbeKind.Tcp).After(new PauseChecks(Mail, Sec(100), "ann"));
+        Run(c, 90, _ => Refused);
+        Assert.Empty(c.Settle());
+        Run(c, 11, _ => Refused);
+        Assert.IsType<GuestChecksPaused>(Assert.Single(c.Settle()));
+        Run(c, 30, _ => Refused);
+        c.Decides().ThenRecords<GuestFailed>();
+    }
+
+    [Fact]
+    public void A_pause_calls_off_a_restart_that_was_ordered_and_ends_with_a_failover()
+    {
+        var c = Answering(ProbeKind.Tcp).And(
+            new GuestFailed(Mail, E(1), FailureCause.Probe, "refused"), new GuestRestartOrdered(
+                Mail, E(1), FailureCause.Probe, "failed", A));
+        Assert.Null(c.After(new PauseChecks(Mail, Sec(100), "ann")).State.Vm(Mail).Health!.Restart);
+        Assert.Null(CheckPause.Of(c.And(new VmReleased(Mail, E(1), false)).Runs(Mail, B, 9).State.Vm(Mail)));
+    }
+
+    [Fact]
     public void Misses_while_this_agent_was_delayed_do_not_count()
     {
         var c = Answering(ProbeKind.Tcp);

@@ -49,6 +49,7 @@ public sealed class JournalLeaves
         new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),
+        new GuestChecksPaused(Mail, Sec(60), "ann"),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

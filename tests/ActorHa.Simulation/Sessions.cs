@@ -16,6 +16,7 @@ public static class Sessions
         Give(s => new WantVm(s.Vm, s.OneIn(2), Who) { Force = s.OneIn(4) }),
         Give(s => new MoveVm(s.Vm, s.OneIn(2) ? null : AnyHost(s), Who) { Mode = Mode(s), Force = s.OneIn(4) }),
         Give(s => new CancelMove(s.Vm, Who)),
+        Give(s => new PauseChecks(s.Vm, s.OneIn(4) ? null : TimeSpan.FromSeconds(s.UpTo(60)), Who)),
         Give(s => new SetMaintenance(s.OneIn(2), TimeSpan.FromSeconds(s.UpTo(20)), Who)),
         Give(s => new SetStandby(AnyHost(s), s.OneIn(2), Who)),
         Give(s => new PowerHost(AnyHost(s), s.OneIn(2), s.OneIn(2), Who)),

@@ -42,6 +42,7 @@ public sealed partial class Audit
     {
         Checks++;
         if (s.Config.Vms.GetValueOrDefault(vm)?.Health is not { } config) return;
+        if (s.Vm(vm).CheckPause?.Epoch == s.Vm(vm).Epoch) Breach("I9", $"{vm} is restarted while its health checks are paused");
         if (cause == FailureCause.Storage)
         {
             if (!_lostStorage.Contains(host.Name) || config.StorageMoveAfter is null)

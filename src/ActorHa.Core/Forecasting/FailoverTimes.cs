@@ -9,7 +9,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
     private readonly List<PastFailover> _past =
         [.. past.Where(failover => failover.Proof.Method != Proof.Person && failover.Took is not null)];
 
-    /// <summary>How many failovers the estimates are based on. With none, they are the minimum that the timers allow.</summary>
+    /// <summary>How many failovers the estimates are based on. With none, they go by the timers and by usual start times.</summary>
     public int Count => _past.Count;
 
     /// <summary>For each VM that would start, the time from the host's death until its process runs.</summary>
@@ -21,7 +21,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
         var starts = _past.SelectMany(f => f.Vms)
             .Where(vm => vm.Running >= vm.Started)
             .ToLookup(vm => vm.Vm, vm => vm.Running!.Value - vm.Started!.Value);
-        var usual = Median(starts.SelectMany(times => times)) ?? TimeSpan.Zero;
+        var usual = Median(starts.SelectMany(times => times));
         Dictionary<VmName, TimeSpan> running = [];
         // A host starts only so many at once: each further one waits for the first start that ends.
         Dictionary<MemberName, PriorityQueue<VmName, TimeSpan>> hosts = [];
@@ -32,7 +32,8 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             var begins = underWay.Count >= config.Policies.StartsAtOnce && underWay.TryDequeue(out _, out var free) ? free : fenced;
             // How long a guest needs from its start until its probes answer is not counted.
             begins = vm.After.Select(running.GetValueOrDefault).Append(begins).Append(fenced + (vm.Timeout ?? TimeSpan.Zero)).Max();
-            underWay.Enqueue(vm.Vm, running[vm.Vm] = begins + (Median(starts[vm.Vm]) ?? usual));
+            var takes = Median(starts[vm.Vm]) ?? usual ?? config.Vms[vm.Vm].Capabilities.UsualStart;
+            underWay.Enqueue(vm.Vm, running[vm.Vm] = begins + takes);
         }
         return running;
     }

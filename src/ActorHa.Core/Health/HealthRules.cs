@@ -19,6 +19,7 @@ internal static class HealthRules
         if (s.OperationOf(vm) is { } operation) return $"{operation} is running";
         if (seen?.Activity.Task is { } task) return $"{task} is running";
         var state = s.Vm(vm);
+        if (CheckPause.Of(state) is { } pause) return $"{pause.Operator} has paused its health checks";
         // The target of a move for lost storage keeps reading the disks, because it may have to fence the owner.
         if (seen is null && s.IsOwned(vm) && state.Health?.Restart is { Cause: FailureCause.Storage }) return null;
         if (s.PhaseOf(vm) != VmPhase.Active || !state.Wanted) return "it is not running";
@@ -28,7 +29,8 @@ internal static class HealthRules
 
     /// <summary>Whether a guest that should be in service is being backed up.</summary>
     public static bool IsInBackup(ClusterState s, VmName vm) =>
-        s.Maintenance is null && s.OperationOf(vm)?.Task.Kind == OperationKind.Backup && s.Vm(vm) is { Active: true, Wanted: true };
+        s.Maintenance is null && s.OperationOf(vm)?.Task.Kind == OperationKind.Backup && s.Vm(vm) is { Active: true, Wanted: true }
+        && CheckPause.Of(s.Vm(vm)) is null;
 
     /// <summary>The owner records that guests answer, have failed, or no longer count as failed.</summary>
     public static Decision? Record(ClusterState s, View v, Refusals no)

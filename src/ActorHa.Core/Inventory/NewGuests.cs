@@ -27,6 +27,10 @@ public static class NewGuests
         return config.Ignored.Contains(guest.Key) || config.Ignored.Contains(IgnoreEntry(guest));
     }
 
+    /// <summary>A host's guests that are neither managed nor ignored.</summary>
+    public static IEnumerable<HostGuest> Unprotected(ClusterState s, MemberName host) =>
+        HostInventory.Unmanaged(s, host).Where(guest => !IsIgnored(s.Config, guest));
+
     /// <summary>Whether an unmanaged guest is to be added without a command. Nobody knows how to start a bare QEMU process again.</summary>
     public static bool IsToAdd(ClusterConfig config, HostGuest guest)
     {

@@ -3,9 +3,10 @@ namespace ActorHa.Core;
 /// <summary>What a hypervisor's driver can do. The rules ask for these, and never for a driver's name.</summary>
 public sealed record DriverCapabilities
 {
-    private static readonly DriverCapabilities Qemu = new() { SourceWaits = true };
-    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true };
-    private static readonly DriverCapabilities Proxmox = new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true };
+    private static readonly DriverCapabilities Qemu = new() { SourceWaits = true, UsualStart = TimeSpan.FromMilliseconds(20) };
+    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true, UsualStart = TimeSpan.FromMilliseconds(70) };
+    private static readonly DriverCapabilities Proxmox =
+        new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true, UsualStart = TimeSpan.FromSeconds(2) };
 
     /// <summary>Operators, and the hypervisor itself at boot, can start its VMs.</summary>
     public bool HasOtherStarters { get; private init; }
@@ -18,6 +19,9 @@ public sealed record DriverCapabilities
 
     /// <summary>The hypervisor has an HA manager of its own, which must not manage the same VM.</summary>
     public bool HasOwnHa { get; private init; }
+
+    /// <summary>How long one start takes on an idle host. The forecast uses it until a failover has been measured.</summary>
+    public TimeSpan UsualStart { get; private init; }
 
     /// <summary>Those of a driver. Of one that is not known, assume that others can start its VMs.</summary>
     public static DriverCapabilities Of(string driver) => driver switch
