@@ -50,7 +50,8 @@ public sealed class CommandLine
         foreach (var command in ObserveCommands.Make(Act)) root.Subcommands.Add(command);
         root.Subcommands.Add(HistoryOptions.Make(Act, terminal.Clock));
         root.Subcommands.Add(ConfigCommands.Make(Act));
-        root.Subcommands.Add(VmCommands.Make(Act));
+        root.Subcommands.Add(BackupCommand.Make(Act));
+        root.Subcommands.Add(VmCommands.Make(Act, For("Resume them after this time (default: 1h)")));
         root.Subcommands.Add(Maintenance());
         root.Subcommands.Add(Standby());
         root.Subcommands.Add(ClusterCommands.Make(Act, For("Start again after this time, even if no host has rebooted: 30m, 2h")));
@@ -187,6 +188,7 @@ public sealed class CommandLine
             {
                 var name = parsed.GetRequiredValue(host);
                 var question = action == PowerAction.Off ? $"Cut the power of {name}, and everything running on it?" : $"Switch {name} on?";
+                if (!parsed.GetValue(yes) && action == PowerAction.Off) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
                 if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
                 return await call.SendAsync(ApiContract.Power, new PowerCommand(name, action, terminal.Operator, action == PowerAction.Off && parsed.GetValue(force)));
             });
@@ -225,6 +227,7 @@ public sealed class CommandLine
             var question = parsed.GetValue(watchdog)
                 ? $"Let the watchdog of {name} reset it, without a shutdown?"
                 : $"Cut the power of {name} and switch it on again?";
+            if (!parsed.GetValue(yes)) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
             if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
             return await FenceDrillCommands.RunAsync(call, name, parsed.GetValue(watchdog), parsed.GetValue(force));
         });

@@ -16,6 +16,9 @@ public sealed record ClusterConfigResult(ClusterConfig? Config, IReadOnlyList<Ho
     /// <summary>The text was so long that only what it says is left of it.</summary>
     public bool WithoutComments { get; init; }
 
+    /// <summary>Which configuration the file is a copy of; null = it does not say.</summary>
+    public ConfigMark? Mark { get; init; }
+
     /// <summary>Keys that members of earlier versions do not read.</summary>
     public IReadOnlyList<SchemaAddition> NewKeys { get; init; } = [];
 
@@ -82,6 +85,7 @@ public static class ClusterConfigReader
         return new(config, errors, text)
         {
             WithoutComments = tooLong,
+            Mark = ConfigMark.Of(document.Text),
             NewKeys = NewKeys.In(document.Root, SchemaAdditions.ConfigurationKeys),
             Doubts = doubts,
         };

@@ -5,6 +5,16 @@ namespace ActorHa.Configuration;
 /// <summary>What commands change in the text of the configuration in force. Comments are kept.</summary>
 public static class ConfigEdits
 {
+    /// <summary>The keys of a VM that list other VMs.</summary>
+    public static IReadOnlyList<string> KeysWithVms { get; } = ["after", "with", "apart-from", "prefer-with", "prefer-apart-from"];
+
+    /// <summary>A text as a value, in quotes unless it is one word.</summary>
+    public static string Scalar(string text) =>
+        text is [_, ..] and not "null" && text.All(c => char.IsAsciiLetterOrDigit(c) || c == '-') ? text : HoconPrinter.Quoted(text);
+
+    /// <summary>Texts as a list.</summary>
+    public static string List(IEnumerable<string> items) => $"[ {string.Join(", ", items.Select(Scalar))} ]";
+
     /// <summary>With one more witness.</summary>
     public static string AddWitness(string text, string name) => SetList(text, ["witnesses"], [.. ListAt(text, "witnesses"), name]);
 
@@ -33,7 +43,7 @@ public static class ConfigEdits
     public static string RemoveVms(string text, IReadOnlyCollection<string> names)
     {
         text = HoconEditor.Remove(ConfigMark.Without(text), [.. names.Select(name => new[] { "cluster", "vms", name })]);
-        foreach (var key in new[] { "after", "with", "apart-from", "prefer-with", "prefer-apart-from" })
+        foreach (var key in KeysWithVms)
             foreach (var (vm, others) in ListsOfVms(text, key))
                 if (others.RemoveAll(names.Contains) > 0) text = SetList(text, ["vms", vm, key], others);
         return text;
@@ -57,7 +67,7 @@ public static class ConfigEdits
         : HoconEditor.Set(ConfigMark.Without(text), ["cluster", .. path], value);
 
     private static string SetList(string text, string[] path, List<string> items) =>
-        Set(text, path, items.Count == 0 ? null : $"[ {string.Join(", ", items.Select(HoconPrinter.Quoted))} ]");
+        Set(text, path, items.Count == 0 ? null : List(items));
 
     private static List<string> ListAt(string text, string key) => Texts(Child(Cluster(text), key));
 
@@ -68,5 +78,6 @@ public static class ConfigEdits
 
     private static HoconValue? Child(HoconValue? parent, string key) => (parent as HoconObject)?.Fields.GetValueOrDefault(key)?.Value;
 
-    private static List<string> Texts(HoconValue? list) => [.. ((list as HoconList)?.Items ?? []).OfType<HoconScalar>().Select(s => s.Text)];
+    private static List<string> Texts(HoconValue? list) =>
+        [.. ((list as HoconList)?.Items ?? []).OfType<HoconScalar>().Select(s => s.Text)];
 }

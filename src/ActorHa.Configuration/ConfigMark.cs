@@ -20,8 +20,16 @@ public sealed partial record ConfigMark(long Number, string Sha256)
     /// <summary>The text without the lines that say where it came from.</summary>
     public static string Without(string text) => Marks().Replace(text, "");
 
-    /// <summary>The first line of the text in the journal when a file with this mark is applied. It tells that file from its copies.</summary>
+    /// <summary>
+    /// The first line of the text in the journal when a file with this mark is applied. It tells that file from its copies.
+    /// </summary>
     public string AppliedFrom(string place) => $"# applied from {PlainText.Of(place)}, which began as configuration {Number}";
+
+    /// <summary>
+    /// Whether the file at this place is a copy of that configuration, or was applied as it. Versions before 0.4.0 stored the mark itself.
+    /// </summary>
+    public bool IsInStepWith(long number, string sha256, string text, string place) =>
+        this == new ConfigMark(number, sha256) || this == Of(text) || text.StartsWith($"{AppliedFrom(place)}\n", StringComparison.Ordinal);
 
     /// <inheritdoc/>
     public override string ToString() => $"# configuration {Number}, sha256 {Sha256}";

@@ -52,7 +52,7 @@ public sealed class CommandTests
         agent.Answers["POST /power"] = Yes;
         Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "power", "off", "applejack")).Code);
         Assert.Equal(ExitCodes.Bad, (await new Run { Person = true, Typed = "n\n" }.Of(["power", "off", "applejack", "--socket", agent.Socket])).Code);
-        Assert.Empty(agent.Heard);
+        Assert.All(agent.Heard, heard => Assert.Equal("GET /status", heard.Request));
         Assert.Equal(ExitCodes.Ok, (await new Run { Person = true, Typed = "y\n" }.Of(["power", "off", "applejack", "--socket", agent.Socket])).Code);
     }
 
@@ -83,7 +83,7 @@ public sealed class CommandTests
     [InlineData("standby applejack", "actorha standby: found applejack, expected on or off")]
     [InlineData("standby", "actorha standby: expected on or off")]
     [InlineData("status --jsn", "actorha status has no --jsn: did you mean --json?")]
-    [InlineData("dance", "found dance, expected status, alarm, protection, forecast, report, protect, unprotect, history, config, vm, "
+    [InlineData("dance", "found dance, expected status, alarm, protection, forecast, report, protect, unprotect, history, config, backup, vm, "
         + "maintenance, standby, cluster, power, fence, journal, host, notify, dashboard, import, hook, init, join, member, "
         + "watchdog or doctor")]
     [InlineData("vm start", "found no VM, expected actorha vm start VM")]

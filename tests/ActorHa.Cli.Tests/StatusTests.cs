@@ -205,6 +205,20 @@ public sealed class StatusTests
         Assert.Contains(vm, text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task No_word_is_broken_at_80_columns()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        var (members, vm) = (Samples.Well.Members, Samples.Well.Vms[0] with { Reason = "no answer from 192.168.41.11:7411 for a while" });
+        agent.Answers["GET /status"] = Samples.Well with
+        {
+            Members = [members[0] with { Verdict = "powered-off" }, members[1] with { Verdict = "agent-silent" }, members[2]],
+            Vms = [vm],
+        };
+        var words = (await Run.Plain(agent, "status")).Out.Split();
+        Assert.All(["powered-off", "agent-silent", "192.168.41.11:7411", "ready,"], word => Assert.Contains(word, words));
+    }
+
     [Theory]
     [InlineData(0, 80)]
     [InlineData(20, 40)]

@@ -22,8 +22,7 @@ public sealed partial class ProxmoxOperationTests
         var (process, configuration) = ((await VmProcessesAsync(A))["newcomer"], Site.ConfigurationOf("lists"));
         await AlarmAsync("vm-destroyed", "lists");
         await Running.PostAsync("witness", ApiContract.Vm, new VmCommand("lists", VmAction.Start, null, "test"));
-        var lines = await File.ReadAllLinesAsync(Site.Paths.ClusterConf);
-        await Site.ConfigureAsync(string.Join('\n', lines.Where(line => !line.EndsWith($"= {Lists} }}", StringComparison.Ordinal))));
+        await ActorhaAsync("witness", "vm release lists");
         var note = Path.Combine(Path.GetDirectoryName(Site.StorageConfiguration)!, "actorha", "onboot", Lists);
         await AwaitAsync("lists to be forgotten", async () => await Site.VmAsync("lists") is null && !File.Exists(note));
         Assert.Equal((process, configuration), ((await VmProcessesAsync(A))["newcomer"], Site.ConfigurationOf("lists")));

@@ -22,7 +22,7 @@ public sealed class ApiModule : IAsyncDisposable
     /// <summary>Registers the routes. Nothing listens before <see cref="StartAsync"/>.</summary>
     public ApiModule(
         AgentContext agent, HeartbeatModule heartbeats, MonitorModule monitors, HistoryModule history, ClusterModule cluster,
-        NotificationModule notifications, ForecastModule forecasts)
+        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests)
     {
         _agent = agent;
         var (who, model) = (agent.Who, agent.ReadModel);
@@ -42,6 +42,8 @@ public sealed class ApiModule : IAsyncDisposable
         };
         _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
         _server.Show(ApiContract.Forecast, forecasts.AnswerAsync);
+        guests.Map(_server, page);
+        ConfigRoutes.Map(_server, model, history.Queries);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
         var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System);

@@ -95,6 +95,11 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>Adds something to look at. Before <see cref="StartAsync"/>.</summary>
     public void Show<T>(string path, Func<Task<T>> look) => _app.MapGet(path, async () => Json(await look()));
 
+    /// <summary>The same with a query; null is a 404.</summary>
+    public void Show<T>(string path, Func<IQueryCollection, Task<T?>> look) where T : class =>
+        _app.MapGet(path, async (HttpRequest request) =>
+        await look(request.Query) is { } found ? Json(found) : Problem(StatusCodes.Status404NotFound, $"{path} has no such entry"));
+
     /// <summary>Adds an order, also one that is no decision of the cluster. Before <see cref="StartAsync"/>.</summary>
     public void Take<TBody>(string path, Func<TBody, Task<CommandResult>> order) => Take(path, typeof(TBody), body => order((TBody)body));
 

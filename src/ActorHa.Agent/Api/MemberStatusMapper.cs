@@ -58,7 +58,10 @@ internal sealed class MemberStatusMapper(
     }
 
     private List<UnmanagedGuestDto> Unmanaged(MemberName host) =>
-        [.. HostInventory.Unmanaged(s, host).Select(g => new UnmanagedGuestDto(g.Driver, g.Id, g.Name, g.IsRunning))];
+    [
+        .. HostInventory.Unmanaged(s, host)
+            .Select(g => new UnmanagedGuestDto(g.Driver, g.Id, g.Name, g.IsRunning) { Ignored = NewGuests.IsIgnored(s.Config, g) }),
+    ];
 
     private ProtectionDto Protection(MemberName host, HostState h)
     {

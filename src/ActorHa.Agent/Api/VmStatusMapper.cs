@@ -1,5 +1,6 @@
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
+using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 using VmState = ActorHa.Core.VmState;
 using VmStateDto = ActorHa.Ports.Api.VmState;
@@ -109,6 +110,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
         VmStateDto.Waiting when Searches.WhyWait(s, name) is { } searched => searched,
         VmStateDto.Waiting => vm.Waiting ?? "waits for proof about its last host",
+        VmStateDto.Stopped when vm.Epoch == Epoch.None => "has not been started yet",
         VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
         _ when StartDependencies.IsWaiting(s, name) => StartDependencies.WhyWait(s, name)!,
@@ -131,6 +133,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         [
             vm.StartedWith is null ? "" : "runs with an older definition: the new one applies at its next start",
             vm.StartedByHand ? "was started outside ActorHa while stopped: not restarted or failed over before actorha vm start" : "",
+            CheckPause.Of(vm) is { } pause ? $"{pause.Operator} has paused its health checks for {Units.Print(pause.For)}" : "",
             vm.File is null ? "" : "has other disks than the applied file names",
             ifLost is null ? "" : $"if {host} is lost it {ifLost}",
         ];

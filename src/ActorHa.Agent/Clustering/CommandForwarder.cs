@@ -53,7 +53,7 @@ public sealed class CommandForwarder(
     private static readonly FrozenSet<string> Handed = new[]
     {
         ApiContract.Power, ApiContract.FenceDrill, ApiContract.Vm, ApiContract.Maintenance, ApiContract.Standby, ApiContract.HostRelease,
-        ApiContract.WatchdogDrill,
+        ApiContract.WatchdogDrill, ApiContract.PauseChecks,
         ApiContract.ClusterStop, ApiContract.ClusterStart,
     }.ToFrozenSet();
 

@@ -68,7 +68,8 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _agent.Jobs.Add("memory trim", MemoryTrimmer.RunAsync);
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
-        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts);
+        var guests = new Guests.GuestModule(_agent, forecasts);
+        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests);
         DashboardModule.Register(_agent, _api, forecasts, _history, _cluster);
     }
 

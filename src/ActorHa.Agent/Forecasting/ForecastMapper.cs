@@ -39,7 +39,10 @@ public static class ForecastMapper
             times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
             vm.Reason,
             vm.IsIntended));
-        return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms]);
+        return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms])
+        {
+            Unprotected = [.. NewGuests.Unprotected(s, forecast.Host).Where(guest => guest.IsRunning).Select(guest => $"{guest}")],
+        };
     }
 
     private static string? Caveat(ClusterState s, HostForecast forecast)

@@ -17,6 +17,7 @@ public static class ReadinessMapper
         var hosts = s.Config.Hosts.Keys;
         var missing = hosts.Select(host => WhyUnfenced(s, v, host))
             .Concat(UnusableWatchdogs(site))
+            .Concat(hosts.Select(host => Guests.GuestListMapper.WhyUnprotected(s, host)))
             .Concat(hosts.SelectMany(host => Unhooked(s, site, host)));
         return new(true, [.. ModeCommands.Obstacles(s, v, voters)], [.. missing.OfType<string>()], [.. s.Config.Vms.Keys.Select(Change)])
         {

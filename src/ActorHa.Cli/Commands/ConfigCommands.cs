@@ -7,6 +7,13 @@ using Command = System.CommandLine.Command;
 
 namespace ActorHa.Cli.Commands;
 
+/// <summary>The options of <c>config apply</c>.</summary>
+internal sealed record ApplyOptions(bool Yes, string[] AllowOldDisks, bool Overwrite)
+{
+    /// <summary>A text that says the same as the one in force is applied too.</summary>
+    public bool CommentsCount { get; init; }
+}
+
 internal static class ConfigCommands
 {
     /// <summary>Where a member's own file is, as the agent's unit names it.</summary>
@@ -24,16 +31,26 @@ internal static class ConfigCommands
             Description = "Use the file's disks for this VM even if it has newer ones",
             HelpName = "VM",
         };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Even if it undoes changes made since the file was written" };
+        var sure = new Option<bool>("--yes") { Description = "Apply without asking" };
+        var editCommand = new Command("edit", "Edit the current configuration in $EDITOR, then check and apply it") { sure };
         var checkCommand = new Command("check", "Check a file for errors (needs no agent)") { check };
         var diffCommand = new Command("diff", "Show what a file would change") { diff };
-        var applyCommand = new Command("apply", "Check a file, show the changes and apply them after confirmation") { apply, yes, old };
+        var applyCommand = new Command("apply", "Check a file, show the changes and apply them after confirmation")
+        {
+            apply, yes, old, overwrite,
+        };
         var showCommand = new Command("show", "Print the current configuration");
         act(checkCommand, (call, parsed) => Task.FromResult(Check(call, FileArguments.PathOf(parsed.GetRequiredValue(check)))));
         act(diffCommand, (call, parsed) => DiffAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(diff))));
         act(applyCommand, (call, parsed) =>
-            ApplyAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(apply)), parsed.GetValue(yes), parsed.GetValue(old) ?? []));
+        {
+            var options = new ApplyOptions(parsed.GetValue(yes), parsed.GetValue(old) ?? [], parsed.GetValue(overwrite));
+            return ApplyAsync(call, FileArguments.PathOf(parsed.GetRequiredValue(apply)), options);
+        });
+        act(editCommand, (call, parsed) => ConfigEditCommand.RunAsync(call, parsed.GetValue(sure)));
         act(showCommand, (call, _) => ShowAsync(call));
-        return new("config", "Manage the cluster configuration") { checkCommand, diffCommand, applyCommand, showCommand };
+        return new("config", "Manage the cluster configuration") { editCommand, checkCommand, diffCommand, applyCommand, showCommand };
     }
 
     public static int Check(Call call, string file)
@@ -86,16 +103,20 @@ internal static class ConfigCommands
     public static async Task<int> DiffAsync(Call call, string file) =>
         await DifferenceAsync(call, file, toApply: false) is { } difference && Print(call, difference) >= 0 ? ExitCodes.Ok : ExitCodes.Bad;
 
-    public static async Task<int> ApplyAsync(Call call, string file, bool yes, string[] allowOldDisks)
+    public static async Task<int> ApplyAsync(Call call, string file, ApplyOptions options)
     {
+        var (yes, allowOldDisks, overwrite) = options;
         if (await DifferenceAsync(call, file, toApply: true) is not { } difference) return ExitCodes.Bad;
+        if (difference.Origin is { Undone.Count: > 0 } stale && !overwrite) return stale.Refuse(call, file);
+        if (options.CommentsCount && difference.Lines.Count == 0) difference = difference with { Lines = ["comments or layout"] };
         // The same file again may be meant to undo what has followed a running VM.
         if (Print(call, difference) == 0 && allowOldDisks.Length == 0) return ExitCodes.Ok;
         foreach (var vm in allowOldDisks)
             call.Terminal.Out.WriteLine($"{Terminal.Plain(vm)} gets the disks of this file at its next start, even if it has newer ones");
         var stops = difference.Running.Stopped.Count == 0 ? "Apply" : $"Stop {string.Join(", ", difference.Running.Stopped)}, and apply";
         if (!yes && !call.Terminal.Confirm($"{stops} as configuration {difference.Number + 1}?")) return ExitCodes.Bad;
-        var command = new ApplyConfigCommand(difference.Text, difference.Number, call.Terminal.Operator);
+        var text = difference.Origin?.Sign(difference.Text) ?? difference.Text;
+        var command = new ApplyConfigCommand(text, difference.Number, call.Terminal.Operator);
         return await call.SendAsync(ApiContract.ConfigApply, command with { AllowOldDisks = allowOldDisks is [] ? null : allowOldDisks });
     }
 
@@ -104,13 +125,17 @@ internal static class ConfigCommands
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel);
         await call.Terminal.Out.WriteLineAsync(config.Number == 0
             ? "# no configuration was applied yet"
-            : $"# configuration {config.Number}, sha256 {config.Sha256}");
+            : $"{new ConfigMark(config.Number, config.Sha256)}");
         var isWhole = config.Text.Length == 0 || config.Text.EndsWith('\n');
         await call.Terminal.Out.WriteAsync(call.Terminal.Page(isWhole ? config.Text : config.Text + "\n"));
         return ExitCodes.Ok;
     }
 
-    private sealed record Difference(long Number, IReadOnlyList<string> Lines, string Text, RunningVms Running);
+    private sealed record Difference(long Number, IReadOnlyList<string> Lines, string Text, RunningVms Running)
+    {
+        /// <summary>Null for a file without a mark.</summary>
+        public FileOrigin? Origin { get; init; }
+    }
 
     private static int Print(Call call, Difference difference)
     {
@@ -120,6 +145,7 @@ internal static class ConfigCommands
             : $"difference from configuration {difference.Number}:");
         foreach (var line in difference.Lines) call.Terminal.Out.WriteLine($"  {Terminal.Plain(line)}");
         foreach (var line in difference.Running.Lines) call.Terminal.Out.WriteLine(Terminal.Plain(line));
+        if (difference.Origin is { Undone.Count: > 0 } stale) call.Terminal.Out.WriteLine($"note: the file {stale.Problem}");
         return difference.Lines.Count;
     }
 
@@ -132,7 +158,10 @@ internal static class ConfigCommands
         if (inForce.Config is { } config)
         {
             var changes = Between(config, current.Text, wanted, read.Text);
-            return new(current.Number, changes, read.Text, await RunningVms.OfAsync(call, config, wanted));
+            return new(current.Number, changes, read.Text, await RunningVms.OfAsync(call, config, wanted))
+            {
+                Origin = read.Mark is { } mark ? await FileOrigin.OfAsync(call, file, mark, current, config, wanted) : null,
+            };
         }
         foreach (var error in inForce.Errors) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(error.ToString()));
         // Written by a version that knew other keys: comparing with half of it would hide changes.

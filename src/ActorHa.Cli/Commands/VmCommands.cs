@@ -8,7 +8,8 @@ internal static class VmCommands
 {
     /// <summary>What is typed for it.</summary>
     /// <param name="act">Makes a command do something.</param>
-    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    /// <param name="pause">The option for the length of a pause.</param>
+    public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> pause)
     {
         var (started, stopped, force) = (Vm(), Vm(), Force());
         var start = new Command("start", "Start a VM on a host with enough free memory") { started };
@@ -17,9 +18,11 @@ internal static class VmCommands
         act(stop, (call, parsed) =>
             call.SendAsync(
                 ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
-        return new("vm", "Start, stop and move VMs") { start, stop, Move(act) };
+        var group = new Command("vm", "List, add, release, start, stop and move VMs");
+        foreach (var command in Guests.GuestCommands.Make(act).Concat([start, stop, Move(act), .. Checks(act, pause)]))
+            group.Subcommands.Add(command);
+        return group;
     }
-
     /// <summary>The option of all commands that would wait for a task of the hypervisor.</summary>
     public static Option<bool> Force() => new("--force") { Description = "Do not wait for a backup or another task; it will fail" };
 
@@ -50,6 +53,23 @@ internal static class VmCommands
             return waits || isLive == true ? new MoveWatcher(call, order, waits).RunAsync() : call.SendAsync(ApiContract.Vm, order);
         });
         return move;
+    }
+
+    private static Command[] Checks(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> length)
+    {
+        var (paused, resumed) = (Vm(), Vm());
+        var pause = new Command("pause-checks", "Pause a VM's health checks, as for updates inside its guest") { paused, length };
+        var resume = new Command("resume-checks", "End that pause") { resumed };
+        act(pause, (call, parsed) =>
+        {
+            Hocon.Units.TryDuration(parsed.GetValue(length) ?? "1h", out var time);
+            return SendAsync(call, parsed.GetRequiredValue(paused), (long)time.TotalSeconds);
+        });
+        act(resume, (call, parsed) => SendAsync(call, parsed.GetRequiredValue(resumed), null));
+        return [pause, resume];
+
+        static Task<int> SendAsync(Call call, string vm, long? seconds) =>
+            call.SendAsync(ApiContract.PauseChecks, new PauseChecksCommand(vm, seconds, call.Terminal.Operator));
     }
 
     private static Argument<string> Vm() => new("VM") { Description = "VM name" };

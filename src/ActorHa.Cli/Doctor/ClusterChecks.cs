@@ -27,7 +27,7 @@ internal static class ClusterChecks
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(90);
 
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
-        [Alarms, Members, Fencing, Capacity, Hooks, Clocks, Certificates, Versions, Notifications];
+        [Alarms, Members, Fencing, Capacity, Hooks, Clocks, Certificates, Versions, Notifications, GuestChecks.Unprotected];
 
     /// <summary>All findings, the serious ones first.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>

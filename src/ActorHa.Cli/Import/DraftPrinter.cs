@@ -67,6 +67,13 @@ internal sealed class DraftPrinter(string source)
         return text.ToString();
     }
 
+    /// <summary>The keys of <c>cluster.vms</c> alone.</summary>
+    public string PrintVmKeys(Draft draft)
+    {
+        draft.Vms.ForEach(PrintVm);
+        return text.ToString();
+    }
+
     private void PrintVms(Draft draft)
     {
         Open("vms");

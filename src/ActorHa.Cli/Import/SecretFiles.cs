@@ -17,6 +17,9 @@ internal sealed class SecretFiles(string? folder)
     private readonly OrderedDictionary<string, Secret> secrets = [];
     private readonly Dictionary<string, int> next = new(StringComparer.Ordinal);
 
+    /// <summary>How many were taken.</summary>
+    public int Count => secrets.Count;
+
     /// <summary>Takes one, and says in words for the report where it goes.</summary>
     /// <param name="name">Name of its file: of names that fit here, so it leads nowhere else.</param>
     /// <param name="value">The secret.</param>

@@ -27,6 +27,8 @@ internal static class StatusView
         }
         foreach (var member in status.Members.Where(m => m.Role == "host" && m.Protection is not { Ready: true }))
             Line(canvas, $"NOT PROTECTED: {member.Name}: {member.Protection?.Detail ?? "fencing was never checked"}", Bad);
+        if (UnprotectedGuests.Of(status.Members) is [_, ..] guests)
+            Line(canvas, $"UNPROTECTED GUESTS: {UnprotectedGuests.List(guests)} (see actorha vm list)", Odd);
         foreach (var alarm in status.Alarms.Concat(status.Site?.Alarms ?? []))
             Line(canvas, $"ALARM {alarm.Name}{(alarm.Since is { } since ? $" for {Ages.Of(now - since)}" : "")}: {alarm.Because}", Bad);
         Members(canvas, status, now);
@@ -144,12 +146,14 @@ internal static class StatusView
 
     private static string Memory(long mebibytes) => mebibytes == 0 ? "0" : Units.PrintMebibytes(mebibytes);
 
-    // No frames: they cost columns, and a pipe wants lines. Names stay whole; where it is tight, the rest wraps.
+    // No frames: they cost columns, and a pipe wants lines. Where it is tight, only the last column wraps.
     internal static Table NewTable(params string[] heads)
     {
         var table = new Table().NoBorder();
         foreach (var head in heads)
-            table.AddColumn(new TableColumn(new Text(head, Head)) { Padding = new Padding(0, 0, head == heads[^1] ? 0 : 2, 0), NoWrap = head == heads[0] });
+            table.AddColumn(
+                new TableColumn(
+                    new Text(head, Head)) { Padding = new Padding(0, 0, head == heads[^1] ? 0 : 2, 0), NoWrap = head != heads[^1] });
         return table;
     }
 

@@ -37,6 +37,24 @@ public static class ApiContract
     /// <summary>GET → <see cref="ConfigDto"/>.</summary>
     public const string Config = "/config";
 
+    /// <summary>GET → <see cref="ConfigDto"/>, whose text names the disks that the VMs have now, also after snapshots.</summary>
+    public const string ConfigEffective = "/config/effective";
+
+    /// <summary>
+    /// GET → <see cref="ConfigDto"/>: the newest configuration that came from a file, or that the file is a copy of; 404 if the history
+    /// does not have it. <c>?number=</c> and <c>?sha256=</c> are the file's mark, <c>?place=</c> its member and path.
+    /// </summary>
+    public const string ConfigOrigin = "/config/origin";
+
+    /// <summary>GET → <see cref="GuestListDto"/>.</summary>
+    public const string Guests = "/guests";
+
+    /// <summary>GET → <see cref="GuestFilesDto"/>. <c>?host=</c> and <c>?key=</c> are those of a <see cref="ListedGuestDto"/>.</summary>
+    public const string GuestFiles = "/guests/files";
+
+    /// <summary>POST <see cref="PauseChecksCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string PauseChecks = "/vm/pause-checks";
+
     /// <summary>POST <see cref="ApplyConfigCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string ConfigApply = "/config/apply";
 

@@ -2,7 +2,7 @@ namespace ActorHa.Ports.Api;
 
 /// <summary>What would happen if a host died now.</summary>
 /// <param name="Observing">The cluster is in observe mode: nothing would be done. The forecast is that of a protected cluster.</param>
-/// <param name="PastFailovers">How many failovers the times go by. With none, they are the least that the timers allow.</param>
+/// <param name="PastFailovers">How many failovers the times go by. With none, they go by the timers and by usual start times.</param>
 /// <param name="Hosts">One forecast for each host that is not off.</param>
 public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyList<HostForecastDto> Hosts)
 {
@@ -12,7 +12,7 @@ public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyLis
     /// <summary>What the times go by, for people.</summary>
     public string Basis => PastFailovers switch
     {
-        0 => "No failover is recorded yet, so times are the least that the timers allow. A guest's boot comes on top.",
+        0 => "No failover is recorded yet, so times go by the timers and by usual start times. A guest's boot comes on top.",
         1 => "Times go by the last failover. A guest's boot comes on top.",
         _ => $"Times go by the last {PastFailovers} failovers. A guest's boot comes on top.",
     };
@@ -28,13 +28,23 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
     /// <summary>How many VMs would stay down although they are meant to come back.</summary>
     public int Stranded => Vms.Count(vm => vm is { Target: null, Intended: false });
 
+    /// <summary>The guests that run there and are neither managed nor ignored. They do not count as stranded.</summary>
+    public IReadOnlyList<string> Unprotected { get; init; } = [];
+
     /// <summary>The end of the sentence "If the host died now, …".</summary>
-    public string Summary
+    public string Summary => Unprotected.Count switch
+    {
+        0 => OfManaged,
+        1 => $"{OfManaged}; the unprotected guest {Unprotected[0]} would stay down",
+        var count => $"{OfManaged}; {count} unprotected guests would stay down: {UnprotectedGuests.List(Unprotected)}",
+    };
+
+    private string OfManaged
     {
         get
         {
             var starts = Vms.Count(vm => vm.Target is not null);
-            if (Vms.Count == 0) return "no VM would be lost";
+            if (Vms.Count == 0) return Unprotected.Count == 0 ? "no VM would be lost" : "no managed VM would be lost";
             if (Obstacle is not null) return $"nothing would fail over: {Obstacle}";
             if (starts == Vms.Count) return $"{starts switch { 1 => "its VM", 2 => "both VMs", _ => $"all {starts} VMs" }} would come back";
             var rest = Stranded == 0 ? ", as configured" : "";

@@ -5,4 +5,33 @@ namespace ActorHa.Ports.Api;
 /// <param name="Id">What that hypervisor calls it: a Proxmox VM's ID, a domain's name, a QEMU process's name.</param>
 /// <param name="Name">Its name for people. It is whatever text its owner gave it.</param>
 /// <param name="Running">Whether it has a process.</param>
-public sealed record UnmanagedGuestDto(string Driver, string Id, string Name, bool Running);
+public sealed record UnmanagedGuestDto(string Driver, string Id, string Name, bool Running)
+{
+    /// <summary>It is meant to be unprotected.</summary>
+    public bool Ignored { get; init; }
+}
+
+/// <summary>Names the guests that are neither managed nor ignored, the same way everywhere.</summary>
+public static class UnprotectedGuests
+{
+    /// <summary>What to do about them.</summary>
+    public const string Advice = "actorha vm add NAME protects one, actorha vm ignore NAME accepts it";
+
+    private const int MostNamed = 10;
+
+    /// <summary>Those of all hosts, as in "web (105) on pve1".</summary>
+    public static IReadOnlyList<string> Of(IEnumerable<MemberDto> members) =>
+    [
+        .. from member in members
+           from guest in member.Unmanaged ?? []
+           where !guest.Ignored
+           select $"{NameOf(guest.Name, guest.Id)} on {member.Name}",
+    ];
+
+    /// <summary>"web", or "web (105)".</summary>
+    public static string NameOf(string name, string id) => name == id || name.Length == 0 ? id : $"{name} ({id})";
+
+    /// <summary>The first of these names, and how many more there are.</summary>
+    public static string List(IReadOnlyList<string> names) =>
+        string.Join(", ", names.Take(MostNamed)) + (names.Count > MostNamed ? $" and {names.Count - MostNamed} more" : "");
+}

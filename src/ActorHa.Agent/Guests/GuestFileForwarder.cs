@@ -1,0 +1,74 @@
+using System.Text.Json;
+using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Modules;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using Akka.Actor;
+
+namespace ActorHa.Agent.Guests;
+
+/// <summary>Asks a host for <see cref="GuestFilesDto"/>.</summary>
+public sealed record GuestFilesRequested(string Key);
+
+/// <summary>Lets any member get an unmanaged guest's files from its host.</summary>
+/// <param name="self">This member.</param>
+/// <param name="readHere">Reads them on this host; it may block.</param>
+public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesDto> readHere) : IClusterService
+{
+    private const string Name = "guest-files";
+
+    /// <summary>Below the size limit of Akka's messages.</summary>
+    private const int MostBytes = 100_000;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
+    private volatile ClusterContext? _cluster;
+
+    /// <inheritdoc/>
+    public IEnumerable<ClusterMessageType> Messages =>
+        [ClusterMessageType.Of<GuestFilesRequested>("guest-files-requested/1"), ClusterMessageType.Of<GuestFilesDto>("guest-files/1")];
+
+    /// <inheritdoc/>
+    public void MoveIn(ClusterContext room)
+    {
+        room.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
+        _cluster = room;
+    }
+
+    /// <summary>The files, or why they cannot be had.</summary>
+    public async Task<GuestFilesDto> AskAsync(MemberName host, string key)
+    {
+        if (host == self) return await ReadAsync(key);
+        var silent = GuestFiles.Refused($"the agent of {host} does not answer");
+        try
+        {
+            return _cluster?.Find(host, Name) is { } there ? await there.Ask<GuestFilesDto>(new GuestFilesRequested(key), Timeout) : silent;
+        }
+        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
+        {
+            return silent;
+        }
+    }
+
+    private async Task<GuestFilesDto> ReadAsync(string key)
+    {
+        try
+        {
+            return await BlockingWork.RunAsync(() => readHere(key)).WaitAsync(Timeout / 2);
+        }
+        catch (TimeoutException)
+        {
+            return GuestFiles.Refused($"its configuration cannot be read on {self}: the file system does not answer");
+        }
+    }
+
+    private async Task<GuestFilesDto> AnswerAsync(string key) =>
+        await ReadAsync(key) is var files && JsonSerializer.SerializeToUtf8Bytes(files, ApiContract.Json).Length <= MostBytes
+            ? files
+            : GuestFiles.Refused($"its configuration is too large to be sent: run the command on {self}");
+
+    private sealed class Responder : ReceiveActor
+    {
+        public Responder(GuestFileForwarder forwarder) =>
+            Receive<GuestFilesRequested>(request => forwarder.AnswerAsync(request.Key).PipeTo(Sender));
+    }
+}

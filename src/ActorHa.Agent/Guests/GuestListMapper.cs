@@ -1,0 +1,71 @@
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using VmState = ActorHa.Ports.Api.VmState;
+
+namespace ActorHa.Agent.Guests;
+
+/// <summary>Says of every guest of the site whether it is protected, and why not.</summary>
+public static class GuestListMapper
+{
+    /// <summary>The managed guests by name, then the others.</summary>
+    public static GuestListDto Of(ClusterState s, IEnumerable<VmDto> vms, ForecastDto forecast)
+    {
+        var outcomes = forecast.Hosts.SelectMany(host => host.Vms.Select(vm => (host.Host, Outcome: vm with { Reason = Why(host, vm) })))
+            .ToDictionary(each => (each.Host, each.Outcome.Vm), each => each.Outcome);
+        var managed = vms.Where(vm => s.Config.Vms.ContainsKey(new(vm.Name)))
+            .Select(vm => Managed(s, vm, outcomes.GetValueOrDefault((vm.Host ?? "", vm.Name)))).ToList();
+        var others = s.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(s, host).Select(guest => Unmanaged(s, host, guest)));
+        // A domain may be defined on several hosts, and a host lists a guest that was just added until its next scan.
+        var guests = managed.Concat(others.OrderByDescending(guest => guest.Running)).DistinctBy(guest => guest.Key);
+        return new([.. guests.OrderBy(guest => !guest.Managed).ThenBy(guest => guest.Name, StringComparer.Ordinal)]);
+
+        static string Why(HostForecastDto host, VmForecastDto vm) => vm.Reason.Length > 0 ? vm.Reason : host.Obstacle ?? "";
+    }
+
+    /// <summary>For <c>protect</c>: the guests of a host that it would leave out; null = none.</summary>
+    public static string? WhyUnprotected(ClusterState s, MemberName host) =>
+        NewGuests.Unprotected(s, host).Select(guest => $"{guest}").ToList() is [_, ..] names
+            ? $"guests on {host} would stay unprotected: {UnprotectedGuests.List(names)} ({UnprotectedGuests.Advice})"
+            : null;
+
+    private static ListedGuestDto Managed(ClusterState s, VmDto vm, VmForecastDto? outcome)
+    {
+        var guest = AsGuest(s, new(vm.Name));
+        var (protection, reason) = (s.IsObserving, vm, outcome) switch
+        {
+            (true, _, _) => (GuestProtection.Unprotected, "observe mode: run actorha protect"),
+            (_, { Wanted: false }, _) => (GuestProtection.Protected, vm.Reason),
+            (_, { State: VmState.Waiting }, _) or (_, _, null) => (GuestProtection.Unprotected, vm.Reason),
+            (_, _, { Target: not null }) => (GuestProtection.Protected, ""),
+            (_, _, { Intended: true }) => (GuestProtection.Ignored, outcome.Reason),
+            _ => (GuestProtection.Unprotected, outcome.Reason),
+        };
+        return new(
+            vm.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), vm.Host, vm.State == VmState.Active, true, protection, reason);
+    }
+
+    /// <summary>The guest as its host would list it if it were not managed.</summary>
+    private static HostGuest AsGuest(ClusterState s, VmName vm)
+    {
+        var config = s.Config.Vms[vm];
+        if (config.Driver == "proxmox") return new(config.Driver, config.Definition, vm.Value) { Identity = VmIdentity.Of(s, vm) ?? "" };
+        var domain = config.Driver == "libvirt" ? LibvirtDomain.Read(config.Definition, out _) : null;
+        var name = domain?.Name is [_, ..] own ? own.Replace("{vm}", vm.Value, StringComparison.Ordinal) : vm.Value;
+        return new(config.Driver, name, vm.Value) { Identity = $"{domain?.Uuid}" };
+    }
+
+    private static ListedGuestDto Unmanaged(ClusterState s, MemberName host, HostGuest guest)
+    {
+        var protection = NewGuests.IsIgnored(s.Config, guest) ? GuestProtection.Ignored : GuestProtection.Unprotected;
+        var reason = protection == GuestProtection.Ignored ? "" : WhyUnmanaged(s, guest);
+        var name = guest.Name.Length > 0 ? guest.Name : guest.Id;
+        return new(name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), host.Value, guest.IsRunning, false, protection, reason);
+    }
+
+    private static string WhyUnmanaged(ClusterState s, HostGuest guest)
+    {
+        if (!DriverCapabilities.Of(guest.Driver).HasOtherStarters) return "a QEMU process that ActorHa has not started";
+        return NewGuests.IsToAdd(s.Config, guest) ? $"not added yet: actorha vm add {guest.Id} says why" : "not added";
+    }
+}

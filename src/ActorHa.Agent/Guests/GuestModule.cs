@@ -1,0 +1,56 @@
+using ActorHa.Agent.Api;
+using ActorHa.Agent.Forecasting;
+using ActorHa.Agent.Modules;
+using ActorHa.Agent.Os;
+using ActorHa.Drivers.Hypervisors.Libvirt;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Guests;
+
+/// <summary>Lists all guests of the site, and helps to add those that are not managed.</summary>
+public sealed class GuestModule
+{
+    private static readonly TimeSpan AddWithin = TimeSpan.FromMinutes(5);
+
+    private readonly AgentContext _agent;
+    private readonly ForecastModule _forecasts;
+    private readonly GuestFileForwarder _files;
+
+    /// <summary>Registers the module.</summary>
+    public GuestModule(AgentContext agent, ForecastModule forecasts)
+    {
+        (_agent, _forecasts) = (agent, forecasts);
+        var (self, files) = (agent.Who.Name, new GuestFiles(agent.Settings.Proxmox.ConfigDir, new LibvirtOptions().DefinitionDirectory));
+        _files = new GuestFileForwarder(self, key =>
+            agent.ReadModel.Now is { } now ? files.Read(now.State, self, key) : GuestFiles.Refused($"{self} has not read the journal yet"));
+        agent.ClusterServices.Add(_files);
+        if (!agent.Who.IsHost) return;
+        var job = new NewGuestJob(() => agent.ReadModel.Now, AddAsync, TimeProvider.System, agent.Logs.CreateLogger("guests"));
+        agent.Jobs.Add("new guests", job.RunAsync);
+    }
+
+    /// <summary>Adds the routes.</summary>
+    public void Map(ApiServer server, StatusPage status)
+    {
+        server.Show(ApiContract.Guests, async () =>
+        {
+            var forecast = await _forecasts.AnswerAsync();
+            return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Page().Vms, forecast) : new([]);
+        });
+        server.Show(ApiContract.GuestFiles, async query => await _files.AskAsync(new($"{query["host"]}"), $"{query["key"]}"));
+    }
+
+    /// <summary>By the command that people use, so that there is one import with one set of checks.</summary>
+    private async Task<string?> AddAsync(IReadOnlyList<string> keys, string by, CancellationToken stop)
+    {
+        string[] command = [.. HookSettings.InstalledCommand(), "--socket", _agent.Settings.ApiSocket, "vm", "add", "--yes", .. keys];
+        using var process = UserProgram.Start(command, [("USER", by)]);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(AddWithin);
+        await using var kill = timeout.Token.Register(process.Kill);
+        var error = UserProgram.BeginningAsync(process.StandardError.BaseStream, stop);
+        await Task.WhenAll(error, UserProgram.BeginningAsync(process.StandardOutput.BaseStream, stop), process.WaitForExitAsync(stop));
+        return process.ExitCode == 0 ? null : await error;
+    }
+}

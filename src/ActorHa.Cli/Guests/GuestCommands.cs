@@ -1,0 +1,104 @@
+using System.CommandLine;
+using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
+using ActorHa.Hocon;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Guests;
+
+/// <summary>The commands of <c>actorha vm</c> that say which guests the cluster manages, and how.</summary>
+internal static class GuestCommands
+{
+    private const string Guests = "NAME|ID";
+
+    public static IEnumerable<Command> Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var list = new Command("list", "List every guest of the site, and whether it is protected") { json };
+        act(list, (call, parsed) => GuestList.PrintAsync(call, parsed.GetValue(json)));
+
+        var (added, all, sure) = (Several(ArgumentArity.ZeroOrMore), new Option<bool>("--all"), Yes());
+        all.Description = "Every guest that is not ignored";
+        var add = new Command("add", "Check guests and protect them, without a restart") { added, all, sure };
+        add.Validators.Add(result =>
+        {
+            if (result.GetValue(all) == result.GetValue(added) is [_, ..]) result.AddError("name the guests, or use --all");
+        });
+        act(add, (call, parsed) => new AddGuests(call, parsed.GetValue(sure)).RunAsync(parsed.GetValue(added) ?? []));
+
+        var (released, yes) = (Several(ArgumentArity.OneOrMore), Yes());
+        var release = new Command("release", "Give VMs back to their hypervisors, still running, and ignore them") { released, yes };
+        act(release, (call, parsed) => ReleaseAsync(call, parsed.GetRequiredValue(released), parsed.GetValue(yes)));
+
+        var ignored = Several(ArgumentArity.OneOrMore);
+        var ignore = new Command("ignore", "Say that guests are meant to be unprotected") { ignored };
+        act(ignore, (call, parsed) => IgnoreAsync(call, parsed.GetRequiredValue(ignored)));
+
+        var vm = new Argument<string>("VM") { Description = "VM name" };
+        var settings = new Argument<string[]>("KEY=VALUE")
+        {
+            Description = "Such as priority=200 or hosts=pve1,pve2; without a value, the default",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var set = new Command("set", "Change keys of a VM's configuration") { vm, settings };
+        act(set, (call, parsed) => SetAsync(call, parsed.GetRequiredValue(vm), parsed.GetRequiredValue(settings)));
+        return [list, add, release, ignore, set];
+
+        static Argument<string[]> Several(ArgumentArity arity) => new(Guests) { Description = "As in actorha vm list", Arity = arity };
+
+        static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation" };
+    }
+
+    private static async Task<int> ReleaseAsync(Call call, string[] words, bool yes)
+    {
+        var current = await CurrentConfig.GetAsync(call);
+        var guests = GuestList.Named(await GuestList.GetAsync(call), words, managed: true);
+        if (guests.Find(guest => !guest.Managed) is { } other) return await call.RefuseAsync(new(false, $"{other.Name} is not managed"));
+        foreach (var bare in guests.Where(guest => !yes && !Core.DriverCapabilities.Of(guest.Driver).HasOtherStarters))
+            if (!call.Terminal.Confirm($"{bare.Name} has no hypervisor that could start it again. Release it?")) return ExitCodes.Bad;
+        var names = guests.ConvertAll(guest => guest.Name);
+        var text = ConfigEdits.SetIgnored(
+            ConfigEdits.RemoveVms(current.Text, names), current.Config.Ignored.Union(guests.Select(g => g.Key)));
+        return await current.ReplaceAsync(text, command => command with { Release = names });
+    }
+
+    private static async Task<int> IgnoreAsync(Call call, string[] words)
+    {
+        var current = await CurrentConfig.GetAsync(call);
+        var guests = GuestList.Named(await GuestList.GetAsync(call), words, managed: false);
+        if (guests.Find(guest => guest.Managed) is { } managed)
+            return await call.RefuseAsync(new(false, $"{managed.Name} is managed: actorha vm release {managed.Name} gives it back"));
+        return await current.ReplaceAsync(ConfigEdits.SetIgnored(current.Text, current.Config.Ignored.Union(guests.Select(g => g.Key))));
+    }
+
+    private static async Task<int> SetAsync(Call call, string word, string[] settings)
+    {
+        var current = await CurrentConfig.GetAsync(call);
+        var guest = GuestList.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
+        if (!guest.Managed) return await call.RefuseAsync(new(false, $"{guest.Name} is not managed: run actorha vm add first"));
+        var text = current.Text;
+        foreach (var setting in settings)
+        {
+            if (setting.Split('=', 2, StringSplitOptions.TrimEntries) is not [[_, ..] key, var value])
+                throw new BadRequestException(Terminal.Plain($"found {setting}, expected KEY=VALUE"));
+            try
+            {
+                text = ConfigEdits.SetVmKey(text, guest.Name, key, ValueOf(key, value));
+            }
+            catch (HoconException e)
+            {
+                throw new BadRequestException(Terminal.Plain($"{key}: found {e.Errors[0].Found}, expected {e.Errors[0].Expected}"));
+            }
+        }
+        return await current.ReplaceAsync(text);
+    }
+
+    /// <summary>A value in brackets, braces or quotes is HOCON. Any other is taken as it is.</summary>
+    private static string? ValueOf(string key, string value)
+    {
+        if (value.Length == 0) return null;
+        if (value[0] is '[' or '{' or '"') return value;
+        var items = value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return key == "hosts" || ConfigEdits.KeysWithVms.Contains(key) ? ConfigEdits.List(items) : ConfigEdits.Scalar(value);
+    }
+}

@@ -1,0 +1,72 @@
+using ActorHa.Cli.Import;
+using ActorHa.Core;
+using ActorHa.Hocon;
+using ActorHa.Ports.Api;
+using Refusal = ActorHa.Cli.Import.Refusal;
+
+namespace ActorHa.Cli.Guests;
+
+/// <summary>Turns the files of unmanaged guests into entries of <c>cluster.vms</c>, with the checks of <c>actorha import</c>.</summary>
+/// <param name="config">The configuration in force.</param>
+internal sealed class GuestImport(ClusterConfig config) : IDisposable
+{
+    /// <summary>Only its owner can read it: a domain's definition may hold passwords.</summary>
+    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("actorha-");
+    private readonly Dictionary<ListedGuestDto, List<string>> files = [];
+
+    /// <summary>Takes a guest's files, and returns what a person should know before it is added.</summary>
+    /// <exception cref="HoconException">It cannot be added.</exception>
+    public List<string> Check(ListedGuestDto guest, GuestFilesDto source)
+    {
+        var home = Path.Combine(folder.FullName, guest.Driver == "proxmox" ? "pve" : $"{files.Count}") + Path.DirectorySeparatorChar;
+        files[guest] = [];
+        foreach (var (name, text) in source.Files)
+        {
+            var path = Path.GetFullPath(name, home);
+            if (!path.StartsWith(home, StringComparison.Ordinal)) throw Refusal.Of(name, "a path outside its folder", "a file's name");
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, text);
+            files[guest].Add(path);
+        }
+
+        if (guest.Driver == "proxmox") CheckProxmox(guest);
+        var (report, secrets) = (new ImportReport(), new SecretFiles(null));
+        if (Read([guest], report, secrets).Vms.Count == 0) throw Refusal.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
+        var warnings = report.Findings.Where(finding => finding.Fate == Fate.Unsafe).Select(finding => finding.Text);
+        return [.. warnings, .. secrets.Count > 0 ? [$"{guest.Name}: passwords in its definition are left out"] : Array.Empty<string>()];
+    }
+
+    /// <summary>The entries for checked guests, and the names that they get.</summary>
+    public (string Text, Dictionary<ListedGuestDto, string> Names) Entries(IReadOnlyList<ListedGuestDto> guests)
+    {
+        var draft = Read(guests, new ImportReport(), new SecretFiles(null));
+        var vms = draft.Vms.ToDictionary(vm => (vm.Driver, vm.Source));
+        foreach (var guest in guests)
+            if (vms[(guest.Driver, guest.Id)] is { Placement.Hosts: null } bound) bound.Placement = new([guest.Host!], false);
+        return (new DraftPrinter("").PrintVmKeys(draft), guests.ToDictionary(guest => guest, guest => vms[(guest.Driver, guest.Id)].Name));
+    }
+
+    public void Dispose() => folder.Delete(recursive: true);
+
+    private void CheckProxmox(ListedGuestDto guest)
+    {
+        var own = new ProxmoxFiles(files[guest]);
+        if (new ProxmoxConfig(SourceFile.Read(own.Vms[0].Path), new ImportReport())["lock"] is { } held)
+            throw Refusal.Of(guest.Id, $"the lock {held}", "none", "wait until its task has ended");
+        if (own.Ha.SelectMany(path => SectionConfig.Read(SourceFile.Read(path))).Any(entry => (entry.Kind, entry.Id) == ("vm", guest.Id)))
+            throw Refusal.Of(guest.Id, "a resource of Proxmox's HA", "none", $"run ha-manager remove vm:{guest.Id}");
+    }
+
+    private Draft Read(IReadOnlyList<ListedGuestDto> guests, ImportReport report, SecretFiles secrets)
+    {
+        var (draft, reader) = (new Draft(), new SourceReader());
+        foreach (var host in config.Hosts.Keys) draft.AddHost(host.Value, new("", 1, 1));
+        foreach (var vm in config.Vms.Keys) draft.VmNames.For(vm.Value);
+        var paths = guests.SelectMany(guest => files[guest].Select(path => (guest.Driver, path))).Distinct()
+            .ToLookup(p => p.Driver, p => p.path);
+        if (paths.Contains("proxmox")) new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(paths["proxmox"]));
+        var domains = new LibvirtImport(report, secrets, draft);
+        foreach (var path in paths["libvirt"]) domains.Read(reader.Read(path));
+        return draft;
+    }
+}

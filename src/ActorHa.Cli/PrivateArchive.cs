@@ -1,0 +1,40 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text;
+
+namespace ActorHa.Cli;
+
+/// <summary>Writes texts into a .tar.gz that only its owner can read. An older file is replaced only by a complete one.</summary>
+internal static class PrivateArchive
+{
+    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    public static async Task WriteAsync(string file, IEnumerable<(string Name, string Text)> parts, CancellationToken cancel)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = Private;
+        var temporary = $"{file}.{Path.GetRandomFileName()}";
+        var stream = new FileStream(temporary, options);
+        try
+        {
+            await using (stream)
+            {
+                await using (var archive = new TarWriter(new GZipStream(stream, CompressionLevel.Optimal, leaveOpen: true)))
+                {
+                    foreach (var (name, text) in parts)
+                    {
+                        using var content = new MemoryStream(Encoding.UTF8.GetBytes(text));
+                        var entry = new PaxTarEntry(TarEntryType.RegularFile, $"actorha/{name}") { DataStream = content, Mode = Private };
+                        await archive.WriteEntryAsync(entry, cancel);
+                    }
+                }
+                stream.Flush(flushToDisk: true);
+            }
+            File.Move(temporary, file, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+}

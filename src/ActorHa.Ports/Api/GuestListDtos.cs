@@ -1,0 +1,47 @@
+using System.Text.Json.Serialization;
+
+namespace ActorHa.Ports.Api;
+
+/// <summary>Every guest of the site, managed or not.</summary>
+public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests);
+
+/// <summary>A guest, and whether it would be back after its host's death.</summary>
+/// <param name="Name">Its name in the cluster if it is managed; else its hypervisor's, which may be any text.</param>
+/// <param name="Driver">Its hypervisor.</param>
+/// <param name="Id">What that hypervisor calls it.</param>
+/// <param name="Key">Tells it from any other guest; its entry in <c>cluster.ignored</c>.</param>
+/// <param name="Host">Where it is; null = nowhere.</param>
+/// <param name="Running">Whether it has a process.</param>
+/// <param name="Managed">Whether the configuration names it.</param>
+/// <param name="Protection">Whether it would be back.</param>
+/// <param name="Reason">Why not, and what to do; may be empty.</param>
+public sealed record ListedGuestDto(
+    string Name, string Driver, string Id, string Key, string? Host, bool Running, bool Managed, GuestProtection Protection, string Reason);
+
+/// <summary>Whether a guest would be back after its host's death.</summary>
+[JsonConverter(typeof(WordConverter<GuestProtection>))]
+public enum GuestProtection
+{
+    /// <summary>It would not.</summary>
+    [JsonStringEnumMemberName("unprotected")]
+    Unprotected,
+
+    /// <summary>It would; or it is managed and stopped.</summary>
+    [JsonStringEnumMemberName("protected")]
+    Protected,
+
+    /// <summary>It would not, and that is meant.</summary>
+    [JsonStringEnumMemberName("ignored")]
+    Ignored,
+}
+
+/// <summary>The files in which a hypervisor describes an unmanaged guest.</summary>
+/// <param name="Files">By their paths below the hypervisor's folder.</param>
+/// <param name="Obstacle">Why the guest cannot be added now; null = nothing is known against it.</param>
+public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, string? Obstacle);
+
+/// <summary>Pauses a VM's health checks, or resumes them.</summary>
+/// <param name="Vm">Its name.</param>
+/// <param name="ForSeconds">For how long; null = they are resumed.</param>
+/// <param name="Operator">Who.</param>
+public sealed record PauseChecksCommand(string Vm, long? ForSeconds, string Operator);

@@ -1,0 +1,187 @@
+using System.Text.Json;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorHa.Cli.Tests;
+
+/// <summary><c>actorha vm list</c>, <c>add</c>, <c>release</c>, <c>ignore</c> and <c>set</c>, and who names unprotected guests.</summary>
+public sealed class GuestCommandTests : IAsyncLifetime
+{
+    private const string Config = """
+        # our site
+        cluster {
+          name = ppnrw
+          hosts { applejack { memory = 2G, fencing = [] }, rainbowdash { memory = 1G, fencing = [] } }
+          witnesses = [ witness ]
+          vms {
+            mail { driver = proxmox, definition = 101 }
+            # needs the mail server
+            lists { driver = proxmox, definition = 102, after = [ mail ] }
+          }
+        }
+
+        """;
+
+    private readonly Dictionary<string, GuestFilesDto> files = [];
+    private readonly List<ListedGuestDto> guests = [Managed("mail", "101"), Managed("lists", "102")];
+    private FakeAgent agent = null!;
+
+    private ApplyConfigCommand Applied =>
+        JsonSerializer.Deserialize<ApplyConfigCommand>(agent.Heard.Single(h => h.Request == "POST /config/apply").Body, ApiContract.Json)!;
+
+    private ClusterConfig AppliedConfig => ClusterConfigReader.Parse(Applied.Text).Whole();
+
+    public async Task InitializeAsync()
+    {
+        agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /config"] = new ConfigDto(7, "", Config);
+        agent.Answers["GET /guests"] = new GuestListDto(guests);
+        agent.Answers["GET /status"] = Samples.Well;
+        agent.Answers["POST /config/apply"] = new CommandResult(true, "applied", 9);
+        agent.Answers["GET /guests/files"] = (Func<HttpContext, Task>)(c => c.Response.WriteAsJsonAsync(files[c.Request.Query["key"]!]));
+    }
+
+    public async Task DisposeAsync() => await agent.DisposeAsync();
+
+    [Fact]
+    public async Task The_list_has_every_guest_and_keeps_their_names_from_the_terminal()
+    {
+        Vm("105", "web\u001b[2J");
+        var (code, text, _) = await Run.Plain(agent, "vm", "list");
+        Assert.Equal(ExitCodes.Ok, code);
+        Assert.Matches(@"(?m)^mail +proxmox 101 +applejack +running +protected$", text);
+        Assert.Matches(@"(?m)^web.* proxmox 105 +rainbowdash +running +unprotected +not added$", text);
+        Assert.DoesNotContain('\u001b', text);
+    }
+
+    [Fact]
+    public async Task Guests_are_added_by_name_or_id_and_a_stopped_one_stays_stopped()
+    {
+        Vm("105", "Web");
+        Vm("106", "mail", running: false);
+        Domain("NW_Win10");
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "vm", "add", "web", "106", "nw_win10")).Code);
+        Assert.Equal(["lists", "mail", "mail-2", "nw-win10", "web"], AppliedConfig.Vms.Keys.Select(vm => vm.Value));
+        Assert.Equal([new("rainbowdash"), new MemberName("applejack")], AppliedConfig.Vms[new("web")].Hosts.ToArray());
+        Assert.Equal(["mail-2"], Applied.KeepStopped);
+        Assert.Equal(7, Applied.ExpectedNumber);
+        Assert.Contains("# needs the mail server", Applied.Text);
+    }
+
+    [Theory]
+    [InlineData("lock: clone", "", "the lock clone")]
+    [InlineData("memory: 99999", "", "could never start")]
+    [InlineData("", "vm: 106\n", "ha-manager remove vm:106")]
+    public async Task A_guest_that_cannot_be_added_is_named_and_does_not_hold_up_the_others(string setting, string ha, string why)
+    {
+        Vm("105", "web");
+        Vm("106", "other", setting, ha: ha);
+        Vm("107", "scratch");
+        guests[^1] = guests[^1] with { Protection = GuestProtection.Ignored };
+        var (code, _, error) = await Run.Plain(agent, "vm", "add", "--all");
+        Assert.Equal(ExitCodes.Refused, code);
+        Assert.Matches($"other \\(106\\) is not added: .*{why}", error);
+        Assert.Equal(["lists", "mail", "web"], AppliedConfig.Vms.Keys.Select(vm => vm.Value));
+    }
+
+    [Fact]
+    public async Task A_guest_with_a_warning_needs_a_confirmation()
+    {
+        Vm("105", "web", "scsi0: local:105/vm-105-disk-0.raw");
+        var (code, text, _) = await Run.Plain(agent, "vm", "add", "web");
+        Assert.Equal((ExitCodes.Bad, true), (code, text.Contains("cannot start on another host")));
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "vm", "add", "web", "--yes")).Code);
+        Assert.False(AppliedConfig.Vms[new("web")].Failover);
+    }
+
+    [Fact]
+    public async Task A_new_guest_under_the_id_of_a_destroyed_vm_is_not_added()
+    {
+        Vm("101", "web");
+        var (code, _, error) = await Run.Plain(agent, "vm", "add", "web");
+        Assert.Equal((ExitCodes.Refused, true), (code, error.Contains("mail has the same name or ID")));
+    }
+
+    [Fact]
+    public async Task A_file_outside_the_guests_folder_is_not_written()
+    {
+        Vm("105", "web");
+        files["proxmox/105/new"] = new(new Dictionary<string, string> { ["../../escaped"] = "" }, null);
+        Assert.Contains("a path outside its folder", (await Run.Plain(agent, "vm", "add", "web")).Error);
+    }
+
+    [Fact]
+    public async Task A_released_vm_leaves_the_rules_of_the_others_and_is_ignored()
+    {
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "vm", "release", "101")).Code);
+        Assert.Equal(["mail"], Applied.Release);
+        Assert.Empty(AppliedConfig.Vms.Single().Value.After);
+        Assert.Equal(["proxmox/101/old"], AppliedConfig.Ignored);
+    }
+
+    [Fact]
+    public async Task Only_an_unmanaged_guest_can_be_ignored()
+    {
+        Vm("105", "web");
+        Assert.Equal(ExitCodes.Refused, (await Run.Plain(agent, "vm", "ignore", "mail")).Code);
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "vm", "ignore", "nobody")).Code);
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "vm", "ignore", "web")).Code);
+        Assert.Equal(["proxmox/105/new"], AppliedConfig.Ignored);
+    }
+
+    [Fact]
+    public async Task Keys_are_set_and_reset()
+    {
+        var (code, text, _) = await Run.Plain(agent, "vm", "set", "lists", "priority=200", "hosts=rainbowdash,applejack", "after=");
+        Assert.Equal((ExitCodes.Ok, true), (code, text.Contains("vms.lists.priority: 100 → 200")));
+        Assert.True(AppliedConfig.Vms[new("lists")] is { Priority: 200, Hosts.Length: 2, After.IsEmpty: true });
+    }
+
+    [Theory]
+    [InlineData("priority")]
+    [InlineData("prio=1")]
+    [InlineData("priority=high")]
+    [InlineData("hosts=[a")]
+    public async Task A_wrong_setting_applies_nothing(string setting)
+    {
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "vm", "set", "lists", setting)).Code);
+        Assert.DoesNotContain(agent.Heard, heard => heard.Request.StartsWith("POST", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Status_and_forecast_name_unprotected_guests_and_keep_their_exit_codes()
+    {
+        UnmanagedGuestDto[] unmanaged = [new("proxmox", "105", "web", true), new("proxmox", "106", "scratch", true) { Ignored = true }];
+        agent.Answers["GET /status"] = Samples.Well with { Members = [Samples.Well.Members[0] with { Unmanaged = unmanaged }] };
+        agent.Answers["GET /forecast"] = new ForecastDto(false, 0, [new("applejack", null, null, []) { Unprotected = ["web (105)"] }]);
+        foreach (var command in new[] { "status", "forecast" })
+        {
+            var (code, text, _) = await Run.Plain(agent, command);
+            Assert.Equal((ExitCodes.Ok, true, false), (code, text.Contains("web (105)"), text.Contains("scratch")));
+        }
+    }
+
+    private static ListedGuestDto Managed(string name, string id) =>
+        new(name, "proxmox", id, $"proxmox/{id}/old", "applejack", true, true, GuestProtection.Protected, "");
+
+    private void Vm(string id, string name, string setting = "", bool running = true, string ha = "") =>
+        Add("proxmox", id, name, running, new()
+    {
+        [$"nodes/rainbowdash/qemu-server/{id}.conf"] = $"name: {name}\n{setting}\n",
+        ["storage.cfg"] = "dir: local\n\tpath /var/lib/vz\n",
+        ["ha/resources.cfg"] = ha,
+    });
+
+    private void Domain(string name) => Add("libvirt", name, name, true, new()
+    {
+        [$"{name}.xml"] = $"<domain type='kvm'><name>{name}</name><uuid>{Guid.NewGuid()}</uuid><memory unit='MiB'>64</memory></domain>",
+    });
+
+    private void Add(string driver, string id, string name, bool running, Dictionary<string, string> texts)
+    {
+        guests.Add(new(name, driver, id, $"{driver}/{id}/new", "rainbowdash", running, false, GuestProtection.Unprotected, "not added"));
+        files[guests[^1].Key] = new(texts, null);
+    }
+}
