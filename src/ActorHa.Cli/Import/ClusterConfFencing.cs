@@ -10,7 +10,7 @@ namespace ActorHa.Cli.Import;
 internal sealed class ClusterConfFencing
 {
     /// <summary>Attributes of a device in a method that are not told to the agent as options.</summary>
-    private static readonly string[] Plugs = ["port", "plug", "nodename", "module_name"];
+    private static readonly string[] Plugs = ["port", "plug", "nodename", "module_name", "modulename", "blade", "fm"];
 
     /// <summary>Agents that are gone today, and cut no power.</summary>
     private static readonly Dictionary<string, string> Powerless = new(StringComparer.Ordinal)

@@ -52,7 +52,7 @@ internal sealed class DomainTies
         // An empty drive may have a source that names nothing.
         if (disk.One("source") is not { } source) return;
         if (disk.Said("type") is null or "file" or "block" && SourceOf(disk) is null) return;
-        var name = SourceOf(disk) ?? "a disk without a name";
+        var name = SourceOf(disk) ?? source.Said("volume") ?? $"its disk {disk.One("target").Said("dev") ?? "without a target"}";
         var drive = disk.Said("device") ?? "disk";
         foreach (var secret in disk.Descendants().Where(e => e.Name.LocalName == "secret"))
             Need($"the secret {secret.Said("uuid") ?? secret.Said("usage")} for {name} (virsh secret-define)");
@@ -64,7 +64,7 @@ internal sealed class DomainTies
                 Need($"the pool {source.Said("pool")} with the same {source.Said("volume")}");
                 break;
             case "nvme":
-                Bind(disk, "an NVMe disk of the host is passed through to it");
+                Bind(disk, $"an NVMe disk of the host is passed through to it ({disk.One("target").Said("dev") ?? "without a target"})");
                 return;
             default:
                 Local(disk, drive, name);

@@ -6,6 +6,15 @@ namespace ActorHa.Cli.Import;
 /// </summary>
 internal sealed class ProxmoxHa(ImportReport report)
 {
+    /// <summary>By the kind of entry.</summary>
+    private static readonly Dictionary<string, string[]> KnownKeys = new(StringComparer.Ordinal)
+    {
+        ["vm"] = ["state", "group", "failback", "max_restart", "max_relocate", "comment"],
+        ["group"] = ["nodes", "restricted", "nofailback", "comment"],
+        ["node-affinity"] = ["resources", "nodes", "strict", "affinity", "disable", "comment"],
+        ["resource-affinity"] = ["resources", "affinity", "disable", "comment"],
+    };
+
     private readonly Dictionary<string, SectionEntry> resources = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SectionEntry> groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, SectionEntry> rules = new(StringComparer.Ordinal);
@@ -20,6 +29,7 @@ internal sealed class ProxmoxHa(ImportReport report)
     public void Read(SourceFile file)
     {
         var entries = SectionConfig.Read(file);
+        foreach (var entry in entries) ReportUnknownKeys(entry);
         switch (Path.GetFileName(file.Name))
         {
             case "resources.cfg":
@@ -72,11 +82,25 @@ internal sealed class ProxmoxHa(ImportReport report)
         }
     }
 
+    /// <summary>A newer Proxmox VE may have a key that turns a rule's meaning round.</summary>
+    private void ReportUnknownKeys(SectionEntry entry)
+    {
+        if (!KnownKeys.TryGetValue(entry.Kind, out var known) || entry.Is("disable")) return;
+        foreach (var key in entry.Keys.Keys.Except(known))
+        {
+            var what = $"the key {key} of {entry.Kind}:{entry.Id}";
+            if (entry.Kind == "vm") report.LeftOut(entry.At, $"{what}, which is not known");
+            else report.Unsafe(entry.At, $"{what} is not known, and was ignored: check where its VMs may run");
+        }
+    }
+
     private void ReadRule(SectionEntry rule)
     {
         if (rule.Is("disable")) report.LeftOut(rule.At, $"the rule {rule.Id}, which is disabled");
         else if (rule.Kind == "resource-affinity") affinity.Add(rule);
         else if (rule.Kind != "node-affinity") report.LeftOut(rule.At, $"the rule {rule.Id}: its type {rule.Kind} is not known");
+        else if (rule.Keys.GetValueOrDefault("affinity", "positive") is not ("positive" or "negative"))
+            report.LeftOut(rule.At, $"the rule {rule.Id}: its affinity is neither positive nor negative");
         else
         {
             foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", "")))
@@ -106,6 +130,8 @@ internal sealed class ProxmoxHa(ImportReport report)
             if (hosts.Exists(m => m.Host == host.Name)) continue;
             hosts.Add((host.Name, Numbers.Whole(parts.ElementAtOrDefault(1)) ?? 0));
         }
-        return hosts;
+        if (place.Keys.GetValueOrDefault("affinity") != "negative") return hosts;
+        // It lists the nodes to avoid.
+        return [.. draft.Hosts.Select(host => host.Name).Except(hosts.Select(m => m.Host)).Select(host => (host, 0))];
     }
 }

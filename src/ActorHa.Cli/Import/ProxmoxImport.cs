@@ -18,6 +18,9 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     private readonly HashSet<VmDraft> replaced = new(ReferenceEqualityComparer.Instance);
     private readonly ProxmoxStartup startup = new(report);
 
+    /// <summary>A node that only votes: it becomes no host, and its VMs are left out.</summary>
+    public string? Witness { get; init; }
+
     /// <summary>Reads them all.</summary>
     /// <exception cref="HoconException">One of them cannot be read.</exception>
     public void Read(ProxmoxFiles files)
@@ -33,17 +36,20 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
                 + "A QDevice on the witness avoids that delay (pvecm qdevice setup)");
         // A copy may lack the folder of a member without virtual machines.
         var nodes = files.Nodes.Concat(files.Vms.Select(v => v.Node).OfType<string>()).Concat(corosync?.Members ?? []);
-        foreach (var node in nodes.Distinct(StringComparer.Ordinal))
+        foreach (var node in nodes.Distinct(StringComparer.Ordinal).Where(node => !IsWitness(node)))
         {
             if (corosync is null || corosync.Find(node) is not null) AddHost(node, corosync?.Find(node));
             else report.LeftOut(new(files.Corosync!, 1, 1), $"the node {node}, which is no longer a member of the cluster");
         }
         foreach (var vm in files.Vms) ReadVm(vm);
-        foreach (var path in files.Containers) report.LeftOut(new(path, 1, 1), "a container: ActorHa runs virtual machines only");
+        foreach (var path in files.Containers)
+            report.LeftOut(new(path, 1, 1), $"the container {Path.GetFileNameWithoutExtension(path)}: ActorHa runs virtual machines only");
         draft.Vms.RemoveAll(replaced.Contains);
         startup.Apply();
         ha.Finish(draft);
     }
+
+    private bool IsWitness(string? node) => node is not null && node.Equals(Witness, StringComparison.OrdinalIgnoreCase);
 
     private void ReadName(string name, Origin at)
     {
@@ -85,6 +91,11 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         if (config["template"] is "1")
         {
             report.LeftOut(config.AtOf("template"), $"{name} ({from.Vmid}) is a template, which never runs");
+            return;
+        }
+        if (IsWitness(from.Node))
+        {
+            report.LeftOut(file.Start, $"{name} ({from.Vmid}) is on {from.Node}, the witness: migrate it to a host to protect it");
             return;
         }
         var home = from.Node is { } node ? draft.FindHost(node)?.Name : null;

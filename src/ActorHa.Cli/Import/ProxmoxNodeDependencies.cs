@@ -46,9 +46,10 @@ internal sealed class ProxmoxNodeDependencies
             return;
         }
         var storage = volume.Split(':')[0];
-        // A cloud-init drive is a medium, too, but the virtual machine's own.
-        var isMedium = others.GetValueOrDefault("media") == "cdrom" && !volume.Contains("-cloudinit", StringComparison.Ordinal);
-        switch (storages.IsShared(storage))
+        var isMedium = others.GetValueOrDefault("media") == "cdrom";
+        // Proxmox VE writes a cloud-init drive again at each start, so the host only needs a storage of that name.
+        var isCloudInit = Path.GetFileNameWithoutExtension(volume).EndsWith("-cloudinit", StringComparison.Ordinal);
+        switch (storages.IsShared(storage) is { } isShared ? isShared || isCloudInit : (bool?)null)
         {
             case true:
                 if (storages.NodesOf(storage) is { Count: > 0 } nodes && LackIt(nodes) is { Length: > 0 } without)

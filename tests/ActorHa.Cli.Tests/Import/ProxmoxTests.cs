@@ -79,7 +79,7 @@ public sealed class ProxmoxTests : IDisposable
             error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/celestia/qemu-server/101.conf:9: left out: up=30 of mail", error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/luna/qemu-server/900.conf:2: left out: debian (900) is a template", error, StringComparison.Ordinal);
-        Assert.Contains("DIR/pve/nodes/celestia/lxc/200.conf:1: left out: a container", error, StringComparison.Ordinal);
+        Assert.Contains("DIR/pve/nodes/celestia/lxc/200.conf:1: left out: the container 200", error, StringComparison.Ordinal);
         Assert.Contains("changed: lists-example-org was not started with its host", error, StringComparison.Ordinal);
         Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
     }
@@ -102,7 +102,6 @@ public sealed class ProxmoxTests : IDisposable
     [Theory]
     [InlineData("scsi1: fast:vm-101-disk-1,size=8G", "scsi1 is on fast, which is local to one host")]
     [InlineData("scsi1: own:vm-101-disk-1,size=8G", "scsi1 is on own, which is local to one host")]
-    [InlineData("ide2: local:101/vm-101-cloudinit.qcow2,media=cdrom", "ide2 is on local, which is local to one host")]
     [InlineData("hostpci0: 0000:06:00.0,pcie=1", "a device of the host is passed through to it (hostpci0)")]
     [InlineData("usb0: host=1234:5678", "a device of the host is passed through to it (usb0)")]
     [InlineData("serial0: /dev/ttyS0", "the port /dev/ttyS0 is passed through to it (serial0)")]
