@@ -73,8 +73,30 @@ public sealed class LibvirtDomain
         }
     }
 
+    /// <summary>The guest's memory at its start, in bytes; 0 where it does not say.</summary>
+    public long GuestBytes => Bytes(_domain.Element("memory"));
+
+    /// <summary>The sizes of its huge pages in bytes, with 0 for the host's default; empty if it uses none.</summary>
+    public IReadOnlyList<long> HugePageSizes => _domain.Element("memoryBacking")?.Element("hugepages") is { } pages
+        ? [.. pages.Elements("page").Select(page => Bytes(page, (string?)page.Attribute("size"))).DefaultIfEmpty(0).Distinct()]
+        : [];
+
     /// <summary>What a QEMU process needs beside the memory of its guest, MiB.</summary>
     public static long ProcessMb(long guestMb) => 96 + guestMb / 256;
+
+    /// <summary>The TCP ports of its consoles that libvirt does not choose at the start, each with its address if it has one.</summary>
+    public IEnumerable<(int Port, string? Address)> ConsolePorts()
+    {
+        foreach (var screen in _domain.Elements("devices").Elements("graphics"))
+        {
+            var listen = screen.Element("listen");
+            if ((string?)listen?.Attribute("type") is "socket" or "none" || screen.Attribute("socket") is not null) continue;
+            string[] keys = (string?)screen.Attribute("autoport") == "yes" ? ["websocket"] : ["port", "tlsPort", "websocket"];
+            foreach (var key in keys)
+                if (int.TryParse((string?)screen.Attribute(key), CultureInfo.InvariantCulture, out var port) && port > 0)
+                    yield return (port, (string?)listen?.Attribute("address") ?? (string?)screen.Attribute("listen"));
+        }
+    }
 
     /// <summary>Its disks and network addresses, which another VM might name as well.</summary>
     internal IEnumerable<VmThing> Things()
@@ -107,9 +129,9 @@ public sealed class LibvirtDomain
         static bool IsAddress(XAttribute attribute) => attribute.Name.LocalName is "name" or "port" or "socket";
     }
 
-    private static long Bytes(XElement? memory)
+    private static long Bytes(XElement? memory, string? amount = null)
     {
-        if (!long.TryParse(memory?.Value.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return 0;
+        if (!long.TryParse(amount ?? memory?.Value.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return 0;
         var unit = (string?)memory!.Attribute("unit") switch
         {
             "b" or "bytes" => 1,

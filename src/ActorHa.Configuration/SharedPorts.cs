@@ -15,21 +15,34 @@ internal static class SharedPorts
         foreach (var (name, section) in vms)
         {
             var hosts = section.Texts("hosts").Select(h => h.Text).ToHashSet();
-            var arguments = QemuArgumentParser.ArgumentsOf(section);
-            for (var i = 0; i < arguments.Length; i++)
+            foreach (var (thing, at) in OfArguments(name, section).Concat(OfDomain(section)))
             {
-                var option = i > 0 ? QemuArgumentParser.Option(arguments[i - 1].Text) : "";
-                foreach (var thing in Things(option, QemuArgumentParser.Filled(arguments[i].Text, name)))
-                {
-                    if (owners.TryAdd(thing, (name, hosts)) || owners[thing].Name == name) continue;
-                    var (other, others) = owners[thing];
-                    // No list of hosts means all of them.
-                    if (hosts.Count > 0 && others.Count > 0 && !hosts.Overlaps(others)) continue;
-                    doubts.Warn(arguments[i].Origin, section.PathOf("definition"), $"{thing}, which {other} has too", "one of its own",
-                        "on one host, as after a failover, the second does not start");
-                }
+                if (owners.TryAdd(thing, (name, hosts)) || owners[thing].Name == name) continue;
+                var (other, others) = owners[thing];
+                // No list of hosts means all of them.
+                if (hosts.Count > 0 && others.Count > 0 && !hosts.Overlaps(others)) continue;
+                doubts.Warn(at, section.PathOf("definition"), $"{thing}, which {other} has too", "one of its own",
+                    "on one host, as after a failover, the second does not start");
             }
         }
+    }
+
+    private static IEnumerable<(string Thing, Origin At)> OfArguments(string name, Section section)
+    {
+        var arguments = QemuArgumentParser.ArgumentsOf(section);
+        for (var i = 0; i < arguments.Length; i++)
+        {
+            var option = i > 0 ? QemuArgumentParser.Option(arguments[i - 1].Text) : "";
+            foreach (var thing in Things(option, QemuArgumentParser.Filled(arguments[i].Text, name)))
+                yield return (thing, arguments[i].Origin);
+        }
+    }
+
+    private static IEnumerable<(string Thing, Origin At)> OfDomain(Section section)
+    {
+        if (section.Value("definition") is not HoconScalar text || !text.Text.Contains("<graphics", StringComparison.Ordinal)) return [];
+        var ports = LibvirtDomain.Read(text.Text, out _)?.ConsolePorts() ?? [];
+        return ports.Select(console => ($"the console port {console.Port}", text.Origin));
     }
 
     private static IEnumerable<string> Things(string before, string argument)

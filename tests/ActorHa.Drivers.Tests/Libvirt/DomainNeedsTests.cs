@@ -44,6 +44,9 @@ public sealed class DomainNeedsTests
         foreach (var (device, missing) in cases)
             Assert.Equal(missing, await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", Domain.Empty(device)), None));
 
+        var pinned = Domain.Empty().Replace("</os>", "</os><cputune><vcpupin vcpu='0' cpuset='9999'/></cputune>");
+        Assert.Equal("the pinned processors 9999", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", pinned), None));
+
         var uefi = Domain.Empty().Replace("</os>", "<loader>/no/CODE.fd</loader><nvram>/no/vars/mail.fd</nvram></os>");
         Assert.Equal("/no/CODE.fd, the directory /no/vars", await agent.LacksAsync(bench.Vm, new VmDefinition("libvirt", uefi), None));
     }

@@ -184,6 +184,17 @@ public sealed class PrerequisitesTests : IDisposable
         Assert.Contains("/dev/shared/vm-101-disk-1", Paths());
     }
 
+    [Fact]
+    public void The_size_of_its_huge_pages_and_one_of_its_processors_must_be_there()
+    {
+        Write("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "0");
+        Write("/sys/devices/system/cpu/online", "0-3");
+        Assert.Empty(Missing("hugepages: any", "affinity: 3-9"));
+        Assert.Equal(
+            ["huge pages of 1024 MiB (hugepages)", "the pinned processors 4,8-9 (affinity)"],
+            Missing("hugepages: 1024", "affinity: 4,8-9"));
+    }
+
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
 
     private List<string> Missing(params string[] lines) => [.. new Prerequisites(_files, Self, _root).Missing("101", Read(lines))];

@@ -15,6 +15,7 @@ internal sealed class DomainNeeds(HostNeeds needs, Func<LibvirtConnection?> libv
         foreach (var part in domain.Elements("os").Elements()) Firmware(part);
         foreach (var device in domain.Elements("devices").Elements().Where(device => !DomainDisks.IsOptional(device))) Device(device);
         foreach (var secret in domain.Elements("devices").Descendants()) Secret(secret);
+        foreach (var missing in DomainResources.Missing(domain, new HostResources(""))) needs.Lack(missing);
     }
 
     private static string? Of(XElement? element, string attribute) => (string?)element?.Attribute(attribute);

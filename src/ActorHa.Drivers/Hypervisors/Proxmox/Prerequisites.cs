@@ -26,6 +26,8 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
             .. file.Next("usb").Select(OfUsbDevice),
             .. file.Next("serial", "parallel").Select(port => OfPath(port.Value.Main(), port.Label)),
             .. file.Next("virtiofs").Select(share => OfMapping("directory", share.Value.Main("dirid"), share.Label)),
+            OfHugePages(file.NextValue("hugepages")),
+            OfProcessors(file.NextValue("affinity")),
         ];
         return missing.OfType<string>().Distinct();
     }
@@ -78,6 +80,17 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
             if (folder.LinkTarget is not null) return Directory.EnumerateFileSystemEntries(root + path).Any();
         return false;
     }
+
+    /// <summary>Proxmox VE reserves the pages at the start, so only their size must be there.</summary>
+    private string? OfHugePages(string? setting)
+    {
+        long[] mebibytes = setting switch { "2" => [2], "1024" => [1024], "any" => [2, 1024], _ => [] };
+        var isThere = mebibytes.Length == 0 || mebibytes.Any(size => new HostResources(root).HasHugePageSize(size << 20));
+        return isThere ? null : $"huge pages of {string.Join(" or ", mebibytes)} MiB (hugepages)";
+    }
+
+    private string? OfProcessors(string? set) =>
+        set is null || new HostResources(root).HasAnyProcessor(set) ? null : $"the pinned processors {set} (affinity)";
 
     private string? OfPath(string path, string label) => path.StartsWith('/') && !Path.Exists(root + path) ? $"{path} ({label})" : null;
 
