@@ -15,6 +15,7 @@ public static class ClusterDecider
     [
         (MemberRules.Join, Modes.All),
         (HardwareRules.Report, Modes.All),
+        (SleepRules.Report, Modes.All),
         (InventoryRules.Guests, Modes.All),
         (RestoreRules.Report, Modes.Protected),
         (ObserveRules.Restored, Modes.Observing),

@@ -155,6 +155,7 @@ public sealed partial class DecisionEngine
             case GuestsListed l: _view = _view with { Listed = l }; break;
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
             case GuestsSaid g: _view = _view with { Guests = g }; break;
+            case SleepSaid sleep: _view = _view with { CanSleep = sleep.CanSleep }; break;
             case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;
             case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
             case GiveBackSaid g: _view = _view with { GiveBack = g }; break;
