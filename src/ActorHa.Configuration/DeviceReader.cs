@@ -24,7 +24,8 @@ internal static class DeviceReader
         // Which defaults hold depends on the driver, and only the entry itself says which that is.
         foreach (var (name, section) in cluster.NamedEntries("devices", TemplateOf))
         {
-            var driver = section.Text("driver");
+            var written = section.Text("driver");
+            var driver = Words.Find(Drivers.Keys, written) ?? written;
             if (section.IsBad("driver")) section.AskAll();
             else if (!Drivers.TryGetValue(driver, out var read))
             {
@@ -46,7 +47,9 @@ internal static class DeviceReader
     }
 
     private static HoconObject? TemplateOf(HoconObject? entry) =>
-        entry?.Fields.GetValueOrDefault("driver")?.Value is HoconScalar { Text: var driver } && Drivers.ContainsKey(driver) ? Reference.Template("devices", driver) : null;
+        entry?.Fields.GetValueOrDefault("driver")?.Value is HoconScalar written && Words.Find(Drivers.Keys, written.Text) is { } driver
+            ? Reference.Template("devices", driver)
+            : null;
 
     private static IEnumerable<(string, string)> ModularServer(Section section)
     {
@@ -61,7 +64,7 @@ internal static class DeviceReader
         yield return ("auth", Word(section, "auth", "MD5", "SHA", "SHA-224", "SHA-256", "SHA-384", "SHA-512"));
         // Messages without authentication prove nothing: noAuthNoPriv is not offered.
         var level = section.Parsed("level", "authNoPriv or authPriv (unsigned answers cannot be trusted)",
-            t => t is "authNoPriv" or "authPriv" ? t : null) ?? "";
+            t => Words.Find(["authNoPriv", "authPriv"], t)) ?? "";
         yield return ("level", level);
         var privacy = Word(section, "privacy", "AES", "DES");
         if (level == "authPriv") yield return ("privacy", privacy);
@@ -97,6 +100,5 @@ internal static class DeviceReader
     /// <summary>Four numbers as they are read: 192.168.041.2 would be 192.168.33.2, and 2 would be 0.0.0.2.</summary>
     private static bool IsAddress(string text) => IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
 
-    private static string Word(Section section, string key, params string[] words) =>
-        section.Parsed(key, string.Join(" or ", words), t => words.Contains(t, StringComparer.Ordinal) ? t : null) ?? "";
+    private static string Word(Section section, string key, params string[] words) => section.Word(key, words) ?? "";
 }

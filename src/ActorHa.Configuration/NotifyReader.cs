@@ -26,7 +26,8 @@ internal static class NotifyReader
                 var why = "both have their password under that name";
                 cluster.Refuse("notify", section.Origin, $"{name}, which is a fence device", "a name of its own", why);
             }
-            var by = section.Text("by");
+            var written = section.Text("by");
+            var by = Words.Find(Ways.Keys, written) ?? written;
             if (Ways.TryGetValue(by, out var read))
             {
                 var options = read(name, section, doubts).ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
@@ -42,7 +43,7 @@ internal static class NotifyReader
     private static HoconObject? TemplateOf(HoconObject? entry)
     {
         if (entry?.Fields.GetValueOrDefault("by")?.Value is not HoconScalar { Text: var by }) return null;
-        return Ways.ContainsKey(by) ? Reference.Template("notify", by) : null;
+        return Words.Find(Ways.Keys, by) is { } way ? Reference.Template("notify", way) : null;
     }
 
     private static IEnumerable<(string, string)> Mail(Section section, Doubts doubts)
@@ -55,11 +56,14 @@ internal static class NotifyReader
         if (section.OptionalText("user") is { } user) yield return ("user", user);
         if (CaFile(section) is { } file) yield return ("ca-file", file);
         foreach (var item in Items(section, "to", "at least one mail address", IsAddress)) yield return item;
+        // A fault and no error: a configuration that is in force with such a text must stay readable.
+        foreach (var several in section.Texts("to").Where(item => IsAddress(item.Text) && HasSeveralAddresses(item.Text)))
+            doubts.Fault(several.Origin, section.PathOf("to"), "several addresses in one text", "each address in quotes of its own");
     }
 
     private static string Security(Section section, string server, Doubts doubts)
     {
-        var security = One(section, "security", "starttls or tls or none", t => t is "starttls" or "tls" or "none");
+        var security = section.Word("security", "starttls", "tls", "none") ?? "";
         if (!server.EndsWith(":465", StringComparison.Ordinal)) return security;
         if (!section.Sets("security")) return "tls";
         if (security is "starttls" or "none")
@@ -114,4 +118,12 @@ internal static class NotifyReader
 
     private static bool IsAddress(string text) =>
         MailAddress.TryCreate(text, out var address) && !text.Any(char.IsControl) && address.Host.Length > 0;
+
+    /// <summary>The framework reads all but the last address as a name. A name in quotes or before brackets may have an @.</summary>
+    private static bool HasSeveralAddresses(string text)
+    {
+        var unquoted = string.Concat(text.Split('"').Where((_, index) => index % 2 == 0));
+        var isNamed = unquoted.Count(c => c == '<') == 1 && unquoted.TrimEnd().EndsWith('>') && unquoted.IndexOfAny([',', ';']) < 0;
+        return unquoted.Count(c => c == '@') > 1 && !isNamed;
+    }
 }

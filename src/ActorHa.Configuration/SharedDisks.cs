@@ -39,7 +39,8 @@ internal static class SharedDisks
 
     private static IEnumerable<VmThing> Things(string name, Section section, HoconScalar text)
     {
-        if ((section.Value("driver") as HoconScalar)?.Text == "proxmox") return [new($"VM {text.Text.TrimStart('0')}", "VM")];
+        var driver = (section.Value("driver") as HoconScalar)?.Text.ToLowerInvariant();
+        if (driver == "proxmox") return [new($"VM {text.Text.TrimStart('0')}", "VM")];
         return LibvirtDomain.Read(QemuArgumentParser.Filled(text.Text, name), out _)?.Things() ?? [];
     }
 

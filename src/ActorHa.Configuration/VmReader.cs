@@ -16,7 +16,7 @@ internal static class VmReader
 
     public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts)
     {
-        var driver = section.Parsed("driver", string.Join(" or ", Drivers), t => Array.IndexOf(Drivers, t) < 0 ? null : t) ?? "";
+        var driver = section.Word("driver", Drivers) ?? "";
         var definition = ReadDefinition(section, driver, out var told);
         var vm = new VmConfig(
             Priority: section.Integer("priority", 0, 1000),

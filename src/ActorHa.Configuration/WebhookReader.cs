@@ -19,8 +19,7 @@ internal static partial class WebhookReader
 
     public static IEnumerable<(string, string)> Read(string channel, Section section, Doubts doubts)
     {
-        var formats = WebhookOptions.Formats;
-        var format = section.Parsed("format", string.Join(" or ", formats), t => formats.Contains(t) ? t : null);
+        var format = section.Word("format", WebhookOptions.Formats);
         if (format is not (null or WebhookOptions.DefaultFormat)) yield return ("format", format);
         if (ChatId(section, format) is { } chat) yield return ("chat-id", chat);
 

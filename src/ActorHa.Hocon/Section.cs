@@ -135,7 +135,7 @@ public sealed class Section
         : bytes;
 
     /// <summary>yes or no, true or false, on or off.</summary>
-    public bool Boolean(string key) => Scalar(key, "yes or no", t => t switch
+    public bool Boolean(string key) => Scalar(key, "yes or no", t => t.ToLowerInvariant() switch
     {
         "yes" or "true" or "on" => (object)true,
         "no" or "false" or "off" => false,
@@ -144,7 +144,10 @@ public sealed class Section
 
     /// <summary>One of a few words.</summary>
     public T OneOf<T>(string key, params (string Word, T Value)[] words) where T : struct =>
-        Scalar(key, string.Join(" or ", words.Select(w => w.Word)), t => words.Where(w => w.Word == t).Select(w => (object)w.Value).FirstOrDefault())
+        Scalar(
+            key,
+            string.Join(" or ", words.Select(w => w.Word)),
+            t => words.Where(w => w.Word.Equals(t, StringComparison.OrdinalIgnoreCase)).Select(w => (object)w.Value).FirstOrDefault())
             is T value ? value : default;
 
     /// <summary>A list of texts.</summary>
