@@ -35,6 +35,9 @@ public sealed record MemberSettings(
     QemuSettings Qemu,
     LogSettings Log)
 {
+    /// <summary>The paths of those <see cref="Secrets"/> that come from files.</summary>
+    public ImmutableSortedDictionary<string, string> SecretFiles { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+
     /// <summary>This member's copy of the journal.</summary>
     public CopySettings Copy { get; init; } = new(null, null);
 

@@ -87,6 +87,7 @@ public static class MemberSettingsReader
                 ("info", LogThreshold.Info),
                 ("debug", LogThreshold.Debug))))
         {
+            SecretFiles = secrets.Paths,
             Copy = CopyReader.Read(member.Child("copy"), passwords),
             Dashboard = DashboardSettings.Read(dashboard, secrets, etcd.Tls, heartbeat.Listen.Address, () => EndPoint(dashboard, "listen")),
             SysfsDir = secrets.PathOf(member, "sysfs-dir") ?? "",

@@ -13,6 +13,19 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
     private const string FileSuffix = "-password-file";
     private const string Suffix = "-password";
 
+    /// <summary>The paths of the secrets that <see cref="ReadAll"/> has read from files, by name.</summary>
+    public ImmutableSortedDictionary<string, string> Paths { get; private set; } = ImmutableSortedDictionary<string, string>.Empty;
+
+    /// <summary>Whether only the owner may use a file with this mode.</summary>
+    public static bool IsPrivate(UnixFileMode? mode) => (mode & Others) is null or 0;
+
+    /// <summary>As an editor or a shell of another system has saved it: the mark at its beginning says how.</summary>
+    public static string Decode(byte[] bytes)
+    {
+        using var reader = new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return reader.ReadToEnd().TrimEnd('\r', '\n');
+    }
+
     /// <summary>All of <c>member.secrets</c>: keys end in -password-file or -password.</summary>
     public ImmutableSortedDictionary<string, Secret> ReadAll(Section section)
     {
@@ -26,6 +39,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
             if (!Names.IsName(name[..^Suffix.Length])) section.Refuse(key, section.KeyOriginOf(key), $"\"{key}\"", $"<device>{Suffix} or <device>{FileSuffix}");
             var secret = fromFile ? ReadFile(section, key) : ReadVariable(section, key);
             if (secret is null) continue;
+            if (fromFile) Paths = Paths.SetItem(name, PathOf(section, key)!);
             if (!secrets.TryAdd(name, secret)) section.Refuse(key, $"a second {name}", "either the file or the environment");
         }
         return secrets.ToImmutable();
@@ -69,9 +83,7 @@ internal sealed class SecretReader(IMemberFiles files, string baseFolder)
                 return null;
             }
             if (!IsPrivate(section, key, path)) return null;
-            // As an editor or a shell of another system has saved it: the mark at its beginning says how.
-            using var reader = new StreamReader(new MemoryStream(files.Read(path)), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-            var text = reader.ReadToEnd().TrimEnd('\r', '\n');
+            var text = Decode(files.Read(path));
             if (text.Length > 0) return new(text);
             section.Refuse(key, $"an empty file {path}", "the secret");
         }

@@ -26,6 +26,9 @@ public sealed record MemberSetup(
     /// <summary>A host's agent installs Proxmox VE's hook once the cluster is protected.</summary>
     public bool InstallsHook { get; init; }
 
+    /// <summary>A host masks systemd's sleep targets when it joins.</summary>
+    public bool DisablesSleep { get; init; }
+
     /// <summary>The hash of the dashboard's password; null = the member serves no dashboard.</summary>
     public string? DashboardPassword { get; init; }
 
@@ -56,6 +59,9 @@ public sealed class SetupFiles(Host host)
 
     /// <summary>The hash of the dashboard's password.</summary>
     public string DashboardPassword => At("dashboard.password");
+
+    /// <summary>Exists if sleep is to be disabled on each host that joins.</summary>
+    public string DisableSleep => At("disable-sleep");
 
     /// <summary>Exists until etcd has founded the cluster.</summary>
     public string Founding => At("founding");
@@ -100,6 +106,8 @@ public sealed class SetupFiles(Host host)
         WritePrivate(At("heartbeat.key"), setup.HeartbeatKey + "\n");
         foreach (var (name, password) in setup.Passwords) WritePrivate(PasswordFile(name), password + "\n");
         if (setup.DashboardPassword is { } hash) WritePrivate(DashboardPassword, hash + "\n");
+        if (setup.DisablesSleep) WritePublic(DisableSleep, "A host that joins through this member disables sleep.\n");
+        else File.Delete(DisableSleep);
         WritePeers(setup.Peers);
         WritePublic(Member, MemberText(setup));
     }

@@ -1,5 +1,6 @@
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Modules;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -26,6 +27,9 @@ public sealed record AgentParts(
     Func<ValueTask> Dispose,
     Func<WatchdogConfig, IWatchdogDevice>? MakeWatchdog = null)
 {
+    /// <summary>The passwords that <see cref="MakeDevice"/> uses; null = those of the member's settings.</summary>
+    public SecretStore? Secrets { get; init; }
+
     /// <summary>Asks how many voting members the journal's store has; null = it does not say.</summary>
     public Func<CancellationToken, Task<int?>> CountVoters { get; init; } = _ => Task.FromResult<int?>(null);
 

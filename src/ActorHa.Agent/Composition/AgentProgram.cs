@@ -3,6 +3,7 @@ using ActorHa.Agent.Os;
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hocon;
+using ActorHa.Setup.Checks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;

@@ -1,9 +1,9 @@
 using System.Net;
-using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Fencing;
 using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Hypervisors.Libvirt;
@@ -18,7 +18,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>The drivers that ship, for a member's settings: only this and <see cref="DeviceRegistry"/> know the drivers.</summary>
+/// <summary>The drivers that ship, for a member's settings: no other part of the agent knows them.</summary>
 public static class RealParts
 {
     /// <summary>Makes them. Nothing is asked of the world yet.</summary>
@@ -35,7 +35,8 @@ public static class RealParts
         var hypervisor = settings.Role == MemberRole.Host
             ? new HostHypervisor(HypervisorsOf(settings, logs.CreateLogger("hypervisors")))
             : null;
-        var devices = new DeviceRegistry(settings, logs.CreateLogger("devices"));
+        var (secrets, deviceLog) = (new SecretStore(settings), logs.CreateLogger("devices"));
+        var devices = new DeviceRegistry(secrets, (name, weakness) => DeviceLog.Weak(deviceLog, name, weakness));
         var isWitness = settings.Role == MemberRole.Witness;
         void Moved(MemberName from, MemberName to, string because) => StoreLog.Moved(log, from, to, because);
         var leader = new EtcdLeaderKeeper(new EtcdLeadership(members), figures, settings.Name, isWitness, Moved);
@@ -57,6 +58,7 @@ public static class RealParts
             },
             settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
         {
+            Secrets = secrets,
             CountVoters = new EtcdVoters(members).CountAsync,
             WhyExcluded = () => membership?.WhyExcluded,
             IsMembershipKnown = () => membership?.IsKnown ?? true,
@@ -96,6 +98,12 @@ public static class RealParts
         IsShuttingDown = () => HostShutdown.IsUnderWay(settings.ApiSocket),
         Say = what => VmLog.Done(log, what),
     };
+}
+
+internal static partial class DeviceLog
+{
+    [LoggerMessage(310, LogLevel.Warning, "device {Name}: {Weakness}")]
+    public static partial void Weak(ILogger log, string name, string weakness);
 }
 
 internal static partial class StoreLog

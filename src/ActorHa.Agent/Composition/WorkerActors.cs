@@ -73,7 +73,7 @@ public sealed class WorkerActors(
         foreach (var (peer, watcher) in _watchers) watcher.Tell(LifeKnown.Of(state, peer));
         foreach (var (host, fencer) in _fencers) fencer.Tell(new Walk(FenceTarget.Of(state, host)));
         // Only now may the check find out whether the device's user has the right to switch.
-        foreach (var fencer in _wasObserving && !state.IsObserving ? _fencers.Values : []) fencer.Tell(new CheckProtection());
+        if (_wasObserving && !state.IsObserving) CheckFencing();
         _wasObserving = state.IsObserving;
         if (hypervisor is null || _host is not { } searcher) return;
         (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(h => h, h => IsOver(state.Host(h))));
@@ -84,6 +84,12 @@ public sealed class WorkerActors(
         (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
             _supervisors[vm] = SupervisorOf(vm, state.Config.Timers, hypervisor, searcher);
+    }
+
+    /// <summary>Has every fencer check its device now. Any thread may call it.</summary>
+    public void CheckFencing()
+    {
+        foreach (var fencer in _fencers.Values) fencer.Tell(new CheckProtection());
     }
 
     /// <inheritdoc/>

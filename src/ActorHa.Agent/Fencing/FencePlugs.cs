@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -31,13 +32,22 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         {
             _state = s;
             var unused = s.ConfigNumber == _config ? [] : MakeDevices(s);
-            foreach (var (host, levels) in _levels)
-            {
-                var hardware = HardwareRules.Distinguishing(s, host);
-                foreach (var device in levels.SelectMany(level => level)) device.Expect(hardware, s.Host(host).Joined);
-            }
-
+            Expect(s);
             return unused;
+        }
+    }
+
+    /// <summary>Makes the devices anew that use one of these secrets. Returns those no longer used.</summary>
+    public IReadOnlyList<IFenceDevice> Renew(IReadOnlyCollection<string> secrets)
+    {
+        lock (_door)
+        {
+            var outdated = _devices.Where(d => DeviceSecrets.Of(d.Key.Plug.Device, d.Key.Config).Any(secrets.Contains)).ToList();
+            if (outdated.Count == 0) return [];
+            _devices = _devices.Except(outdated).ToDictionary();
+            MakeDevices(_state);
+            Expect(_state);
+            return [.. outdated.Select(d => d.Value)];
         }
     }
 
@@ -130,6 +140,15 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var device in _devices.Values) await device.DisposeAsync();
+    }
+
+    private void Expect(ClusterState s)
+    {
+        foreach (var (host, levels) in _levels)
+        {
+            var hardware = HardwareRules.Distinguishing(s, host);
+            foreach (var device in levels.SelectMany(level => level)) device.Expect(hardware, s.Host(host).Joined);
+        }
     }
 
     /// <summary>Returns those that are no longer used.</summary>

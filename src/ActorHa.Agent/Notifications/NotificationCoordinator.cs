@@ -42,6 +42,7 @@ public sealed class NotificationCoordinator : IClusterService
     private TimeSpan _heard;
     private TimeSpan? _senderSince;
     private bool _senderKeepsCopies = true;
+    private bool _isRestored;
 
     /// <summary>Keys of what the agent found in its outbox at its start, until it knows what others have taken over meanwhile.</summary>
     private HashSet<string>? _restored;
@@ -75,6 +76,15 @@ public sealed class NotificationCoordinator : IClusterService
         }
     }
 
+    /// <summary>What people were told, as far as this member knows.</summary>
+    public IReadOnlyList<NotifiedItem> Told
+    {
+        get
+        {
+            lock (_lock) return _scheduler.Told;
+        }
+    }
+
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
     private ImmutableSortedDictionary<string, NotifyConfig> Ways =>
@@ -90,6 +100,16 @@ public sealed class NotificationCoordinator : IClusterService
         var proxy = system.ActorOf(ClusterSingletonProxy.Props("/user/notices", toIt), "notices-proxy");
         var reporter = system.ActorOf(Props.Create(() => new ReporterActor(this)), "notices-messenger");
         lock (_lock) _report = report => proxy.Tell(report, reporter);
+    }
+
+    /// <summary>Takes over what this member's previous agent knew.</summary>
+    public void Restore(IReadOnlyList<NotifiedItem> told)
+    {
+        lock (_lock)
+        {
+            _scheduler.Learn(told);
+            _isRestored = told.Count > 0;
+        }
     }
 
     /// <summary>Reports and sends until cancelled.</summary>
@@ -117,7 +137,7 @@ public sealed class NotificationCoordinator : IClusterService
             _outages.AddRange(outages);
             _outages.RemoveAll(outage => ways.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
             _outages.RemoveRange(0, Math.Max(0, _outages.Count - MostOutages));
-            var report = new NotificationReport(_self.Value, [.. Alarms(), .. _outages], told);
+            var report = new NotificationReport(_self.Value, [.. Alarms(), .. _outages], told) { IsRestored = _isRestored };
             if (_senderSince is null && now - _heard < Unheard)
             {
                 if (!_senderKeepsCopies) _outbox.Put(_copies.TakeOver(now));
@@ -189,11 +209,13 @@ public sealed class NotificationCoordinator : IClusterService
     {
         lock (_lock)
         {
+            // A new member may have become the sender while the others were restarting.
+            var isNews = report.IsRestored && !_reporters.ContainsKey(report.Member);
             _reporters[report.Member] = reporter;
             _scheduler.Take(report, Now);
             _copies.Take(report.Member, report.Outboxes ?? [], Now);
             // Later, what the others know is older than what this member has sent since.
-            if (Now - _senderSince < Learning) _scheduler.Learn(report.Told);
+            if (isNews || Now - _senderSince < Learning) _scheduler.Learn(report.Told);
             // Under the lock, so that nothing counts as told without being delivered or in the copy.
             reporter.Tell(Answer(), ActorRefs.NoSender);
         }
@@ -203,7 +225,7 @@ public sealed class NotificationCoordinator : IClusterService
     {
         lock (_lock)
         {
-            (_heard, _senderKeepsCopies) = (Now, answer.Outboxes is not null);
+            (_heard, _senderKeepsCopies, _isRestored) = (Now, answer.Outboxes is not null, false);
             _scheduler.Follow(answer.Told);
             _copies.Follow(answer.Outboxes ?? [], Now);
             DropTakenOver();

@@ -41,6 +41,9 @@ public sealed record OutboxCopy(string Member, IReadOnlyList<QueuedNotification>
 /// <summary>What one member knows now, and what it knows to have been queued.</summary>
 public sealed record NotificationReport(string Member, IReadOnlyList<NotificationItem> Items, IReadOnlyList<NotifiedItem> Told)
 {
+    /// <summary><see cref="Told"/> comes from its previous agent, and no sender has confirmed it yet.</summary>
+    public bool IsRestored { get; init; }
+
     /// <summary>Its own outbox, and its copies of those of others.</summary>
     public IReadOnlyList<OutboxCopy>? Outboxes { get; init; }
 }

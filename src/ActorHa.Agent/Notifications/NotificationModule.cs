@@ -2,6 +2,7 @@ using ActorHa.Agent.Composition;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Notifications.Channels;
 using ActorHa.Agent.Quorum;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
@@ -20,18 +21,22 @@ public sealed class NotificationModule : IDisposable
     private readonly ClusterReadModel _readModel;
     private readonly NotificationSender _sender;
     private readonly Outbox _outbox;
+    private readonly NotificationCoordinator _coordinator;
+    private readonly NotifiedFile _notified;
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Registers the module.</summary>
     public NotificationModule(AgentContext agent)
     {
         (_who, _readModel) = (agent.Who, agent.ReadModel);
-        _sender = new NotificationSender(agent.Settings.Secrets, TimeProvider.System);
+        _sender = new NotificationSender(agent.Parts.Secrets ?? new SecretStore(agent.Settings), TimeProvider.System);
         _outbox = new Outbox(agent.Settings.StateDir, _sender.SendAsync, TimeProvider.System, agent.Logs.CreateLogger("notices"));
         IEnumerable<AlarmDto> Current() => _readModel.Now is null ? [] : agent.Alarms.For(AlarmTargets.Notifications);
-        var coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
-        agent.ClusterServices.Add(coordinator);
-        agent.Jobs.Add("notifications", coordinator.RunAsync);
+        _coordinator = new NotificationCoordinator(_who.Name, _who.Cluster, _readModel, Current, _outbox, TimeProvider.System);
+        _notified = new NotifiedFile(agent.Settings.StateDir, TimeProvider.System);
+        _coordinator.Restore(_notified.Take());
+        agent.ClusterServices.Add(_coordinator);
+        agent.Jobs.Add("notifications", _coordinator.RunAsync);
         agent.Alarms.Add(() => Failing.Concat(Rejected));
     }
 
@@ -58,8 +63,12 @@ public sealed class NotificationModule : IDisposable
         return new CommandResult(said.All(s => s.Taken), string.Join("; ", said.Select(s => s.Says)));
     }
 
-    /// <summary>Ends the tests under way, and with them their commands.</summary>
-    public void Dispose() => _stopping.Cancel();
+    /// <summary>Ends the tests under way, and with them their commands. The next agent learns what was notified.</summary>
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _notified.Save(_coordinator.Told);
+    }
 
     private async Task<(bool Taken, string Says)> TryAsync(string target, NotifyConfig way, Notice notice)
     {

@@ -28,6 +28,7 @@ public sealed class DecisionModule : IDisposable
         {
             Guests = vms.Guests,
         };
+        fencing.OnDevicesChanged = _workers.CheckFencing;
         var seen = new SeenHead(agent.Settings.StateDir);
         var engine = new DecisionEngine(FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms }, seen.Read());
         agent.OnNewHead += head => _ = seen.Keep(head);

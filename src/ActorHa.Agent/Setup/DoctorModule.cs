@@ -5,7 +5,6 @@ using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
-using ActorHa.Setup;
 using ActorHa.Setup.Checks;
 
 namespace ActorHa.Agent.Setup;
@@ -38,10 +37,11 @@ public static class DoctorModule
         {
             if (agent.ReadModel.Now is not { State: { ConfigNumber: > 0 } state, View: var view }) return;
             var self = agent.Who.Name;
-            var machine = new CheckedMachine(Host.This, self, state.Config)
+            var machine = CheckedMachine.Of(Host.This, agent.Settings, state.Config) with
             {
                 Interface = card.Value,
-                Peers = [.. MemberAddress.AllOf(agent.Settings).Skip(1)],
+                Secrets = agent.Parts.Secrets,
+                Unfenced = [.. view.Protections.Where(check => !check.Value.Ready).Select(check => check.Key)],
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];

@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Ports.Api;
+using ActorHa.Setup.Checks;
 
 namespace ActorHa.Cli.Doctor;
 
@@ -13,6 +14,13 @@ internal sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterCon
     /// <summary>The members that have answered.</summary>
     public IEnumerable<(string Name, OwnWordDto Report)> Reports =>
         Site.Members.Where(m => m.Word is not null).Select(m => (m.Name, m.Word!));
+
+    /// <summary>The members that send heartbeats and have not reported: their agents have just started, or are busy.</summary>
+    public IEnumerable<string> Late =>
+        from member in Site.Members
+        where member.Word?.Findings is null && member.Version.Length > 0
+        where member.Name == Status.Member || Status.Members.Any(m => m.Name == member.Name && m.Verdict == "alive")
+        select member.Name;
 
     public IEnumerable<MemberDto> Hosts => Status.Members.Where(m => m.Role == "host");
 }
@@ -49,6 +57,8 @@ internal static class ClusterChecks
         {
             if (member.Version.Length == 0 && member.Word is null)
                 yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
+            else if (member.Word is null && c.Late.Contains(member.Name))
+                yield return new("member", member.Name, false, $"it is running, but was not checked: {member.WhyNot}", "run doctor again");
             else if (member.Word is null)
                 yield return new(
                     "member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
@@ -68,6 +78,9 @@ internal static class ClusterChecks
             // In observe mode fencing is not armed, so only the members' own checks of the device count.
             var checks = c.Reports.SelectMany(member => member.Report.Checks).Where(check => check.Host == host.Name);
             var trouble = c.Status.Observing ? checks.FirstOrDefault(check => !check.Ready)?.Detail : WhyUnprotected(host);
+            var own = c.Reports.Where(member => member.Name == host.Name).SelectMany(member => member.Report.Findings ?? []);
+            // Its own finding says the same, with the fix.
+            if (!c.Status.Observing && own.Any(finding => finding.Check == FenceChecks.SleepName)) trouble = null;
             if (config.Fencing.IsEmpty)
                 yield return new(
                     "fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");

@@ -11,6 +11,10 @@ namespace ActorHa.Cli.Doctor;
 /// <summary><c>actorha doctor</c>: everything on any member that could spoil a failover, worst first.</summary>
 internal static class DoctorCommand
 {
+    private const int MostRetries = 15;
+
+    private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
+
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var json = new Option<bool>("--json") { Description = "Print JSON" };
@@ -49,6 +53,7 @@ internal static class DoctorCommand
             var now = call.Terminal.Clock.GetUtcNow();
             var read = ClusterConfigReader.Parse(current.Text);
             var cluster = new CheckedCluster(status, site, read.Config ?? ClusterConfig.None, now);
+            if (current.Number > 0) cluster = await WithLateReportsAsync(call, cluster);
             if (current.Number == 0 || read.Config is not null) return (cluster, ClusterChecks.Run(cluster));
             FindingDto unread = new(
                 "configuration", status.Cluster, true, $"this version refuses it: {read.Errors[0]}", "correct actorha config show");
@@ -61,12 +66,35 @@ internal static class DoctorCommand
         }
     }
 
+    /// <summary>Asks again while a running member has not reported, and keeps the reports that only an earlier answer had.</summary>
+    private static async Task<CheckedCluster> WithLateReportsAsync(Call call, CheckedCluster cluster)
+    {
+        for (var retry = 0; retry < MostRetries && cluster.Late.Any(); retry++)
+        {
+            await Task.Delay(Retry, call.Terminal.Clock, call.Cancel);
+            var site = await call.Agent.GetAsync<SiteDto>(ApiContract.Site, call.Cancel);
+            var now = call.Terminal.Clock.GetUtcNow();
+            var earlier = cluster.Reports.ToDictionary(m => m.Name, m => m.Report with { Clock = m.Report.Clock + (now - cluster.Now) });
+            var members = site.Members.Select(m => m with { Word = m.Word ?? earlier.GetValueOrDefault(m.Name) });
+            cluster = cluster with { Site = site with { Members = [.. members] }, Now = now };
+        }
+
+        return cluster;
+    }
+
+    /// <summary>A fix may have several lines.</summary>
+    public static void PrintFix(TextWriter output, string indent, string fix)
+    {
+        foreach (var (index, line) in fix.Split('\n').Index())
+            output.WriteLine($"{indent}{(index == 0 ? "fix:" : "    ")} {Terminal.Plain(line)}");
+    }
+
     private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
     {
         foreach (var finding in findings)
         {
             output.WriteLine(Terminal.Plain($"{(finding.IsSerious ? "SERIOUS" : "warning")}  {finding.Subject}: {finding.Problem}"));
-            output.WriteLine(Terminal.Plain($"         fix: {finding.Fix}"));
+            PrintFix(output, "         ", finding.Fix);
         }
 
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");

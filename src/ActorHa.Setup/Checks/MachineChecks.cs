@@ -1,3 +1,5 @@
+using System.Net;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
@@ -13,14 +15,34 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
     /// <summary>The network interface of its heartbeats; null if that is not known.</summary>
     public string? Interface { get; init; }
 
+    /// <summary>The address of its heartbeats; null if that is not known.</summary>
+    public IPAddress? Address { get; init; }
+
+    /// <summary>The port of its dashboard; null if other machines cannot reach one.</summary>
+    public int? DashboardPort { get; init; }
+
     /// <summary>The other members.</summary>
     public IReadOnlyList<MemberAddress> Peers { get; init; } = [];
 
     /// <summary>The cluster is in observe mode.</summary>
     public bool IsObserving { get; init; }
 
+    /// <summary>Its passwords; null if they are not known.</summary>
+    public SecretStore? Secrets { get; init; }
+
+    /// <summary>The hosts whose fence devices it has tried in vain.</summary>
+    public IReadOnlyList<MemberName> Unfenced { get; init; } = [];
+
     /// <summary>It runs VMs.</summary>
     public bool IsHost => Config.Hosts.ContainsKey(Name);
+
+    /// <summary>A member with what its settings say.</summary>
+    public static CheckedMachine Of(Host host, MemberSettings settings, ClusterConfig config) => new(host, settings.Name, config)
+    {
+        Address = settings.Heartbeat.Listen.Address,
+        DashboardPort = settings.Dashboard is { Listen: var at } && !IPAddress.IsLoopback(at.Address) ? at.Port : null,
+        Peers = [.. MemberAddress.AllOf(settings).Skip(1)],
+    };
 
     /// <summary>The text of a file; empty if it cannot be read.</summary>
     internal string Read(string path)
@@ -52,7 +74,7 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
 /// <summary>The checks of <c>actorha doctor</c> that each agent makes on its own machine. They only read files.</summary>
 public static class MachineChecks
 {
-    private static readonly Func<CheckedMachine, IEnumerable<FindingDto>>[] All =
+    private static readonly Func<CheckedMachine, IEnumerable<FindingDto>>[] OfHosts =
     [
         NetworkChecks.Bond, NetworkChecks.WitnessOnHost, HypervisorChecks.ProxmoxQuorum, HypervisorChecks.ProxmoxHa,
         HypervisorChecks.Autostart, NfsMounts, Memory, WatchdogChecks.Device,
@@ -60,7 +82,14 @@ public static class MachineChecks
 
     /// <summary>Runs them all.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedMachine machine) =>
-        machine.IsHost ? [.. All.SelectMany(check => check(machine))] : [];
+        [.. OfSetup(machine), .. machine.IsHost ? OfHosts.SelectMany(check => check(machine)) : []];
+
+    /// <summary>Those that <c>init</c> and <c>join</c> run too.</summary>
+    public static IReadOnlyList<FindingDto> OfSetup(CheckedMachine machine) =>
+    [
+        .. FirewallChecks.Run(machine), .. FenceChecks.Agents(machine), .. FenceChecks.Passwords(machine),
+        .. machine.IsHost ? FenceChecks.Sleep(machine) : [],
+    ];
 
     private static IEnumerable<FindingDto> NfsMounts(CheckedMachine machine)
     {

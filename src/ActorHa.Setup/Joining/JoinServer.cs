@@ -104,11 +104,20 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
         [.. MemberAddress.AllOf(settings).Where(member => member.Name != token.Member.Name)],
         files.Authority,
         Convert.ToHexStringLower(settings.Heartbeat.Key.Reveal()),
-        settings.Secrets.Where(secret => secret.Key != "postgresql-password").ToDictionary(s => s.Key, s => s.Value.RevealText()))
+        Passwords())
     {
         InstallsHook = settings.Proxmox.InstallsHook,
+        DisablesSleep = File.Exists(files.DisableSleep),
         DashboardPassword = DashboardPassword(),
     };
+
+    /// <summary>A file may have been corrected since the agent started.</summary>
+    private Dictionary<string, string> Passwords()
+    {
+        var secrets = new SecretStore(settings);
+        secrets.Reload();
+        return secrets.Where(secret => secret.Key != "postgresql-password").ToDictionary(s => s.Key, s => s.Value.RevealText());
+    }
 
     /// <summary>A new member serves the dashboard to other machines only if this one does.</summary>
     private string? DashboardPassword()

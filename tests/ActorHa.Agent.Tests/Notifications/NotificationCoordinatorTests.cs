@@ -68,6 +68,42 @@ public sealed class NotificationCoordinatorTests(ITestOutputHelper output) : IDi
         Assert.Equal("applejack is not protected", Assert.Single(_sent).Text);
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(60, 1)]
+    public void An_alarm_that_ends_while_the_agent_restarts_is_resolved_unless_that_took_long(int minutes, int notifications)
+    {
+        var file = new NotifiedFile(_folder.Path, _time);
+        var member = Member(SiteBench.A);
+        TurnAlone(member, turns: 12);
+        file.Save(member.Coordinator.Told);
+        _time.Advance(TimeSpan.FromMinutes(minutes));
+        _alarms = [];
+        member = Member(SiteBench.A);
+        member.Coordinator.Restore(file.Take());
+        TurnAlone(member, turns: 20);
+        Assert.Equal(new[] { NotificationKind.Alarm, NotificationKind.End }.Take(notifications), _sent.Select(notice => notice.Kind));
+        Assert.Empty(file.Take());
+    }
+
+    [Fact]
+    [Trait("Length", "Long")]
+    public async Task A_sender_that_was_there_first_learns_what_a_restarted_member_had_sent()
+    {
+        await using var bench = new SiteBench(output);
+        _alarms = [];
+        List<TestMember> members = [Member(SiteBench.A), Member(SiteBench.W)];
+        foreach (var member in members) bench.Start(member.Name, services: member.Coordinator);
+        await bench.TogetherAsync([SiteBench.A, SiteBench.W]);
+        await TurnTogetherAsync(bench, members, turns: 4);
+        var late = Member(SiteBench.B);
+        late.Coordinator.Restore([new(new("alarm/no-tolerance/w", "no-tolerance", "w is silent", Lasts: true), _time.GetUtcNow(), 1)]);
+        bench.Start(late.Name, services: late.Coordinator);
+        await bench.TogetherAsync(All);
+        await TurnTogetherAsync(bench, [.. members, late], turns: 10);
+        Assert.Equal(NotificationKind.End, Assert.Single(_sent).Kind);
+    }
+
     [Fact]
     public void An_alarm_whose_wording_changes_is_one_alarm()
     {

@@ -4,6 +4,7 @@ using ActorHa.Cli.Doctor;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup.Checks;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorHa.Cli.Tests.Setup;
 
@@ -129,6 +130,23 @@ public sealed class DoctorTests : IDisposable
         var members = Drilled.Members.Select(m => m.Name == "applejack" ? m with { Protection = protection } : m);
         var config = $"{Config}\ncluster.hosts.applejack {{ fencing = [], watchdog.timeout = 10s }}";
         Assert.Equal(found, Find(Drilled with { Members = [.. members] }, Healthy, config));
+    }
+
+    [Fact]
+    public async Task A_running_member_that_answers_late_is_asked_again_and_is_never_serious()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        var asked = 0;
+        agent.Answers["GET /site"] = new Func<HttpContext, Task>(
+            context => context.Response.WriteAsJsonAsync(Site(++asked < 3 ? null : Healthy), ApiContract.Json));
+        agent.Answers["GET /config"] = new ConfigDto(7, "", Config);
+        agent.Answers["GET /status"] = Drilled;
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "doctor")).Code);
+
+        var silent = Drilled with { Members = [.. Drilled.Members.Select(m => m with { Verdict = "silent" })] };
+        var cluster = new CheckedCluster(Drilled, Site(null), ClusterConfigReader.Parse(Config).Whole(), Noon);
+        Assert.False(Assert.Single(ClusterChecks.Run(cluster)).IsSerious);
+        Assert.True(Assert.Single(ClusterChecks.Run(cluster with { Status = silent })).IsSerious);
     }
 
     private static SiteDto Site(OwnWordDto? second) =>

@@ -82,7 +82,7 @@ public sealed class FenceAgentUnit : IAsyncDisposable
     /// <summary>The agent's metadata, read again only when its program is another.</summary>
     internal async Task<(FenceAgentMetadata? Metadata, string Why)> MetadataAsync(TimeSpan patience, CancellationToken cancel)
     {
-        if (!File.Exists(Program)) return (null, $"there is no {Program} (package fence-agents)");
+        if (!File.Exists(Program)) return (null, $"there is no {Program} (actorha doctor names its package)");
         var written = File.GetLastWriteTimeUtc(Program);
         if (_metadata is { } known && known.Written == written) return (known.Metadata, "");
         var run = await _door.AskAsync(Longer(patience), (left, ct) => FenceRun.RunAsync(Program, () => "action=metadata\n", left, FenceAgentMetadata.MostBytes, ct), cancel);

@@ -70,6 +70,13 @@ public abstract class HttpFenceDevice : IFenceDevice
         GC.SuppressFinalize(this);
     }
 
+    /// <summary>Why it does not answer or does not accept the password; null if it does.</summary>
+    internal Task<string?> WhyNoAnswerAsync(TimeSpan patience, CancellationToken cancel) =>
+        InTurnAsync(WhyNoAnswerAsync, why => why, patience, cancel);
+
+    private protected virtual async Task<string?> WhyNoAnswerAsync(CancellationToken cancel) =>
+        await ReadAsync(cancel) is { Power: Power.Unknown } reading ? reading.Detail : null;
+
     private protected abstract Task<PowerReading> ReadAsync(CancellationToken cancel);
 
     /// <summary>Makes sure that the right device answers, and returns what sends the command.</summary>

@@ -40,6 +40,13 @@ public sealed class RedfishDevice : HttpFenceDevice
         return await JudgeAsync(await OwnSystemAsync(cancel), expected, cancel);
     }
 
+    /// <summary>Whose system it is cannot be judged before its host has joined.</summary>
+    private protected override async Task<string?> WhyNoAnswerAsync(CancellationToken cancel)
+    {
+        await _session.GetAsync((await RedfishSystem.FindAsync(_session, _plug, cancel)).Path, cancel);
+        return null;
+    }
+
     private protected override async Task<Func<Task<SwitchAnswer>>> PrepareAsync(bool on, CancellationToken cancel)
     {
         var target = Reset(await OwnSystemAsync(cancel)).At("target").Text() ?? throw new DeviceException("its system cannot be reset");

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using System.Net;
-using ActorHa.Agent.Fencing;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Fencing;
 using ActorHa.Ports;
 using ActorHa.Testing;
 
@@ -123,7 +122,7 @@ public sealed class FenceDriverContractTests
     {
         foreach (var driver in DeviceRegistry.Drivers.Append("pdu"))
         {
-            await using var registry = new DeviceRegistry(Settings(new Secret("switchThePower")));
+            await using var registry = new DeviceRegistry(Secrets(new Secret("switchThePower")));
             var device = registry.Make("dev", new DeviceConfig(driver, ImmutableSortedDictionary<string, string>.Empty.Add("nonsense", "x")), "1");
             var reading = await Read(device);
             Assert.Equal(Power.Unknown, reading.Power);
@@ -133,6 +132,19 @@ public sealed class FenceDriverContractTests
         }
     }
 
+    [Fact]
+    public async Task The_password_can_be_tried_before_the_host_is_known()
+    {
+        Task<string?> ProbeAsync(IFenceDevice device)
+        {
+            device.Expect(null, Incarnation.None);
+            return FenceProbe.WhyNoAnswerAsync(device, Patience, default);
+        }
+
+        await Each(async (_, device) => Assert.Null(await ProbeAsync(device)));
+        await Each(Patience, async (_, device) => Assert.NotNull(await ProbeAsync(device)), new Secret("anotherPassword"));
+    }
+
     private static Task Each(Func<DriverWorld, IFenceDevice, Task> act) => Each(Patience, act);
 
     private static async Task Each(TimeSpan granted, Func<DriverWorld, IFenceDevice, Task> act, Secret? password = null)
@@ -140,7 +152,7 @@ public sealed class FenceDriverContractTests
         foreach (var driver in DeviceRegistry.Drivers)
         {
             await using var world = DriverWorld.Of[driver](granted);
-            await using var registry = new DeviceRegistry(Settings(password ?? world.Password)) { AgentFolder = world.AgentFolder };
+            await using var registry = new DeviceRegistry(Secrets(password ?? world.Password)) { AgentFolder = world.AgentFolder };
             var config = new DeviceConfig(driver, world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal));
             await using var device = registry.Make("dev", config, world.Plug);
             Assert.True(device is not NoDevice, device.Name);
@@ -169,13 +181,7 @@ public sealed class FenceDriverContractTests
         return answer;
     }
 
-    private static MemberSettings Settings(Secret password) => new(
-        new MemberName("witness"), "c", MemberRole.Witness, "", "", "", [],
-        new HeartbeatSettings(new IPEndPoint(IPAddress.Loopback, 1), new Secret("")),
-        ImmutableSortedDictionary<MemberName, PeerSettings>.Empty,
-        new EtcdSettings(new Uri("http://127.0.0.1:1"), null),
-        ImmutableSortedDictionary<string, Secret>.Empty.Add("dev-password", password),
-        null, new QemuSettings("", ""), new LogSettings(LogThreshold.Info));
+    private static Dictionary<string, Secret> Secrets(Secret password) => new() { ["dev-password"] = password };
 
     private sealed record Foreign : SwitchStamp;
 }

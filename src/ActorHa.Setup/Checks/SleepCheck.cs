@@ -1,4 +1,4 @@
-namespace ActorHa.Agent.Os;
+namespace ActorHa.Setup.Checks;
 
 /// <summary>
 /// Whether this host can be suspended or hibernated. If so, it is not protected: its power reads off while its VMs' life
@@ -25,16 +25,24 @@ public static class SleepCheck
         }
     }
 
+    /// <summary>systemd's targets that could put this host to sleep.</summary>
+    public static IReadOnlyList<string> Unmasked(string root) =>
+        Words(root, "sys/power/state").Length == 0 ? [] : [.. Targets.Where(target => !IsMasked(root, target))];
+
+    /// <summary>nohibernate shows as disk missing in state, too; the command line alone counts only where the kernel took it.</summary>
+    public static bool CanHibernate(string root) =>
+        Words(root, "sys/power/state").Contains("disk")
+        && !Words(root, "proc/cmdline").Contains("nohibernate")
+        && !Words(root, "sys/power/disk").Contains("[disabled]");
+
     private static SleepAnswer Judge(string root)
     {
         if (!Directory.Exists(Path.Combine(root, "sys/kernel"))) return new SleepAnswer(true, "it is unknown whether this host can sleep: there is no /sys");
         var state = Words(root, "sys/power/state");
         if (state.Length == 0) return new SleepAnswer(false, "the kernel knows no sleep state");
         var faults = new List<string>();
-        // nohibernate shows as disk missing in state, too; the command line alone counts only where the kernel took it.
-        var hibernates = state.Contains("disk") && !Words(root, "proc/cmdline").Contains("nohibernate") && !Words(root, "sys/power/disk").Contains("[disabled]");
-        if (hibernates) faults.Add("the kernel can hibernate (add nohibernate to its command line)");
-        var open = Targets.Where(t => !IsMasked(root, t)).ToList();
+        if (CanHibernate(root)) faults.Add("the kernel can hibernate (add nohibernate to its command line, and reboot)");
+        var open = Unmasked(root);
         if (open.Count > 0) faults.Add($"not masked: {string.Join(", ", open)} (systemctl mask {string.Join(' ', open)})");
         return faults.Count > 0
             ? new SleepAnswer(true, string.Join("; ", faults))

@@ -5,12 +5,13 @@ using ActorHa.Drivers.Fencing.ModularServer;
 using ActorHa.Drivers.Fencing.Plugs;
 using ActorHa.Drivers.Fencing.Redfish;
 using ActorHa.Ports;
-using Microsoft.Extensions.Logging;
 
-namespace ActorHa.Agent.Fencing;
+namespace ActorHa.Drivers.Fencing;
 
 /// <summary>Fence drivers by name: a new device is its folder in the drivers and one line here.</summary>
-public sealed class DeviceRegistry(MemberSettings settings, ILogger? log = null) : IAsyncDisposable
+/// <param name="secrets">By their names in <c>member.secrets</c>. A device has those of the moment when it was made.</param>
+/// <param name="warn">Is told a device's name and what is weak in its settings.</param>
+public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, Action<string, string>? warn = null) : IAsyncDisposable
 {
     private static readonly Dictionary<string, Func<DeviceRegistry, string, DeviceConfig, string, IFenceDevice>> Makers = new()
     {
@@ -22,7 +23,7 @@ public sealed class DeviceRegistry(MemberSettings settings, ILogger? log = null)
         ["tasmota"] = (r, name, device, plug) => r.WithPassword(name, device, password => new TasmotaPlug(device.Options, password, plug)),
     };
 
-    private readonly Dictionary<(string Name, DeviceConfig Config), IAsyncDisposable> _shared = [];
+    private readonly Dictionary<(string Name, DeviceConfig Config, Secret Passwords), IAsyncDisposable> _shared = [];
 
     /// <summary>Names of all drivers; contract tests run over them.</summary>
     public static IReadOnlyCollection<string> Drivers => Makers.Keys;
@@ -60,12 +61,9 @@ public sealed class DeviceRegistry(MemberSettings settings, ILogger? log = null)
     private ModularServerChassis Chassis(string name, DeviceConfig device)
     {
         var options = ModularServerOptions.Parse(device.Options);
-        foreach (var weak in options.Warnings)
-        {
-            if (log is not null) DeviceLog.Weak(log, name, weak);
-        }
-        var privacy = settings.PrivacyPasswordOf(name);
-        return new ModularServerChassis(options, settings.PasswordOf(name)!.RevealText(), privacyPassword: privacy?.RevealText());
+        foreach (var weak in options.Warnings) warn?.Invoke(name, weak);
+        var privacy = secrets.GetValueOrDefault($"{name}-privacy-password");
+        return new ModularServerChassis(options, PasswordOf(name), privacyPassword: privacy?.RevealText());
     }
 
     private IFenceDevice FenceAgent(string name, DeviceConfig device, string plug)
@@ -74,24 +72,28 @@ public sealed class DeviceRegistry(MemberSettings settings, ILogger? log = null)
         if (PowerlessAgents.WhyNot(options.Agent) is { } why)
             return new NoDevice($"{name}: {options.Agent} cannot be used for fencing: {why}");
         if (Lacks(name, device) is { } lacks) return lacks;
-        return Shared(name, device, () => new FenceAgentUnit(options, options.Secrets.ToDictionary(o => o, o => settings.SecretOf(name, o)!.RevealText()), AgentFolder)).Plug(plug);
+        var told = options.Secrets.ToDictionary(o => o, o => secrets[MemberSettings.SecretName(name, o)].RevealText());
+        return Shared(name, device, () => new FenceAgentUnit(options, told, AgentFolder)).Plug(plug);
     }
 
     /// <summary>The password is null for a device that needs none.</summary>
     private IFenceDevice WithPassword(string name, DeviceConfig device, Func<string?, IFenceDevice> make) =>
-        Lacks(name, device) ?? make(DeviceSecrets.Of(name, device).Any() ? settings.PasswordOf(name)!.RevealText() : null);
+        Lacks(name, device) ?? make(DeviceSecrets.Of(name, device).Any() ? PasswordOf(name) : null);
+
+    private string PasswordOf(string name) => secrets[$"{name}-password"].RevealText();
 
     /// <summary>Says which passwords of the device this member has not; null where it has them.</summary>
     private NoDevice? Lacks(string name, DeviceConfig device)
     {
-        var missing = DeviceSecrets.Of(name, device).Where(s => !settings.Secrets.ContainsKey(s)).Select(s => $"{s}-file").ToArray();
+        var missing = DeviceSecrets.Of(name, device).Where(s => !secrets.ContainsKey(s)).Select(s => $"{s}-file").ToArray();
         return missing.Length > 0 ? new NoDevice($"{name}: this member has no {string.Join(", ", missing)}") : null;
     }
 
     /// <summary>One for all plugs of a device: one question at a time.</summary>
     private T Shared<T>(string name, DeviceConfig device, Func<T> make) where T : IAsyncDisposable
     {
-        if (!_shared.TryGetValue((name, device), out var shared)) _shared[(name, device)] = shared = make();
+        var key = (name, device, new Secret(string.Join('\n', DeviceSecrets.Of(name, device).Select(s => secrets[s].RevealText()))));
+        if (!_shared.TryGetValue(key, out var shared)) _shared[key] = shared = make();
         return (T)shared;
     }
 }
@@ -119,10 +121,4 @@ public sealed class NoDevice(string why) : IFenceDevice
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-}
-
-internal static partial class DeviceLog
-{
-    [LoggerMessage(310, LogLevel.Warning, "device {Name}: {Weakness}")]
-    public static partial void Weak(ILogger log, string name, string weakness);
 }

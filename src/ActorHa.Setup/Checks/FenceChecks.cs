@@ -1,0 +1,57 @@
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Setup.Checks;
+
+/// <summary>What keeps this member from fencing, or this host from being fenced.</summary>
+public static class FenceChecks
+{
+    /// <summary>The name of the findings about sleep.</summary>
+    public const string SleepName = "sleep";
+
+    /// <summary>The configured fence agents that are not installed.</summary>
+    public static IEnumerable<string> MissingAgents(Host host, ClusterConfig config) => config.Devices.Values
+        .Select(device => device.Options.GetValueOrDefault("agent"))
+        .OfType<string>()
+        .Distinct()
+        .Where(agent => !File.Exists(host.At($"/usr/sbin/{agent}")));
+
+    internal static IEnumerable<FindingDto> Agents(CheckedMachine machine) =>
+        from agent in MissingAgents(machine.Host, machine.Config)
+        select machine.Serious(
+            "fence-agent", $"{agent} is not installed", FenceAgentPackage.HowToInstall(agent, machine.Read("/etc/debian_version")));
+
+    /// <summary>An odd password may be meant, so it is named only while its device fails.</summary>
+    internal static IEnumerable<FindingDto> Passwords(CheckedMachine machine)
+    {
+        if (machine.Secrets is not { } secrets) yield break;
+        var plugs = machine.Config.Hosts.Where(host => machine.Unfenced.Contains(host.Key)).SelectMany(host => host.Value.Fencing);
+        var devices = plugs.SelectMany(level => level.Plugs).Select(plug => plug.Device).Distinct();
+        foreach (var name in devices.SelectMany(device => DeviceSecrets.Of(device, machine.Config.Devices[device])))
+        {
+            if (secrets.FileOf(name) is not { } file || SavedPassword.Oddity(secrets[name].RevealText()) is not { } oddity) continue;
+            yield return machine.Warning("password", $"the password in {file} looks wrong: {oddity}", "correct it; no restart is needed");
+        }
+    }
+
+    internal static IEnumerable<FindingDto> Sleep(CheckedMachine machine)
+    {
+        var root = machine.Host.At("/");
+        if (SleepCheck.Unmasked(root) is [_, ..] targets)
+            yield return machine.Serious(
+                SleepName, "it can be suspended, so it is not protected", $"systemctl mask {string.Join(' ', targets)}");
+        if (SleepCheck.CanHibernate(root))
+            yield return machine.Serious(SleepName, "its kernel can hibernate, so it is not protected", HowToStopHibernation(machine));
+    }
+
+    /// <summary>Proxmox VE on ZFS with UEFI boots with systemd-boot, which has a file of its own.</summary>
+    private static string HowToStopHibernation(CheckedMachine machine)
+    {
+        var isSystemdBoot = machine.Read("/proc/cmdline").Contains(@"initrd=\EFI\proxmox", StringComparison.Ordinal);
+        return isSystemdBoot
+            ? "add nohibernate to the line in /etc/kernel/cmdline, run proxmox-boot-tool refresh, and reboot"
+            : "add nohibernate to GRUB_CMDLINE_LINUX in /etc/default/grub, run update-grub, and reboot";
+    }
+}
