@@ -18,6 +18,7 @@ public sealed class DashboardPasswordTests
         var (code, text, _) = await new Run { Typed = typed, Person = atTerminal, Host = machine.Host }.Of(["dashboard", "password"]);
         Assert.Equal((isStored ? ExitCodes.Ok : ExitCodes.Bad, isStored), (code, File.Exists(machine.Files.DashboardPassword)));
         Assert.DoesNotContain("horse", text);
+        Assert.Equal(isStored, text.Contains("The other members keep their passwords"));
         if (isStored)
             Assert.True(PasswordHash.Parse(await File.ReadAllTextAsync(machine.Files.DashboardPassword))!.Matches("correct horse"));
     }

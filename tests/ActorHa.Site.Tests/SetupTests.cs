@@ -129,6 +129,26 @@ public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(before, await VmProcessesAsync());
     }
 
+    [SiteFact]
+    [Trait("Length", "Long")]
+    public async Task A_wrong_password_is_named_by_each_command_and_its_correction_needs_no_restart()
+    {
+        await _console.ShellAsync("applejack", "sed -i 's/$/ /' /run/password");
+        var said = await _console.RunAsync("applejack", $"{Init} --disable-sleep yes");
+        Assert.Contains("it ends with a space", said.Split("Left to do on applejack")[1]);
+        Assert.Contains("it ends with a space", await _console.RunAsync("rainbowdash", $"join {Tokens(said)[0]}"));
+        await _console.ShellAsync("rainbowdash", "test -e /etc/actorha/disable-sleep");
+        await _console.ShellAsync("applejack", "sed -i 's/ $//' /etc/actorha/ims.password");
+        var token = Tokens(await _console.RunAsync("applejack", "member add Witness"))[0];
+        Assert.DoesNotContain("Left to do", await _console.RunAsync("witness", $"join {token}"));
+
+        const string named = "rainbowdash: the password in /etc/actorha/ims.password looks wrong";
+        async Task<bool> IsNamedAsync() => (await _console.TryAsync("witness", "doctor")).Text.Contains(named, StringComparison.Ordinal);
+        await _site.AwaitAsync("doctor to name the file", IsNamedAsync, Generous);
+        await _console.ShellAsync("rainbowdash", "sed -i 's/ $//' /etc/actorha/ims.password");
+        await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
+    }
+
     private async Task StaysOutAsync(string machine, string successor)
     {
         var before = (await _site.StatusAsync(successor))!.Index;

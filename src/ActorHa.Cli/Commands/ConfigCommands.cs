@@ -41,7 +41,8 @@ internal static class ConfigCommands
         var document = HoconDocument.Load(file); // once: a pipe says its text only once
         var read = ClusterConfigReader.Read(document);
         var ofMembers = SiteFileCheck.Of(document, read.Config, read.Doubts);
-        WarnOfOwn(call, file, document, read.Config, [.. read.Errors, .. ofMembers]);
+        var isOwnWrong = WarnOfOwn(call, file, document, read.Config, [.. read.Errors, .. ofMembers]);
+        var verdict = isOwnWrong ? "the member section is wrong, the cluster section is valid" : "OK";
         var ofThisOne = read.Config is { } known ? SecretCheck.OfOwn(WithMember(call, document), known) : [];
         // A warning: a member that is not to fence with a device needs no password for it.
         Warn(call, read.Doubts.Warnings.Where(w => ofThisOne.All(e => e.Origin != w.Origin)).Concat(ofThisOne));
@@ -50,8 +51,8 @@ internal static class ConfigCommands
         HoconError[] errors = [.. read.Errors, .. faults, .. ofMembers];
         if (errors.Length > 0 || read.Config is not { } config) return Refuse(call, file, errors);
         call.Terminal.Out.WriteLine(
-            $"{file}: OK: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, {Count(config.Witnesses.Count, "witness", "es")}, "
-                + $"{Count(config.Vms.Count, "virtual machine", "s")}");
+            $"{file}: {verdict}: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, "
+                + $"{Count(config.Witnesses.Count, "witness", "es")}, {Count(config.Vms.Count, "virtual machine", "s")}");
         return ExitCodes.Ok;
     }
 
@@ -59,7 +60,7 @@ internal static class ConfigCommands
     /// A member's own part, where the file has one. Its agent refuses what is wrong there, when it starts next; the cluster's part may be
     /// well all the same.
     /// </summary>
-    private static void WarnOfOwn(
+    private static bool WarnOfOwn(
         Call call, string file, HoconDocument document, ClusterConfig? config, IReadOnlyList<HoconError> told)
     {
         var path = Path.GetFullPath(file);
@@ -74,6 +75,7 @@ internal static class ConfigCommands
         Warn(call, wrong);
         if (wrong.Count > 0)
             call.Terminal.Error.WriteLine("actorha: with these member settings the agent will not start, or its peers will not hear it");
+        return wrong.Count > 0;
     }
 
     /// <summary>The file, where it says who this member is; else this machine's own, where it is a member.</summary>

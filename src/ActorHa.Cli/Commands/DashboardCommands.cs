@@ -34,6 +34,7 @@ internal static class DashboardCommands
         }
         terminal.Out.WriteLine(
             Terminal.Plain($"Its hash is in {file}. It applies to this member within seconds, and ends all sessions there."));
+        terminal.Out.WriteLine("The other members keep their passwords: run this command on each.");
         return ExitCodes.Ok;
     }
 

@@ -1,8 +1,5 @@
-using System.Net;
 using System.Text;
-using ActorHa.Cli.Import;
 using ActorHa.Configuration;
-using ActorHa.Setup;
 
 namespace ActorHa.Cli.Setup;
 
@@ -45,14 +42,38 @@ internal sealed record InitOptions
     /// <summary>Whether the members serve the dashboard: yes or no.</summary>
     public string? Dashboard { get; init; }
 
+    /// <summary>Whether the hosts mask systemd's sleep targets: yes or no.</summary>
+    public string? DisableSleep { get; init; }
+
     public bool Yes { get; init; }
 }
 
 /// <summary>Gets a value from an option, from the person at the terminal, or from its default, in that order.</summary>
 internal sealed class InitAnswers(Terminal terminal, bool asks)
 {
+    /// <summary>The defaults when the questions are asked a second time.</summary>
+    private readonly Dictionary<(string Option, string Question), string> _earlier = [];
+
     /// <summary>Whether a person is asked.</summary>
     public bool Asks => asks;
+
+    /// <summary>Whether that person is also asked for what has a good default.</summary>
+    public bool AsksAll { get; set; }
+
+    /// <summary>Where host names and this machine's addresses come from.</summary>
+    public LocalNetwork Network { get => field ??= LocalNetwork.OfThisMachine(); init; }
+
+    /// <summary>One value that is asked only with <see cref="AsksAll"/>, or if its default does not fit.</summary>
+    /// <exception cref="BadRequestException">It is missing or wrong.</exception>
+    public string Assume(string? given, string option, string question, string? usual, Func<string, string?> whyNot)
+    {
+        var isAssumed = given is null && !AsksAll && usual is not null && whyNot(usual) is null;
+        return isAssumed ? usual! : Get(given, option, question, usual, whyNot);
+    }
+
+    /// <summary>The same for yes or no.</summary>
+    public bool AssumeYesOrNo(string? given, string option, string question, bool usual) =>
+        given is null && !AsksAll ? usual : YesOrNo(given, option, question, usual);
 
     /// <summary>One value. A wrong answer is asked again; a wrong option is refused.</summary>
     /// <exception cref="BadRequestException">It is missing or wrong.</exception>
@@ -66,12 +87,13 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
                 : value;
         }
 
+        usual = _earlier.GetValueOrDefault((option, question)) ?? usual;
         while (true)
         {
             terminal.Out.Write(Terminal.Plain(usual is { Length: > 0 } ? $"{question} [{usual}]: " : $"{question}: "));
             terminal.Out.Flush();
             var answer = ReadLine().Trim() is { Length: > 0 } typed ? typed : usual ?? "";
-            if (whyNot(answer) is not { } why) return answer;
+            if (whyNot(answer) is not { } why) return _earlier[(option, question)] = answer;
             terminal.Out.WriteLine($"Expected {why}.");
         }
     }
@@ -110,19 +132,8 @@ internal sealed class InitAnswers(Terminal terminal, bool asks)
         return typed.ToString();
     }
 
-    /// <summary>A member, by name and address.</summary>
-    public MemberAddress Member(string? given, string option, string role, string? name, IPAddress? address)
-    {
-        var parts = given?.Split('=', 2);
-        name = Get(parts?[0], option, $"Name of {role}", name, WhyNoName);
-        var text =
-            Get(parts?.ElementAtOrDefault(1), $"{option} {name}=ADDRESS", $"IP address of {name}", address?.ToString(), WhyNoAddress);
-        return MemberAddress.At(name, IPAddress.Parse(text));
-    }
-
-    public static string? WhyNoName(string text) => Names.IsName(text) ? null : Names.Form;
-
-    public static string? WhyNoAddress(string text) => MemberDraft.AddressIn(text) is null ? "an IP address, such as 192.0.2.11" : null;
+    /// <summary>Any letter case is accepted: the caller makes it lowercase.</summary>
+    public static string? WhyNoName(string text) => Names.IsName(text.ToLowerInvariant()) ? null : Names.Form;
 
     public static string? WhyEmpty(string text) => text.Length == 0 ? "some text" : null;
 

@@ -10,16 +10,16 @@ namespace ActorHa.Cli.Setup;
 /// <summary><c>actorha init</c>. Once the member's files are written, the same command continues with them.</summary>
 internal sealed class InitCommand(Call call, Machine machine)
 {
-    private const int LeastSnmpPassword = 8;
-
     private readonly SetupFiles _files = machine.Files;
+    private IReadOnlyList<FindingDto>? _deviceFaults;
 
     public async Task<int> RunAsync(InitOptions options)
     {
         using var held = machine.Lock();
         if (File.Exists(_files.Member)) Continue();
-        else if (!Install(options)) return ExitCodes.Bad;
+        else if (!await InstallAsync(options)) return ExitCodes.Bad;
         var settings = machine.Settings();
+        if (settings.Role == MemberRole.Host) RemainingSteps.DisableSleep(call.Terminal, mayAsk: false);
         using var etcd = EtcdAdmin.Of(settings);
         var members = await StartEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
         machine.Say("Starting the agent.");
@@ -39,6 +39,7 @@ internal sealed class InitCommand(Call call, Machine machine)
         machine.Say("Then run actorha doctor. When you are ready, actorha protect turns protection on.");
         foreach (var line in WatchdogChoice.NextSteps(config)) machine.Say(line);
         AdviseOnProxmox(missing.Find(member => config.Witnesses.Contains(new(member.Name))));
+        await machine.PrintRemainingAsync(settings, config, _deviceFaults);
         return ExitCodes.Ok;
     }
 
@@ -53,65 +54,35 @@ internal sealed class InitCommand(Call call, Machine machine)
     }
 
     /// <summary>All questions and checks, then this member's files. False if the person has not confirmed.</summary>
-    private bool Install(InitOptions options)
+    private async Task<bool> InstallAsync(InitOptions options)
     {
-        var answers = new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes);
-        var plan = InitPlan.Make(call.Terminal.Host, options, answers);
-        var self = plan.Members.FirstOrDefault(m => Machine.Addresses.Contains(m.Address)) ?? plan.Members[0];
-        var isWitness = plan.Config.Witnesses.Contains(new(self.Name));
-        var passwords = Passwords(plan, options, answers);
-        const string offer = "Install the hook when protection begins, so that Proxmox VE asks the cluster before it starts a VM";
-        var hook = machine.IsProxmox && answers.YesOrNo(options.Hook, "--hook", offer, usual: true);
-        var serve = $"Serve a read-only dashboard on each member, with TLS and a password, on port {DashboardSettings.UsualPort}";
-        var dashboard = answers.YesOrNo(options.Dashboard, "--dashboard", serve, usual: answers.Asks) ? PasswordHash.NewPassword() : null;
-        Machine.Refuse(machine.Obstacles(self, isWitness, hasDashboard: dashboard is not null));
-        machine.Say($"Cluster {plan.Config.Name}: {string.Join(", ", plan.Members.Select(m => $"{m.Name} ({m.Address})"))}");
-        machine.Say(plan.Config.Vms.Count == 0 ? "No VMs yet." : $"VMs: {string.Join(", ", plan.Config.Vms.Keys)}");
-        foreach (var note in plan.Notes) machine.Say($"Note: {note}");
-        foreach (var line in WatchdogChoice.Consequences(plan.Config)) machine.Say(line);
-        if (!options.Yes && !call.Terminal.Confirm("Set it up in observe mode?")) return false;
+        var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
+        {
+            Obstacles = chosen => machine.Obstacles(chosen.Self, chosen.IsWitness, chosen.HasDashboard),
+            TryDevices = (config, self, secrets) => FenceTrial.RunAsync(call.Terminal.Host, config, self, secrets, call.Cancel),
+        };
+        if (await dialog.RunAsync() is not { Plan: var plan, Self: var self } choices) return false;
+        var dashboard = choices.HasDashboard ? PasswordHash.NewPassword() : null;
         var now = call.Terminal.Clock.GetUtcNow();
         var setup = new MemberSetup(
             plan.Config.Name,
             self,
-            isWitness,
+            choices.IsWitness,
             [.. plan.Members.Where(member => member != self)],
             Certificates.NewAuthority(plan.Config.Name, now),
             RandomNumberGenerator.GetHexString(64, lowercase: true),
-            passwords)
+            choices.Passwords)
         {
-            InstallsHook = hook,
+            InstallsHook = choices.InstallsHook,
+            DisablesSleep = choices.DisablesSleep,
             DashboardPassword = dashboard is null ? null : $"{PasswordHash.Of(dashboard)}",
         };
         SetupFiles.WritePrivate(_files.Cluster, plan.Text);
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
         if (dashboard is not null) machine.Say($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
+        _deviceFaults = choices.DeviceFaults;
         return true;
-    }
-
-    private Dictionary<string, string> Passwords(InitPlan plan, InitOptions options, InitAnswers answers)
-    {
-        Dictionary<string, string> passwords = [];
-        foreach (var (device, config) in plan.Config.Devices)
-        {
-            foreach (var name in DeviceSecrets.Of(device, config))
-            {
-                var kept = _files.PasswordFile(name);
-                // Generated devices are all of one kind, and share the password that is given.
-                var file = options.PasswordFile is { } given && (passwords.Count == 0 || options.Config is null) ? given : kept;
-                if (file != kept && !File.Exists(file)) throw new BadRequestException($"--fence-password-file: there is no file {file}");
-                var password = File.Exists(file)
-                    ? File.ReadAllText(file).TrimEnd('\r', '\n')
-                    : answers.Password($"Password ({name})", kept);
-                var least = config.Driver == "modular-server" ? LeastSnmpPassword : 1;
-                if (password.Length < least || password.Any(char.IsControl))
-                    throw new BadRequestException($"the password {name} must be one line of at least {least} characters");
-                passwords[name] = password;
-            }
-        }
-
-        return passwords;
     }
 
     private async Task<IReadOnlyList<EtcdMember>> StartEtcdAsync(EtcdAdmin etcd, MemberAddress self)

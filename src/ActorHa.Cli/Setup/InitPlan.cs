@@ -1,6 +1,6 @@
-using System.Net.Sockets;
 using ActorHa.Cli.Import;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Hooks;
@@ -23,21 +23,42 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     public static InitPlan Make(Host host, InitOptions options, InitAnswers answers)
     {
         if (options.Config is { } file) return Of(file, options, answers);
-        var (draft, report) = (new Draft(), new ImportReport());
         var isProxmox = Directory.Exists(host.At("/etc/pve/nodes"));
-        if (isProxmox) new ProxmoxImport(new SourceReader(), report, draft).Read(new ProxmoxFiles([host.At("/etc/pve")]));
-        draft.Name = answers.Get(options.Name, "--name", "Name of the cluster", draft.Name ?? "actorha", InitAnswers.WhyNoName);
-        var members = AskHosts(draft, options, answers);
-        if (options.Witness is not null || members.Count == 2)
-            members.Add(answers.Member(options.Witness, "--witness", "the witness", draft.WitnessName, null));
-        var memory = answers.Get(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(), WhyNoSize);
+        var (draft, report) = isProxmox ? ReadProxmox(host, null) : (new Draft(), new ImportReport());
+        var corosync = host.At("/etc/pve/corosync.conf");
+        var choices = new MemberChoices(options, answers, File.Exists(corosync) ? new CorosyncFile(File.ReadAllText(corosync)).Nodes : []);
+        var (hosts, witness) = choices.Ask([.. draft.Hosts.Select(node => node.Name)], draft.WitnessName);
+        var members = Distinct([.. hosts, .. witness is null ? Array.Empty<MemberAddress>() : [witness]]);
+        if (witness is not null && draft.FindHost(witness.Name) is not null) (draft, report) = ReadProxmox(host, witness.Name);
+        foreach (var added in hosts.Skip(draft.Hosts.Count)) draft.AddHost(added.Name, new Origin("--host", 1, 1));
+        var name = answers.Assume(options.Name, "--name", "Name of the cluster", draft.Name ?? "actorha", InitAnswers.WhyNoName);
+        draft.Name = name.ToLowerInvariant();
+        var memory = answers.Assume(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(), WhyNoSize);
         FenceChoices.Add(draft, options, answers);
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
-        var witness = members.Skip(draft.Hosts.Count).FirstOrDefault()?.Name;
-        var text = new DraftPrinter("actorha init").PrintNew(draft, witness, memory);
+        var text = new DraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);
-        return new(text, Checked(ClusterConfigReader.Parse(text, "the generated configuration")), Distinct(members), [.. notes]);
+        return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
+    }
+
+    private static (Draft, ImportReport) ReadProxmox(Host host, string? witness)
+    {
+        var (draft, report) = (new Draft(), new ImportReport());
+        new ProxmoxImport(new SourceReader(), report, draft) { Witness = witness }.Read(new ProxmoxFiles([host.At("/etc/pve")]));
+        return (draft, report);
+    }
+
+    /// <summary>The text is in no file yet, so its errors are told without their lines.</summary>
+    private static ClusterConfig Generated(string text)
+    {
+        var read = ClusterConfigReader.Parse(text);
+        var errors = read.Errors.Concat(read.Doubts.Faults)
+            .Select(e => $"{e.Key}: found {e.Found}, expected {e.Expected}{(e.Why.Length > 0 ? $" ({e.Why})" : "")}")
+            .ToList();
+        return errors.Count == 0
+            ? read.Whole()
+            : throw new BadRequestException(Terminal.Plain($"this would not be a valid cluster: {string.Join("; ", errors)}"));
     }
 
     /// <summary>The cluster section is the person's own; only the addresses are asked.</summary>
@@ -45,17 +66,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     {
         var read = ClusterConfigReader.Load(file);
         var config = Checked(read);
-        List<string> given = [.. options.Hosts, .. options.Witness is { } witness ? [witness] : Array.Empty<string>()];
-        List<MemberAddress> members = [];
-        foreach (var name in config.Hosts.Keys.Concat(config.Witnesses))
-        {
-            var option = config.Witnesses.Contains(name) ? "--witness" : "--host";
-            var named = given.Find(g => g.Split('=')[0] == name.Value) ?? name.Value;
-            given.Remove(named);
-            members.Add(answers.Member(named, option, "", null, null));
-        }
-
-        if (given.Count > 0) throw new BadRequestException(Terminal.Plain($"{given[0]} is not a member in {file}"));
+        var members = new MemberChoices(options, answers, []).Of(config, file);
         var text = config.ObserveFirst
             ? read.Text
             : $"{read.Text}\n# Nothing is changed before actorha protect.\ncluster.observe-first = yes\n";
@@ -64,27 +75,6 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
 
     private static ClusterConfig Checked(ClusterConfigResult read) =>
         read.Doubts.Faults.Count > 0 ? throw new HoconException([.. read.Errors, .. read.Doubts.Faults]) : read.Whole();
-
-    private static List<MemberAddress> AskHosts(Draft draft, InitOptions options, InitAnswers answers)
-    {
-        var here = new Origin("--host", 1, 1);
-        var given = options.Hosts.ToList();
-        List<MemberAddress> members = [];
-        foreach (var node in draft.Hosts)
-        {
-            var named = given.Find(g => g.Split('=')[0] == node.Name) ?? node.Name;
-            given.Remove(named);
-            members.Add(answers.Member(named, "--host", "", null, node.Address));
-        }
-
-        var found = members.Count;
-        members.AddRange(given.Select(named => answers.Member(named, "--host", "", null, null)));
-        var own = Machine.Addresses.OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault();
-        if (members.Count == 0) members.Add(answers.Member(null, "--host", "this host", Machine.Name, own));
-        if (members.Count == 1) members.Add(answers.Member(null, "--host", "the second host", null, null));
-        foreach (var member in Distinct(members).Skip(found)) draft.AddHost(member.Name, here);
-        return members;
-    }
 
     /// <summary>A domain is defined on one host, so only this host's are found.</summary>
     private static void FindDomains(Host host, Draft draft, ImportReport report)

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using ActorHa.Cli.Commands;
+using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Checks;
 using ActorHa.Setup.Joining;
 
 namespace ActorHa.Cli.Setup;
@@ -37,6 +39,8 @@ internal sealed class JoinCommand(Call call, Machine machine)
             return ExitCodes.Ok;
         }
 
+        if (settings.Role == MemberRole.Host) RemainingSteps.DisableSleep(call.Terminal, mayAsk: true);
+        WarnOfFirewall(settings);
         using var etcd = EtcdAdmin.Of(settings);
         var voters = await JoinEtcdAsync(etcd, MemberAddress.AllOf(settings)[0]);
         machine.Say("Starting the agent.");
@@ -45,12 +49,23 @@ internal sealed class JoinCommand(Call call, Machine machine)
         await WaitForReportsAsync(voters);
         File.Delete(_files.Joining);
         machine.Say($"{settings.Name} has joined {settings.Cluster}.");
-        if (settings.Dashboard?.Url is { } url) machine.Say($"Its dashboard is at {url} and has the same password as the others.");
+        var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token.Server))?.Name ?? $"{token.Server}";
+        if (settings.Dashboard?.Url is { } url) machine.Say($"Its dashboard is at {url} and has the same password as that of {issuer}.");
         var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
         if (missing.Count > 0) machine.Say($"Still to join: {string.Join(", ", missing)}.");
         else if (status.Observing)
             machine.Say("All members have joined. The cluster only observes: run actorha doctor, and actorha protect when you are ready.");
+        var current =
+            await machine.RetryAsync("the agent does not answer", () => call.Agent.GetAsync<ConfigDto>(ApiContract.Config, call.Cancel));
+        if (ClusterConfigReader.Parse(current.Text).Config is { } config) await machine.PrintRemainingAsync(settings, config, null);
         return ExitCodes.Ok;
+    }
+
+    /// <summary>Before etcd starts, which would wait for minutes behind a firewall. The configuration is not known yet.</summary>
+    private void WarnOfFirewall(MemberSettings settings)
+    {
+        var findings = MachineChecks.OfSetup(CheckedMachine.Of(call.Terminal.Host, settings, Core.ClusterConfig.None));
+        RemainingSteps.Print(call.Terminal, "If the join does not go on, do this in another terminal:", findings);
     }
 
     /// <summary>

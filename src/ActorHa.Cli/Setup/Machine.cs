@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Checks;
 using ActorHa.Setup.Joining;
 
 namespace ActorHa.Cli.Setup;
@@ -26,12 +26,7 @@ internal sealed class Machine(Call call)
     public SetupFiles Files { get; } = new(call.Terminal.Host);
 
     /// <summary>Its IP addresses, without loopback and link-local ones.</summary>
-    public static IReadOnlyList<IPAddress> Addresses =>
-    [
-        .. NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(card => card.GetIPProperties().UnicastAddresses.Select(a => a.Address))
-            .Where(address => !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal),
-    ];
+    public static IReadOnlyList<IPAddress> Addresses => [.. LocalNetwork.OfThisMachine().Own.Select(own => own.Address)];
 
     /// <summary>Its host name, as a member would be called.</summary>
     public static string Name => Environment.MachineName.ToLowerInvariant();
@@ -159,6 +154,14 @@ internal sealed class Machine(Call call)
         Say("");
         Say($"On {member.Name} ({member.Address}), run within {TokenStore.Lifetime.TotalMinutes:0} minutes:");
         Say($"  actorha join {token.ToText()}");
+    }
+
+    /// <summary>Prints what a person must still do here. It tries the fence devices, unless their faults are known.</summary>
+    public async Task PrintRemainingAsync(MemberSettings settings, Core.ClusterConfig config, IReadOnlyList<FindingDto>? deviceFaults)
+    {
+        deviceFaults ??= await FenceTrial.RunAsync(call.Terminal.Host, config, settings.Name, settings.Secrets, call.Cancel);
+        var findings = MachineChecks.OfSetup(CheckedMachine.Of(call.Terminal.Host, settings, config));
+        RemainingSteps.Print(call.Terminal, $"Left to do on {settings.Name}:", findings.Concat(deviceFaults));
     }
 
     /// <summary>Repeats a step until it succeeds.</summary>

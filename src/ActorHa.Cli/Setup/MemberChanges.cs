@@ -126,10 +126,11 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         if (InitAnswers.WhyNoName(name) is { } form) throw new BadRequestException(Terminal.Plain($"NAME: found {name}, expected {form}"));
         var known = MemberAddress.AllOf(settings);
-        address ??= known.FirstOrDefault(m => m.Name == name)?.Address.ToString()
+        var network = LocalNetwork.OfThisMachine();
+        address ??= (known.FirstOrDefault(m => m.Name == name)?.Address ?? network.AddressOf(name))?.ToString()
             ?? throw new BadRequestException($"the address of {name} is not known here: give it after the name");
-        if (InitAnswers.WhyNoAddress(address) is { } why) throw new BadRequestException(Terminal.Plain($"found {address}, expected {why}"));
-        var member = MemberAddress.At(name, IPAddress.Parse(address));
+        if (network.WhyNoAddress(address) is { } why) throw new BadRequestException(Terminal.Plain($"found {address}, expected {why}"));
+        var member = MemberAddress.At(name, network.AddressOf(address)!);
         return known.FirstOrDefault(m => m.Name != name && m.Address.Equals(member.Address)) is { } other
             ? throw new SetupException($"{other.Name} has the address {address} already")
             : member;

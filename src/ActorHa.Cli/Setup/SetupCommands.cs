@@ -12,8 +12,8 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
     public Command Init()
     {
         var name = Text("--name", "NAME", "Name of the cluster");
-        var hosts = Texts("--host", "NAME=ADDRESS", "A host; repeat it for each. Proxmox VE's nodes are found");
-        var witness = Text("--witness", "NAME=ADDRESS", "The witness; two hosts need one");
+        var hosts = Texts("--host", "NAME=ADDRESS", "A host, also as a host name; repeat it for each. Proxmox VE's nodes are found");
+        var witness = Text("--witness", "NAME=ADDRESS", "The witness, which may be a third Proxmox VE node; two hosts need one");
         var memory = Text("--memory", "SIZE", "Memory for VMs on each host (default: this host's, less 2G)");
         var fence = Text("--fence", "KIND", $"The fence device: {string.Join(", ", FenceChoices.Kinds)}");
         var watchdog = Text("--watchdog", "ANSWER", "Use the hosts' watchdogs beside the fence device: yes, or no (default with --yes)");
@@ -25,12 +25,14 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var noVms = new Option<bool>("--no-vms") { Description = "Do not add the VMs that are found" };
         var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when protection begins: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
+        var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
         var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
         var key = FileArguments.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
         var yes = Yes();
         var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
         {
-            name, hosts, witness, memory, fence, watchdog, address, user, password, plugs, config, noVms, hook, dashboard, adopt, key, yes,
+            name, hosts, witness, memory, fence, watchdog, address, user, password, plugs, config, noVms, hook, dashboard, sleep,
+            adopt, key, yes,
         };
         command.Validators.Add(result =>
         {
@@ -58,6 +60,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
                 NoVms = parsed.GetValue(noVms),
                 Hook = parsed.GetValue(hook),
                 Dashboard = parsed.GetValue(dashboard),
+                DisableSleep = parsed.GetValue(sleep),
                 Yes = parsed.GetValue(yes),
             }));
         return command;
@@ -74,7 +77,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
     public Command Member()
     {
         var name = new Argument<string>("NAME") { Description = "Member name" };
-        var address = new Argument<string?>("ADDRESS") { Description = "Its IP address, if that is new", Arity = ArgumentArity.ZeroOrOne };
+        var address = new Argument<string?>("ADDRESS") { Description = "Its address, if that is new", Arity = ArgumentArity.ZeroOrOne };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var witness = new Option<bool>("--witness") { Description = "The new member is a witness" };
         var memory = Text("--memory", "SIZE", "Memory for VMs on a new host");
@@ -88,15 +91,17 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var uninstall = new Command("can-uninstall", "Run by the package before it is removed") { Hidden = true };
         Act(list, (call, machine, parsed) => MemberListCommand.RunAsync(call, machine, parsed.GetValue(json)));
         Act(add, (call, machine, parsed) => new MemberChanges(call, machine).AddAsync(
-            parsed.GetRequiredValue(name),
+            NameIn(parsed),
             parsed.GetValue(address),
             new NewMember(parsed.GetValue(witness), parsed.GetValue(memory), parsed.GetValue(plug))));
         Act(replace, (call, machine, parsed) =>
-            new MemberChanges(call, machine).ReplaceAsync(parsed.GetRequiredValue(name), parsed.GetValue(address), parsed.GetValue(yes)));
+            new MemberChanges(call, machine).ReplaceAsync(NameIn(parsed), parsed.GetValue(address), parsed.GetValue(yes)));
         Act(remove, (call, machine, parsed) =>
-            new MemberChanges(call, machine).RemoveAsync(parsed.GetRequiredValue(name), parsed.GetValue(yes)));
+            new MemberChanges(call, machine).RemoveAsync(NameIn(parsed), parsed.GetValue(yes)));
         Act(uninstall, (call, machine, _) => Task.FromResult(new MemberChanges(call, machine).CanUninstall()));
         return new("member", "List, add, replace or remove members") { list, add, replace, remove, uninstall };
+
+        string NameIn(ParseResult parsed) => parsed.GetRequiredValue(name).ToLowerInvariant();
     }
 
     public Command Watchdog()

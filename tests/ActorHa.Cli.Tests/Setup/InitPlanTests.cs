@@ -44,7 +44,7 @@ public sealed class InitPlanTests : IDisposable
             .With("/etc/pve/corosync.conf", DoctorTests.TwoNodes)
             .With("/etc/pve/storage.cfg", "nfs: nas\n\tpath /mnt/pve/nas\n\tserver 192.0.2.5\n\texport /vms\n")
             .With("/etc/pve/nodes/pve1/qemu-server/101.conf", "name: mail\nmemory: 2048\nscsi0: nas:101/vm-101-disk-0.raw\n");
-        var plan = Make(new InitOptions(), typed: "\n\n\n\nnonsense\n192.0.2.13\n60G\nipmi\nfencer\n192.0.2.21\n192.0.2.22\n\n");
+        var plan = Make(new InitOptions(), typed: "192.0.2\n192.0.2.13\nipmi\nfencer\n192.0.2.21\n192.0.2.22\n\n");
 
         Assert.Equal("office", plan.Config.Name);
         Assert.True(plan.Config.ObserveFirst);
@@ -137,9 +137,75 @@ public sealed class InitPlanTests : IDisposable
         Assert.Contains(said, Assert.Throws<BadRequestException>(() => Make(options)).Message);
     }
 
+    [Fact]
+    public void Names_are_taken_in_any_letter_case_and_host_names_are_resolved()
+    {
+        var plan = Make(new InitOptions
+        {
+            Name = "Office",
+            Hosts = ["AppleJack=192.0.2.11", "RainbowDash.example.org"],
+            Witness = "Witness=pi.example.org",
+            Fence = "Modular-Server",
+            FenceAddress = "chassis",
+            Plugs = ["APPLEJACK=1", "RainbowDash=2"],
+        });
+        Assert.Equal(["applejack 192.0.2.11", "rainbowdash 192.0.2.12", "witness 192.0.2.13"], Members(plan));
+        Assert.Equal(("office", "192.0.2.2"), (plan.Config.Name, plan.Config.Devices["ims"].Options["address"]));
+    }
+
+    [Theory]
+    [InlineData("birch 198.51.100.2 192.0.2.12", "birch 192.0.2.12", false)]
+    [InlineData("elm 198.51.100.2", "elm 192.0.2.12", false)]
+    [InlineData("birch 198.51.100.2", "birch 198.51.100.2", true)]
+    public void The_nodes_get_their_addresses_in_the_network_of_the_witness_or_else_a_note(string node, string member, bool hasNote)
+    {
+        WithNodes("ash 198.51.100.1", node);
+        var plan = Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "none" });
+        Assert.Equal(["ash 192.0.2.11", member, "witness 192.0.2.13"], Members(plan));
+        Assert.Equal(hasNote, plan.Notes.Any(note => note.Contains("not in the network")));
+    }
+
+    [Theory]
+    [InlineData("cedar=192.0.2.13")]
+    [InlineData("Cedar")]
+    [InlineData("192.0.2.13")]
+    public void A_third_node_can_be_the_witness_and_its_VMs_are_left_out(string witness)
+    {
+        WithNodes("ash 192.0.2.11", "birch 192.0.2.12", "cedar 192.0.2.13");
+        var plan = Make(new InitOptions { Witness = witness, Fence = "none" });
+        Assert.Equal(["ash 192.0.2.11", "birch 192.0.2.12", "cedar 192.0.2.13"], Members(plan));
+        Assert.Equal(("cedar", 2), (Assert.Single(plan.Config.Witnesses).Value, plan.Config.Hosts.Count));
+        Assert.Equal(["on-ash", "on-birch"], plan.Config.Vms.Keys.Select(vm => vm.Value));
+        Assert.Contains("on-cedar (103) is on cedar, the witness", Assert.Single(plan.Notes));
+    }
+
+    [Fact]
+    public void One_of_two_nodes_cannot_be_the_witness()
+    {
+        WithNodes("ash 192.0.2.11", "birch 192.0.2.12");
+        var refusal = Assert.Throws<BadRequestException>(() => Make(new InitOptions { Witness = "birch", Fence = "none" }));
+        Assert.Contains("must be a third machine", refusal.Message);
+    }
+
+    private static IEnumerable<string> Members(InitPlan plan) => plan.Members.Select(member => $"{member.Name} {member.Address}");
+
+    /// <summary>Each node is its name and its links, and has one VM.</summary>
+    private void WithNodes(params string[] nodes)
+    {
+        var text = "nodelist {\n";
+        foreach (var (index, words) in nodes.Select(node => node.Split(' ')).Index())
+        {
+            text += $"node {{\nname: {words[0]}\n{string.Concat(words.Skip(1).Select((link, ring) => $"ring{ring}_addr: {link}\n"))}}}\n";
+            _machine.With($"/etc/pve/nodes/{words[0]}/qemu-server/{101 + index}.conf", $"name: on-{words[0]}\nmemory: 64\n");
+        }
+
+        _machine.With("/etc/pve/corosync.conf", text + "}\n");
+    }
+
     private InitPlan Make(InitOptions options, string? typed = null)
     {
         var terminal = new Terminal { Out = _asked, Error = _asked, In = new StringReader(typed ?? "") };
-        return InitPlan.Make(_machine.Host, options, new InitAnswers(terminal, asks: typed is not null));
+        var answers = new InitAnswers(terminal, asks: typed is not null) { Network = TestMachine.Network("ash") };
+        return InitPlan.Make(_machine.Host, options, answers);
     }
 }

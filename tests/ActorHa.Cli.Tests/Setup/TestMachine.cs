@@ -1,4 +1,5 @@
 using System.Net;
+using ActorHa.Cli.Setup;
 using ActorHa.Configuration;
 using ActorHa.Hooks;
 using ActorHa.Setup;
@@ -22,6 +23,19 @@ internal sealed class TestMachine : TimeProvider, IDisposable
 
     public static MemberAddress Member(string name, int number) => MemberAddress.At(name, IPAddress.Parse($"192.0.2.{number}"));
 
+    /// <summary>A host with a cable of its own, in 198.51.100.0/24, and the LAN. Its name server knows a few names.</summary>
+    public static LocalNetwork Network(string name) => new(
+        name,
+        [(IPAddress.Parse("198.51.100.1"), 24), (IPAddress.Parse("192.0.2.11"), 24)],
+        to => IPAddress.Parse($"{to}".StartsWith("198.", StringComparison.Ordinal) ? "198.51.100.1" : "192.0.2.11"),
+        host => host.ToLowerInvariant() switch
+        {
+            "rainbowdash" or "rainbowdash.example.org" or "elm" => [IPAddress.Parse("198.51.100.2"), IPAddress.Parse("192.0.2.12")],
+            "pi.example.org" => [IPAddress.Parse("192.0.2.13")],
+            "chassis" => [IPAddress.Parse("192.0.2.2")],
+            _ => host == name ? [IPAddress.Parse("127.0.1.1")] : [],
+        });
+
     public override DateTimeOffset GetUtcNow() => Now;
 
     /// <summary>Makes it the first member of a new cluster.</summary>
@@ -39,6 +53,16 @@ internal sealed class TestMachine : TimeProvider, IDisposable
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Host.At(path))!);
         File.WriteAllText(Host.At(path), text);
+        return this;
+    }
+
+    /// <summary>Installs a fence_ipmilan that says "on" to the right password, and reaches no network.</summary>
+    public TestMachine WithFenceAgent()
+    {
+        With("/usr/sbin/fence_ipmilan", $"#!/bin/sh\ngrep -qx 'password={Password}' || {{ echo 'Unable to login' >&2; exit 1; }}\n"
+            + "echo 'Status: ON'\n");
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(Host.At("/usr/sbin/fence_ipmilan"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return this;
     }
 

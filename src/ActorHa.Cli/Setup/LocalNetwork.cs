@@ -1,0 +1,94 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using ActorHa.Cli.Import;
+
+namespace ActorHa.Cli.Setup;
+
+/// <summary>The network as this machine sees it.</summary>
+/// <param name="HostName">This machine's name, as a member would be called.</param>
+/// <param name="Own">Its addresses, without loopback and link-local ones.</param>
+/// <param name="SourceTo">The address from which it would send to another; null if it has no route.</param>
+/// <param name="Lookup">The addresses of a host name; none if it is unknown.</param>
+internal sealed record LocalNetwork(
+    string HostName,
+    IReadOnlyList<(IPAddress Address, int PrefixLength)> Own,
+    Func<IPAddress, IPAddress?> SourceTo,
+    Func<string, IReadOnlyList<IPAddress>> Lookup)
+{
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
+
+    public static LocalNetwork OfThisMachine()
+    {
+        var own = NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(card => card.GetIPProperties().UnicastAddresses)
+            .Where(unicast => !IPAddress.IsLoopback(unicast.Address) && !unicast.Address.IsIPv6LinkLocal);
+        Dictionary<string, IReadOnlyList<IPAddress>> known = [];
+        return new(
+            Machine.Name,
+            [.. own.Select(unicast => (unicast.Address, unicast.PrefixLength))],
+            AskKernel,
+            name => known.TryGetValue(name, out var addresses) ? addresses : known[name] = AskResolver(name));
+    }
+
+    /// <summary>The address that a text is, or the addresses of the host that it names, IPv4 first.</summary>
+    public IReadOnlyList<IPAddress> AddressesOf(string text)
+    {
+        if (MemberDraft.AddressIn(text) is { } address) return [address];
+        // The resolver reads 010.0.0.1 and 10 as addresses, and the name of this machine as 127.0.1.1.
+        if (IPAddress.TryParse(text, out _) || !text.Any(char.IsAsciiLetter) || Uri.CheckHostName(text) != UriHostNameType.Dns) return [];
+        return [.. Lookup(text).Where(found => !IPAddress.IsLoopback(found)).OrderBy(IsNoVersion4)];
+    }
+
+    /// <summary>The first of them; null if there is none.</summary>
+    public IPAddress? AddressOf(string text) => AddressesOf(text) is [var first, ..] ? first : null;
+
+    public string? WhyNoAddress(string text) =>
+        AddressOf(text) is null ? "an IP address, such as 192.0.2.11, or a host name that resolves here" : null;
+
+    public bool IsOwn(IPAddress address) => Own.Any(own => own.Address.Equals(address));
+
+    /// <summary>This machine's address towards the first of these that it has a route to, or else its first address.</summary>
+    public IPAddress? OwnTowards(IEnumerable<IPAddress> others) =>
+        others.Select(SourceTo).OfType<IPAddress>().Concat(Own.Select(own => own.Address).OrderBy(IsNoVersion4)).FirstOrDefault(IsOwn);
+
+    /// <summary>Whether an address is in the network through which this machine reaches another one.</summary>
+    public bool IsOnTheWayTo(IPAddress other, IPAddress address) =>
+        SourceTo(other) is { } source && Own.Any(own => own.Address.Equals(source) && NetworkOf(own).Contains(address));
+
+    private static IPNetwork NetworkOf((IPAddress Address, int PrefixLength) own)
+    {
+        var bytes = own.Address.GetAddressBytes();
+        for (var bit = own.PrefixLength; bit < bytes.Length * 8; bit++) bytes[bit / 8] &= (byte)~(0x80 >> (bit % 8));
+        return new(new IPAddress(bytes), own.PrefixLength);
+    }
+
+    private static bool IsNoVersion4(IPAddress address) => address.AddressFamily != AddressFamily.InterNetwork;
+
+    /// <summary>Connecting a UDP socket chooses the route and sends nothing.</summary>
+    private static IPAddress? AskKernel(IPAddress to)
+    {
+        try
+        {
+            using var socket = new Socket(to.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(to, ActorHa.Setup.MemberAddress.HeartbeatPort);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address;
+        }
+        catch (SocketException)
+        {
+            return null;
+        }
+    }
+
+    private static IPAddress[] AskResolver(string name)
+    {
+        try
+        {
+            return Dns.GetHostAddressesAsync(name).WaitAsync(LookupTimeout).GetAwaiter().GetResult();
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+        {
+            return [];
+        }
+    }
+}

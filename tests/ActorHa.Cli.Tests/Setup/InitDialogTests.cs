@@ -1,0 +1,141 @@
+using ActorHa.Cli.Setup;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+using ActorHa.Setup;
+using ActorHa.Testing;
+
+namespace ActorHa.Cli.Tests.Setup;
+
+public sealed class InitDialogTests : IDisposable
+{
+    private const string Members = "RainbowDash\npi.example.org\n", Password = TestMachine.Password;
+    private const string Ipmi = $"{Members}ipmi\nfencer\n192.0.2.21 192.0.2.22\nno\n";
+    private const string Print = "abababababababababababababababababababababababababababababababab";
+
+    private readonly TestMachine _machine = new();
+    private readonly StringWriter _said = new();
+    private readonly List<string> _run = [];
+
+    public void Dispose()
+    {
+        _machine.Dispose();
+        _said.Dispose();
+    }
+
+    /// <summary>The second host's join asks once for its guests, and protect once for confirmation.</summary>
+    [Theory]
+    [InlineData($"{Members}Modular-Server\nchassis\n\n1 2\n")]
+    [InlineData(Ipmi)]
+    [InlineData($"{Members}redfish\nfencer\n192.0.2.21,{Print} 192.0.2.22,{Print}\n\n")]
+    [InlineData($"{Members}shelly\n192.0.2.31,a8032ab12345 192.0.2.32,a8032ab12346\n")]
+    public async Task The_whole_set_up_takes_at_most_ten_answers(string typed)
+    {
+        const int ofGuestsAndProtect = 2;
+        _machine.With("/sys/power/state", "freeze mem\n");
+        var input = new CountingReader($"{typed}{Password}\ny\n");
+        var choices = (await RunAsync(input, triesDevices: false))!;
+        var self = TestMachine.Member("rainbowdash", 12);
+        var setup = new MemberSetup("office", self, false, [], Certificates.NewAuthority("office", _machine.Now), "", choices.Passwords);
+        _machine.Files.Install(setup with { DisablesSleep = choices.DisablesSleep }, new("", ""));
+        RemainingSteps.DisableSleep(Terminal(input), mayAsk: true);
+
+        Assert.InRange(input.Lines + ofGuestsAndProtect, 1, 10);
+        Assert.Equal(["systemctl mask sleep.target suspend.target hibernate.target hybrid-sleep.target"], _run);
+        Assert.Equal([TestMachine.Member("applejack", 11), self, TestMachine.Member("pi", 13)], choices.Plan.Members);
+        Assert.All(choices.Passwords.Values, password => Assert.Equal(Password, password));
+        Assert.True(choices.HasDashboard);
+    }
+
+    [Fact]
+    public async Task What_is_assumed_can_be_changed_and_the_earlier_answers_are_the_defaults()
+    {
+        var again = string.Join('\n', "", "", "", "", "First", "", "Office", "3G", "", "", "192.0.2.21 192.0.2.22", "", "no", "no", "");
+        var choices = (await RunAsync(new StringReader($"{Ipmi}{Password}\nc\n{again}\ny\n"), triesDevices: false))!;
+        var config = choices.Plan.Config;
+        Assert.Equal(("office", 3072, "first"), (config.Name, config.Hosts[new("first")].MemoryMb, choices.Self.Name));
+        Assert.Equal("192.0.2.22", config.Hosts[new("rainbowdash")].Fencing[0].Plugs[0].Plug);
+        Assert.Equal((false, false, Password), (choices.HasDashboard, choices.DisablesSleep, choices.Passwords["ipmi-password"]));
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_password_that_the_device_refuses_is_asked_again()
+    {
+        _machine.WithFenceAgent();
+        var choices = (await RunAsync(new StringReader($"{Ipmi}{Password} \n{Password}\ny\n")))!;
+        Assert.Contains("Unable to login (check the password: it ends with a space)", _said.ToString());
+        Assert.Equal((Password, 0), (choices.Passwords["ipmi-password"], choices.DeviceFaults.Count));
+    }
+
+    [NeedsFact("sh")]
+    public async Task A_script_is_told_of_a_wrong_password_and_goes_on_without_a_question()
+    {
+        _machine.WithFenceAgent().With("/password", "wrong\n");
+        var options = new InitOptions
+        {
+            Hosts = ["a=192.0.2.11", "b=192.0.2.12"],
+            Witness = "w=192.0.2.13",
+            Fence = "ipmi",
+            FenceUser = "fencer",
+            Plugs = ["a=192.0.2.21", "b=192.0.2.22"],
+            PasswordFile = _machine.Host.At("/password"),
+            Yes = true,
+        };
+        var input = new CountingReader("");
+        var choices = (await RunAsync(input, options: options))!;
+        Assert.Contains("/etc/actorha/ipmi.password", Assert.Single(choices.DeviceFaults).Fix);
+        Assert.Equal((0, false), (input.Lines, choices.DisablesSleep));
+    }
+
+    [Fact]
+    public async Task The_plan_names_a_missing_fence_agent_and_the_rules_for_the_firewall()
+    {
+        _machine.With("/etc/debian_version", "13.1\n").With("/etc/ufw/ufw.conf", "ENABLED=yes\n");
+        Assert.Null(await RunAsync(new StringReader($"{Ipmi}{Password}\n\n")));
+        Assert.Contains("fix: apt-get install fence-agents-ipmilan", _said.ToString());
+        Assert.Contains("ufw allow proto tcp from 192.0.2.12 to any port 2379,2380,7411,7412,49152:49215", _said.ToString());
+    }
+
+    [Theory]
+    [InlineData(true, "\n", 1)]
+    [InlineData(true, "n\n", 0)]
+    [InlineData(false, "y\n", 0)]
+    public void Join_offers_to_disable_sleep_only_on_a_terminal(bool isTerminal, string typed, int commands)
+    {
+        _machine.With("/sys/power/state", "freeze mem\n");
+        RemainingSteps.DisableSleep(Terminal(new StringReader(typed)) with { InputIsTerminal = isTerminal }, mayAsk: true);
+        Assert.Equal(commands, _run.Count);
+    }
+
+    private Terminal Terminal(TextReader input) =>
+        new() { Out = _said, Error = _said, In = input, InputIsTerminal = true, Host = new Host(_machine.Host.Root, Record) };
+
+    private string? Record(string program, IReadOnlyList<string> arguments)
+    {
+        _run.Add($"{program} {string.Join(' ', arguments)}");
+        return null;
+    }
+
+    private Task<InitChoices?> RunAsync(TextReader input, bool triesDevices = true, InitOptions? options = null)
+    {
+        var terminal = Terminal(input);
+        var answers = new InitAnswers(terminal, asks: options is null) { Network = TestMachine.Network("applejack") };
+        return new InitDialog(terminal, options ?? new(), answers)
+        {
+            Obstacles = _ => [],
+            TryDevices = (config, self, secrets) => triesDevices
+                ? FenceTrial.RunAsync(_machine.Host, config, self, secrets, CancellationToken.None)
+                : Task.FromResult<IReadOnlyList<FindingDto>>([]),
+        }.RunAsync();
+    }
+
+    private sealed class CountingReader(string text) : StringReader(text)
+    {
+        public int Lines { get; private set; }
+
+        public override string? ReadLine()
+        {
+            Lines++;
+            return base.ReadLine();
+        }
+    }
+}
