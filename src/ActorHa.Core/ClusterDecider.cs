@@ -65,6 +65,7 @@ public static class ClusterDecider
         (FreezeRules.Thaw, Modes.Normal),
         (IdentityRules.Follow, Modes.All),
         (DescribeRules.Describe, Modes.All),
+        (GiveBackRules.Follow, Modes.Protected),
         (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
         (VmRules.Take, Modes.Normal | Modes.Maintenance),
         (StartRules.Start, Modes.Normal | Modes.Maintenance),

@@ -54,6 +54,14 @@ public sealed record ClusterState
     [Since("0.3.0")]
     public ImmutableArray<ReplacedDisk> ReplacedDisks { get; init; } = [];
 
+    /// <summary>How each VM last went back to its hypervisor. See <see cref="GiveBackRules.HasLeft"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedDictionary<VmName, GivenBackVm> GivenBack { get; init; } = ImmutableSortedDictionary<VmName, GivenBackVm>.Empty;
+
+    /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>.</summary>
+    [Since("0.4.0")]
+    public bool InstallsHooks { get; init; }
+
     /// <summary>Set during maintenance.</summary>
     public Maintenance? Maintenance { get; init; }
 

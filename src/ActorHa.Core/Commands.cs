@@ -95,7 +95,7 @@ public static class CommandDecider
         _ when !v.Quorate => Decision.NotHere("not quorate: nothing can be recorded"),
         MoveVm or RequestStart or Unprotect when s.IsStopped => Decision.Refused($"{ClusterStop.Reason}: first run actorha cluster start"),
         Protect c => ModeCommands.Decide(s, v, c),
-        Unprotect c => ModeCommands.Decide(s, c),
+        Unprotect c => ModeCommands.Decide(s, v, c),
         WantVm c => Want(s, c),
         MoveVm c => MoveCommand.Decide(s, c),
         CancelMove c => GroupMoves.Cancel(s, c),

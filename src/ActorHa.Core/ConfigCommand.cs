@@ -20,22 +20,27 @@ internal static class ConfigCommand
         // A request against a host that has never joined ends only with its join, or with an operator's confirmation.
         foreach (var (host, h) in s.Derived.Configured)
             if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait");
+        if (GiveBackRules.WhyNotRelease(s, v, c) is { } busy) return Decision.Refused(busy);
         var disks = new DiskChanges(s, v, c);
         if (disks.Refusal is { } old) return Decision.Refused(old);
         var number = s.ConfigNumber + 1;
         var applied = new ConfigurationApplied(number, c.Sha256, c.Text, disks.Config, c.Operator);
         var noting = applied with { NotesOlder = true };
         var isNoted = OlderDefinitions.Change(s, disks.Config) && s.AllRead(noting);
-        var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key))
+        var takenOut = s.Config.Vms.Where(vm => !c.Config.Vms.ContainsKey(vm.Key) && s.IsOwned(vm.Key) && !c.Release.Contains(vm.Key))
             .Select(vm => new VmTakenOut(vm.Key, vm.Value.StopGrace, vm.Value.MemoryMb))
             .Where(vm => s.AllRead(vm));
         Event[] observes = number == 1 && c.Config.ObserveFirst ? [new ObservationBegan(c.Operator)] : [];
         var mode = observes.Length > 0 ? "; the cluster only observes until actorha protect" : "";
         var guests = string.Concat(removed.Select(host => HostInventory.Note(s, host)));
+        var released = string.Concat(c.Release.Distinct().Select(vm => GiveBackRules.Note(s, vm)));
         var removals = removed.SelectMany(host => Membership.Removal(s, host));
         return Decision.Record(
             "config apply",
-            $"{c.Operator} applied configuration {number}{disks.Notes}{mode}{guests}",
-            [isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals, .. NewGuests.KeptStopped(s, c)]);
+            $"{c.Operator} applied configuration {number}{released}{disks.Notes}{mode}{guests}",
+            [
+                .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals,
+                .. NewGuests.KeptStopped(s, c),
+            ]);
     }
 }

@@ -14,6 +14,9 @@ public sealed record Orders(
     /// <summary>Nothing is ordered.</summary>
     public static readonly Orders Nothing = new(ImmutableSortedDictionary<VmName, VmOrder>.Empty, ImmutableSortedDictionary<MemberName, FenceOrder>.Empty, false);
 
+    /// <summary>Former VMs that <see cref="KillAll"/> does not include.</summary>
+    public ImmutableSortedSet<VmName> Spared { get; init; } = [];
+
     /// <summary>The orders that follow from the state.</summary>
     public static Orders Of(ClusterState s, View v)
     {
@@ -21,7 +24,7 @@ public sealed record Orders(
         if (s.IsObserving) return Nothing with { Vms = VmOrders(s, v) };
         // A host that finds its own boot recorded as ended kills all its VMs at once, because they may be running elsewhere.
         var over = v.IsHost && s.Host(v.Self).Boot == v.Boot && s.Host(v.Self) is { IsLiving: false, Joined.Number: > 0 };
-        if (over || v.Replaced) return Nothing with { KillAll = true };
+        if (over || v.Replaced) return Nothing with { KillAll = true, Spared = GiveBackRules.Spared(s, v) };
         return new(VmOrders(s, v), FenceOrders(s, v), false);
     }
 

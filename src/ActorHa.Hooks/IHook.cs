@@ -27,6 +27,11 @@ public interface IHook
 
     /// <summary>Gives back what was there before. Needs neither agent nor majority.</summary>
     HookReport Off();
+
+    /// <summary>After <see cref="Off"/>: keeps the agent from installing it, until <see cref="On"/>.</summary>
+    void Decline()
+    {
+    }
 }
 
 /// <summary>All hooks that there are.</summary>
@@ -46,6 +51,9 @@ public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int V
 {
     /// <summary>VMs have come or left since it was set: <see cref="IHook.Finish"/>.</summary>
     public bool IsToFinish { get; init; }
+
+    /// <summary>An operator has turned it off, so the agent does not install it.</summary>
+    public bool IsDeclined { get; init; }
 
     /// <summary>Why it cannot be installed, with the command that changes that; null = it can.</summary>
     public string? Obstacle { get; init; }

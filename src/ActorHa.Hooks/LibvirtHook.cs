@@ -10,6 +10,7 @@ public sealed class LibvirtHook(Host host) : IHook
     private readonly string _hooks = host.At("/etc/libvirt/hooks");
     private readonly string _folder = host.At("/etc/libvirt/hooks/qemu.d");
     private readonly string _file = host.At("/etc/libvirt/hooks/qemu.d/actorha");
+    private readonly string _declined = host.At("/etc/libvirt/actorha-hook.off");
 
     /// <inheritdoc/>
     public string Driver => "libvirt";
@@ -22,8 +23,9 @@ public sealed class LibvirtHook(Host host) : IHook
     {
         var text = WholeFile.Read(_file);
         var vms = ManagedList.Count(list ?? HookScript.ListOf(text), Driver);
-        if (text is null) return new HookState(Driver, false, false, vms, "no hook");
-        if (!HookScript.IsOurs(text)) return new HookState(Driver, false, false, vms, $"{_file} is not ActorHa's hook");
+        if (text is null) return new HookState(Driver, false, false, vms, "no hook") { IsDeclined = File.Exists(_declined) };
+        if (!HookScript.IsOurs(text))
+            return new HookState(Driver, false, false, vms, $"{_file} is not ActorHa's hook") { Obstacle = $"rename {_file}" };
         var why = HookFile.WhyNot(_file, text, list);
         return new HookState(Driver, true, why is null, vms, why ?? "");
     }
@@ -35,6 +37,7 @@ public sealed class LibvirtHook(Host host) : IHook
             return new HookReport([], [$"{_file} is not ActorHa's hook: rename it"]);
         Directory.CreateDirectory(_folder);
         WholeFile.Write(_file, HookScript.Text(settings, host.Root), WholeFile.Program, _hooks);
+        File.Delete(_declined);
         return new HookReport([$"libvirt now calls {_file}"], [.. Reload()]);
     }
 
@@ -42,8 +45,12 @@ public sealed class LibvirtHook(Host host) : IHook
     public HookReport Finish(string list) => new([], []);
 
     /// <inheritdoc/>
+    public void Decline() => File.WriteAllText(_declined, "ActorHa does not install its hook here until you run actorha hook on.\n");
+
+    /// <inheritdoc/>
     public HookReport Off()
     {
+        if (File.Exists(_declined)) File.Delete(_declined);
         if (WholeFile.Read(_file) is not { } text || !HookScript.IsOurs(text)) return new HookReport(["libvirt has no ActorHa hook"], []);
         File.Delete(_file);
         if (!Directory.EnumerateFileSystemEntries(_folder).Any()) Directory.Delete(_folder);

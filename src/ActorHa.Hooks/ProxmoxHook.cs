@@ -31,7 +31,10 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (HookFile.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
         var (come, left) = Changed(HookScript.ListOf(text)!, place);
         var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not use it yet";
-        return new HookState(Driver, true, come.Count == 0, vms, detail) { IsToFinish = come.Count + left.Count > 0 };
+        return new HookState(Driver, true, come.Count == 0, vms, detail)
+        {
+            IsToFinish = come.Count + left.Count > 0 || Unnoted(HookScript.ListOf(text)!).Any(),
+        };
     }
 
     /// <inheritdoc/>
@@ -41,9 +44,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         var file = FileOn(place);
         if (WholeFile.Read(file) is { } there && !HookScript.IsOurs(there))
             return new HookReport([], [$"{file} is not ActorHa's hook: rename it"]);
-        var folder = Path.GetDirectoryName(file)!;
-        Directory.CreateDirectory(folder);
-        WholeFile.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), WholeFile.Program, folder);
+        Write(file, settings);
         if (without.Count > 0 && !place.IsShared)
         {
             var others = string.Join(", ", without);
@@ -72,6 +73,8 @@ public sealed class ProxmoxHook(Host host) : IHook
             else done.Add($"VM {vm} now calls {FileOn(place)}");
         }
 
+        foreach (var vm in Unnoted(list).ToList())
+            if (Keep(vm, $"\n\n{IdentityOf(vm)}\n") is { } why) trouble.Add($"VM {vm} had no hookscript, which cannot be noted: {why}");
         foreach (var vm in mayGiveBack ? left : [])
         {
             if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} is no longer managed but still uses ActorHa's hookscript: {why}");
@@ -104,6 +107,47 @@ public sealed class ProxmoxHook(Host host) : IHook
         return new HookReport(done.Count + trouble.Count > 0 ? done : ["Proxmox VE has no ActorHa hook"], trouble);
     }
 
+    /// <summary>A script that allows every start counts as installed, so the agent leaves it as it is.</summary>
+    public void Decline()
+    {
+        if (Place() is not { } place || File.Exists(FileOn(place))) return;
+        Write(FileOn(place), new HookSettings(Driver, "", "", "", []));
+    }
+
+    private void Write(string file, HookSettings settings)
+    {
+        var folder = Path.GetDirectoryName(file)!;
+        Directory.CreateDirectory(folder);
+        WholeFile.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), WholeFile.Program, folder);
+    }
+
+    /// <summary>Managed VMs that had no script, and would be taken for a clone of one that had.</summary>
+    private IEnumerable<string> Unnoted(string list) => new ManagedList(list).Ids(Driver)
+        .Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null && InheritedBy(vm) is not null);
+
+    /// <summary>What a VM named before our script: empty = nothing, null = not noted.</summary>
+    private string? NoteOf(string vm)
+    {
+        var note = WholeFile.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];
+        // The note may be about a destroyed VM that had this ID.
+        return ProxmoxIdentity.Differ(note.ElementAtOrDefault(2), IdentityOf(vm)) ? null : note.FirstOrDefault();
+    }
+
+    /// <summary>
+    /// The script of the VM that this one was cloned or restored from; null = none, or not known. Proxmox VE records no source, but copies
+    /// <c>meta</c> with its creation time. VMs from one template share that, so their scripts must agree.
+    /// </summary>
+    private string? InheritedBy(string vm)
+    {
+        var nodes = Path.Combine(_cluster, "nodes");
+        if (SettingOf(vm, "meta") is not { } meta || !Directory.Exists(_earlier)) return null;
+        var folders = Directory.Exists(nodes) ? Directory.GetDirectories(nodes).Select(node => Path.Combine(node, "qemu-server")) : [];
+        var scripts = Directory.GetFiles(_earlier)
+            .Where(note => folders.Append(_configurations).Any(folder => SettingOf(Path.GetFileName(note), "meta", folder) == meta))
+            .Select(note => WholeFile.Read(note)?.Split('\n')[0]);
+        return scripts.Distinct().ToList() is [{ Length: > 0 } script] ? script : null;
+    }
+
     /// <summary>Names our script in a VM's configuration; null, or why not.</summary>
     private string? MakeAsk(string vm, ProxmoxStorage place)
     {
@@ -124,9 +168,7 @@ public sealed class ProxmoxHook(Host host) : IHook
 
     private string? GiveBack(string vm)
     {
-        var note = WholeFile.Read(Path.Combine(_earlier, vm))?.Split('\n') ?? [];
-        // The note may be about a destroyed VM that had this ID.
-        var before = ProxmoxIdentity.Differ(note.ElementAtOrDefault(2), IdentityOf(vm)) ? null : note.FirstOrDefault();
+        var before = NoteOf(vm) ?? InheritedBy(vm);
         var why = string.IsNullOrEmpty(before)
             ? host.Run("qm", ["set", vm, "--delete", "hookscript"])
             : host.Run("qm", ["set", vm, "--hookscript", before]);
@@ -210,7 +252,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
     private string? ScriptOf(string vm) => SettingOf(vm, "hookscript");
 
-    private string? SettingOf(string vm, string key) =>
-        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(_configurations, $"{vm}.conf")) ?? "")
+    private string? SettingOf(string vm, string key, string? folder = null) =>
+        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(folder ?? _configurations, $"{vm}.conf")) ?? "")
             .FirstOrDefault(line => line.Section == ProxmoxVmSection.Current && line.Key == key)?.Value;
 }

@@ -85,6 +85,9 @@ public sealed record VmDefinition(string Driver, string Text)
     /// reported as the VM, started, stopped or changed.
     /// </summary>
     public string? Identity { get; init; }
+
+    /// <summary>What its hypervisor calls it on a host that does not have it yet; null = it must have the VM's name everywhere.</summary>
+    public string? Name { get; init; }
 }
 
 /// <summary>A running VM process.</summary>

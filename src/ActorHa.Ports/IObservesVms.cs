@@ -18,4 +18,9 @@ public interface IObservesVms
 
     /// <summary>Whether the VM started with this host before the cluster managed it, where only this host knows that.</summary>
     bool HadAutostart(VmName vm);
+
+    /// <summary>Which host keeps the definition of each VM that has left the cluster. Comes just before the list of managed VMs.</summary>
+    void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
+    {
+    }
 }

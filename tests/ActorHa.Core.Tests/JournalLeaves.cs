@@ -46,6 +46,7 @@ public sealed class JournalLeaves
         new VmOrderTimedOut(Mail), new VmOrderRestored(Mail), new VmGroupMoveBegan(Mail, A), new VmGroupMoveEnded(Mail),
         new VmFailbackBegan(Mail), new VmFailbackEnded(Mail), new VmKeptOnHost(Mail, B),
         new InventoryChanged(A, I(1), [new("libvirt", "web", "web") { IsRunning = true, Disks = new(["a"]) }], ["libvirt/old"]),
+        new VmOriginFound(Mail, new(A, "Mail", true)), new VmGivenBack(Mail, A) { IsReleased = true }, new VmDefinedAgain(Mail, A),
         new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),

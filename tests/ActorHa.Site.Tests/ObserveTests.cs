@@ -115,8 +115,10 @@ public sealed class ObserveLibvirtTests(ObservedLibvirtSite site, ITestOutputHel
     public async Task Three_faults_are_only_reported_then_the_domains_are_protected_and_given_back()
     {
         await ObserveThreeFaultsAsync();
-        Assert.Contains("actorha hook on", await ActorhaAsync("protect </dev/null || [ $? -eq 2 ]"));
-        foreach (var host in new[] { Here, There }) await ActorhaAsync("hook on --driver libvirt", host);
+        await ActorhaAsync("hook off --driver libvirt");
+        await UntilAsync("the declined hook to be named", async () =>
+            (await ActorhaAsync("protect </dev/null || true")).Contains($"actorha hook on (on {There})"));
+        await ActorhaAsync("hook on --driver libvirt");
         await ProtectFailOverAndGiveBackAsync();
     }
 

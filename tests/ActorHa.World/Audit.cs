@@ -205,6 +205,7 @@ public sealed partial class Audit(WorldModel world)
             LookAtPresence(s, entry, e);
             LookAtStops(s, entry, e);
             LookAtCommands(s, entry, e);
+            LookAtReleases(s, e);
             s = e.Apply(s, entry.Index);
         }
     }

@@ -199,11 +199,13 @@ public sealed class Player
 
     private void Apply(Words w)
     {
-        const string Allow = "allow-old-disks=";
+        IReadOnlyList<VmName> Named(string key) =>
+            [.. w.Rest.Where(s => s.StartsWith(key, StringComparison.Ordinal)).Select(s => new VmName(s[key.Length..]))];
         var config = Config(w);
         _world.Admin.Command(new ApplyConfig("text", w.Line, config, _world.Journal.State.ConfigNumber, "operator")
         {
-            AllowOldDisks = [.. w.Rest.Where(s => s.StartsWith(Allow, StringComparison.Ordinal)).Select(s => new VmName(s[Allow.Length..]))],
+            AllowOldDisks = Named("allow-old-disks="),
+            Release = Named("release="),
         });
     }
 
@@ -277,7 +279,7 @@ public sealed class Player
                 case "allow-old-disks": break;
                 case var _ when RuleSettings.Apply(b, key, value, w): break;
                 case "without": b.Remove(new(value)); break;
-                case "without-vm": b.Vms.Remove(new(value)); break;
+                case "without-vm" or "release": b.Vms.Remove(new(value)); break;
                 case "starts-at-once": b.Policies = b.Policies with { StartsAtOnce = (int)w.Number(value) }; break;
                 default: throw new StoryException($"unknown setting: {setting}");
             }

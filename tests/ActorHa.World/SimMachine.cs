@@ -235,10 +235,10 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         Processes.RemoveAll(p => p.Vm == vm);
     }
 
-    /// <summary>Everything that can be killed is.</summary>
-    public void EndAll()
+    /// <summary>Everything that can be killed is, except these.</summary>
+    public void EndAll(IEnumerable<VmName> spared)
     {
-        foreach (var vm in Processes.Select(p => p.Vm).Distinct().Where(vm => !Unkillable.Contains(vm)).ToList()) End(vm);
+        foreach (var vm in Processes.Select(p => p.Vm).Except(spared).Where(vm => !Unkillable.Contains(vm)).ToList()) End(vm);
     }
 }
 

@@ -326,7 +326,7 @@ public sealed class SimMember : ILetterBox
                 Health.Wake();
                 break;
             case Obey o:
-                if (o.Orders.KillAll) { Supervisors.KillAll(); break; }
+                if (o.Orders.KillAll) { Supervisors.KillAll(o.Orders.Spared); break; }
                 _world.Audit.Ordered(this, o.Orders);
                 Supervisors.Obey(o.Orders);
                 Fencers.Obey(o.Orders);

@@ -15,6 +15,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     private readonly Dictionary<VmName, VmBox> _boxes = [];
     private ImmutableArray<VmDescription> _described = [];
     private bool _killAll;
+    private ImmutableSortedSet<VmName> _spared = [];
 
     /// <summary>The agent begins.</summary>
     public void Begin()
@@ -44,13 +45,13 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     }
 
     /// <summary>This life was declared over: every VM process is killed, again with each search.</summary>
-    public void KillAll()
+    public void KillAll(ImmutableSortedSet<VmName> spared)
     {
         if (!_killAll) world.Say(member.Name.Value, "its life was declared over: all its VMs are killed");
         if (!_killAll) world.Audit.Acts(member, "kills all its VMs");
-        _killAll = true;
+        (_killAll, _spared) = (true, spared);
         foreach (var box in _boxes.Values) box.Void();
-        member.Machine.EndAll();
+        member.Machine.EndAll(_spared);
         Look();
     }
 
@@ -140,8 +141,9 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         LookForWhatWasMissing();
         if (member.Mind is { } describing) Describe(describing.State);
         // These hypervisors keep nothing that would have to be given back.
-        if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name)) member.Tell(new GiveBackSaid(o.Index, "", [], []));
-        if (_killAll) member.Machine.EndAll();
+        if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name))
+            member.Tell(new GiveBackSaid(o.Index, "", [], []) { ConfigNumber = member.Mind.State.ConfigNumber });
+        if (_killAll) member.Machine.EndAll(_spared);
         if (member.Mind is { } listing) member.Tell(new GuestsListed(world.Inventory.List(member, listing.State), asked));
         foreach (var (vm, box) in _boxes.ToArray())
         {

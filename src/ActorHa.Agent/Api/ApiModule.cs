@@ -44,7 +44,10 @@ public sealed class ApiModule : IAsyncDisposable
         _server.Show(ApiContract.Forecast, forecasts.AnswerAsync);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
-        var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System);
+        var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
+        {
+            IsQuorate = () => model.Now?.View.Quorate == true,
+        };
         _server.Take<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
         _server.Take<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }

@@ -77,9 +77,16 @@ public sealed class WorkerActors(
         _wasObserving = state.IsObserving;
         if (hypervisor is null || _host is not { } searcher) return;
         (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(h => h, h => IsOver(state.Host(h))));
+        var keepsNames = state.AllRead(new VmDefinedAgain(default, who.Name));
         // Before any supervisor asks for a search.
-        var defined = state.Config.Vms.ToDictionary(
-            vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition) { Identity = VmIdentity.Of(state, vm.Key) });
+        var defined = state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
+        {
+            Identity = VmIdentity.Of(state, vm.Key),
+            // An older member would not recognise a process under another name.
+            Name = keepsNames ? state.Vm(vm.Key).Origin?.Name ?? vm.Key.Value : null,
+        });
+        // First: the driver gives a VM back as soon as it is missing from the list.
+        (hypervisor as IObservesVms)?.Know(state.GivenBack.Where(vm => GiveBackRules.HasLeft(state, vm.Key)).ToDictionary());
         (hypervisor as IKnowsVms)?.Know(defined);
         (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
         foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
@@ -97,7 +104,7 @@ public sealed class WorkerActors(
         {
             // A start that waits for a silent hypervisor would be carried out as soon as that answers.
             foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmOrdered(VmOrder.Watch(Epoch.None)));
-            _host?.Tell(new KillEverything());
+            _host?.Tell(new KillEverything { Spared = orders.Spared });
             return;
         }
         foreach (var (vm, order) in orders.Vms) _supervisors.GetValueOrDefault(vm)?.Tell(new VmOrdered(order));
@@ -118,9 +125,8 @@ public sealed class WorkerActors(
     private VmPlace PlaceOf(ClusterState s, VmName vm)
     {
         var state = s.Vm(vm);
-        var home = s.IsOwned(vm) ? state.Owner!.Host : state.SavedOn ?? state.LastHost;
         var isSettled = s.OperationOf(vm) is null && s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopped or VmPhase.Waiting;
-        return new VmPlace(home == who.Name, state.SavedOn == who.Name, isSettled);
+        return new VmPlace(GiveBackRules.HomeOf(s, vm) == who.Name, state.SavedOn == who.Name, isSettled);
     }
 
     private IActorRef FencerOf(MemberName host)

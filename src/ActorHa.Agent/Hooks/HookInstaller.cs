@@ -19,24 +19,49 @@ namespace ActorHa.Agent.Hooks;
 public sealed class HookInstaller(
     string list, IReadOnlyList<IHook> hooks, Func<IEnumerable<MemberName>> hosts, Func<Task<SiteDto>> ask, ILogger log)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1), Soon = TimeSpan.FromSeconds(1);
     private string _said = "";
+    private bool _waitsForOthers;
 
-    /// <summary>The hook that this host installs by itself where it is missing; null = none.</summary>
-    public HookSettings? Wanted { get; init; }
+    /// <summary>The hooks that this host installs by itself where they are missing.</summary>
+    public Func<IEnumerable<HookSettings>> Wanted { get; init; } = () => [];
 
-    /// <summary>Looks again and again until it is told to stop.</summary>
-    public Task RunAsync(CancellationToken stop) => PeriodicLoop.RunAsync(Pause, TimeProvider.System, LookAsync, stop, atOnce: false);
+    /// <summary>Has another value when the list of managed VMs may have changed.</summary>
+    public Func<long> ListVersion { get; init; } = () => 0;
+
+    /// <summary>Looks at once when the list has changed, and once a minute, until it is told to stop.</summary>
+    public Task RunAsync(CancellationToken stop)
+    {
+        var time = TimeProvider.System;
+        var (version, changed, looked) = (0L, time.GetTimestamp(), time.GetTimestamp());
+        return PeriodicLoop.RunAsync(Soon, time, () =>
+        {
+            var isNew = version != (version = ListVersion());
+            if (isNew) changed = time.GetTimestamp();
+            // The other hosts are installing theirs at the same moment.
+            var isWaiting = _waitsForOthers && time.GetElapsedTime(changed) < Pause;
+            if (!isNew && !isWaiting && time.GetElapsedTime(looked) < Pause) return Task.CompletedTask;
+            looked = time.GetTimestamp();
+            return LookAsync();
+        }, stop);
+    }
+
+    /// <summary>See <see cref="HookDto.Due"/>.</summary>
+    public bool IsDue(HookState hook) =>
+        hook.IsInstalled ? hook is { IsToFinish: true, IsOn: false } or { IsOn: true, Vms: 0 } : hook.Obstacle is null && IsWanted(hook);
 
     /// <summary>Looks once.</summary>
     public async Task LookAsync()
     {
+        _waitsForOthers = false;
         foreach (var hook in hooks.Where(h => h.IsHere))
         {
             try
             {
-                if (IsToInstall(hook)) Log(Install(hook, Wanted!));
-                if (hook.Look(list).IsToFinish && await IsEverywhereAsync(hook.Driver)) Log(hook.Finish(list));
+                if (IsToInstall(hook)) Log(Install(hook));
+                if (!hook.Look(list).IsToFinish) continue;
+                if (await IsEverywhereAsync(hook.Driver)) Log(hook.Finish(list));
+                else _waitsForOthers = true;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -61,11 +86,14 @@ public sealed class HookInstaller(
     }
 
     /// <summary>There are no hosts in observe mode, in which no file of the hypervisor may change.</summary>
-    private bool IsToInstall(IHook hook) => Wanted?.Driver == hook.Driver && hosts().Any() && !hook.Look(list).IsInstalled;
+    private bool IsToInstall(IHook hook) => hosts().Any() && hook.Look(list) is { IsInstalled: false } state && IsWanted(state);
+
+    private bool IsWanted(HookState hook) => !hook.IsDeclined && Wanted().Any(wanted => wanted.Driver == hook.Driver);
 
     /// <summary>The report's other lines tell a person to install it on the other hosts, whose agents do that.</summary>
-    private HookReport Install(IHook hook, HookSettings settings)
+    private HookReport Install(IHook hook)
     {
+        if (Wanted().FirstOrDefault(wanted => wanted.Driver == hook.Driver) is not { } settings) return new([], []);
         var report = hook.On(settings, [.. hosts().Select(host => host.Value)]);
         return report with { Done = [.. report.Done.Take(1)] };
     }

@@ -20,18 +20,30 @@ public static class HookModule
         var list = new ManagedListWriter(agent.Who.Name, agent.ReadModel, folders, hooks);
         var installer = new HookInstaller(folders.List, hooks, Hosts, cluster.Members.GatherAsync, agent.Logs.CreateLogger("hooks"))
         {
-            Wanted = agent.Settings.Proxmox.InstallsHook
-                ? new HookSettings("proxmox", folders.List, folders.Permits, agent.Settings.ApiSocket, HookSettings.InstalledCommand())
-                : null,
+            Wanted = () => Drivers().Select(driver =>
+                new HookSettings(driver, folders.List, folders.Permits, agent.Settings.ApiSocket, HookSettings.InstalledCommand())),
+            ListVersion = () => Hosts().Any() ? agent.ReadModel.Now!.State.ConfigNumber : 0,
         };
+        list.IsDue = hook => HasVms(hook.Driver) && installer.IsDue(hook);
         agent.OnTurn += _ => list.Turned();
         agent.Jobs.Add("list of managed VMs", list.RunAsync);
         agent.Jobs.Add("hook installer", installer.RunAsync);
         agent.Alarms.Add(() => list.Alarms);
-        cluster.LocalStatus.Hooks = () => list.Say() with { Planned = installer.Wanted?.Driver };
+        cluster.LocalStatus.Hooks = () => list.Say() with { Planned = agent.Settings.Proxmox.InstallsHook ? "proxmox" : null };
 
         if (agent.Parts.Hypervisor is IObservesVms hypervisor)
             agent.Jobs.Add("giving VMs back", new GiveBackJob(agent, hypervisor, Unhook).RunAsync);
+
+        IEnumerable<string> Drivers()
+        {
+            if (agent.Settings.Proxmox.InstallsHook) yield return "proxmox";
+            // libvirt's hook delays other domains after a boot, and only the system's daemon calls it.
+            if (!HasVms("libvirt") || agent.Settings.Libvirt.Uri.Contains("/session", StringComparison.Ordinal)) yield break;
+            var s = agent.ReadModel.Now!.State;
+            if (s.IsObserving ? ModeCommands.WouldInstallHooks(s) : s.InstallsHooks) yield return "libvirt";
+        }
+
+        bool HasVms(string driver) => agent.ReadModel.Now?.State.Config.Vms.Values.Any(vm => vm.Driver == driver) == true;
 
         IEnumerable<MemberName> Hosts() =>
             agent.Gate.IsOpen && list.IsFresh && agent.ReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];

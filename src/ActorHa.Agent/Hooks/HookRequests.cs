@@ -19,9 +19,24 @@ public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, T
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    private static readonly CommandResult NoQuorum = new(
+        false, "this host is not quorate, so the VM may be running elsewhere: restore the quorum (actorha status shows who is missing)");
+
+    /// <summary>Whether this member is part of a majority.</summary>
+    public Func<bool> IsQuorate { get; init; } = () => true;
+
     /// <summary>Accepted when the journal has granted the start. What usually passes within seconds is waited for.</summary>
     /// <exception cref="TimeoutException">The outcome is not known. The hook then refuses.</exception>
     public async Task<CommandResult> AnswerAsync(HookRequestCommand request)
+    {
+        // Without a majority, the journal and the hypervisor's own files may both hang for longer than the hook waits.
+        var answer = Task.Run(() => DecideAsync(request));
+        while (await Task.WhenAny(answer, Task.Delay(Longest, time)) != answer)
+            if (!IsQuorate()) return NoQuorum;
+        return await answer is { Accepted: false } && !IsQuorate() ? NoQuorum : await answer;
+    }
+
+    private async Task<CommandResult> DecideAsync(HookRequestCommand request)
     {
         if (hypervisor is null) return new(false, "this member is not a host");
         if (request.Call is not { Driver: "libvirt" or "proxmox", Purpose: "start" or "restore" or "migrate" })

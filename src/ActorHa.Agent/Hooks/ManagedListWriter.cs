@@ -54,6 +54,9 @@ public sealed class ManagedListWriter(
         && ReferenceEquals(kept.Config, seen.Config)
         && kept.IsObserving == seen.IsObserving;
 
+    /// <summary>Says <see cref="HookDto.Due"/>.</summary>
+    public Func<HookState, bool> IsDue { get; set; } = _ => false;
+
     /// <summary>What needs a person.</summary>
     public IEnumerable<AlarmDto> Alarms
     {
@@ -140,7 +143,11 @@ public sealed class ManagedListWriter(
             try
             {
                 var state = hook.Look(folders.List);
-                found.Add(new HookDto(hook.Driver, state.IsInstalled, state.IsOn, state.Vms, state.Detail) { Obstacle = state.Obstacle });
+                found.Add(new HookDto(hook.Driver, state.IsInstalled, state.IsOn, state.Vms, state.Detail)
+                {
+                    Obstacle = state.Obstacle,
+                    Due = IsDue(state),
+                });
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

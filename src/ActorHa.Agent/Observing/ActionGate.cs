@@ -40,6 +40,9 @@ public sealed class ActionGate
     /// <summary>The cluster observes after <c>actorha unprotect</c>, so a watchdog that runs may be ours.</summary>
     public bool WasProtected => _wasProtected;
 
+    /// <summary>See <see cref="ClusterState.GivenBack"/>. Only for the decision loop, which learns of it before the drivers do.</summary>
+    internal IReadOnlyDictionary<VmName, GivenBackVm> GivenBack { get; private set; } = ClusterState.Empty.GivenBack;
+
     /// <summary>The same drivers behind this gate.</summary>
     public AgentParts Guard(AgentParts parts) => parts with
     {
@@ -54,6 +57,7 @@ public sealed class ActionGate
     public void Follow(MemberName self, ClusterState? s)
     {
         _wasProtected = s?.Observation is { WasProtected: true };
+        GivenBack = s?.GivenBack ?? GivenBack;
         var next = s switch
         {
             null or { ConfigNumber: 0 } => GateState.Closed,

@@ -64,6 +64,8 @@ internal sealed class GatedHypervisor
         Tell();
     }
 
+    public void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack) => (_inner as IObservesVms)?.Know(givenBack);
+
     public void Confirm(bool isCurrent)
     {
         _isCurrent = isCurrent;
@@ -112,6 +114,7 @@ internal sealed class GatedHypervisor
         if (_inner is not IKnowsVms driver) return;
         var state = _gate.State;
         if (state == GateState.Closed) driver.Confirm(false);
+        if (state == GateState.GivingBack) Know(_gate.GivenBack);
         if (state == GateState.GivingBack) driver.Know(ImmutableDictionary<VmName, VmDefinition>.Empty);
         else if (_configured is not null) driver.Know(_configured);
         if (state != GateState.Closed) driver.Confirm(_isCurrent);

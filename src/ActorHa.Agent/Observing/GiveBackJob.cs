@@ -51,6 +51,7 @@ internal sealed class GiveBackJob
         var left = await Task.Run(_unhook, stop).WaitAsync(stop);
         if (left.Count == 0) left = await _hypervisor.GiveBackAsync(autostart, stop);
         ImmutableArray<VmName> had = [.. s.Config.Vms.Keys.Where(_hypervisor.HadAutostart)];
-        _agent.Commands.Tell(new GiveBackSaid(observation.Index, string.Join("; ", left), had, autostart));
+        var said = new GiveBackSaid(observation.Index, string.Join("; ", left), had, autostart) { ConfigNumber = s.ConfigNumber };
+        _agent.Commands.Tell(said);
     }
 }

@@ -20,6 +20,8 @@ public static class ReadinessMapper
             .Concat(hosts.SelectMany(host => Unhooked(s, site, host)));
         return new(true, [.. ModeCommands.Obstacles(s, v, voters)], [.. missing.OfType<string>()], [.. s.Config.Vms.Keys.Select(Change)])
         {
+            AwaitsHooks = site.Members.Any(m => m.Word?.Hooks is { } hooks && hooks.Hypervisors.Any(hook => hook.Due))
+                || s.Config.Vms.Values.Any(vm => vm.HasOtherStarters) && hosts.Any(host => IsSilent(site, host)),
             IsReportDue = ModeCommands.IsReportDue(s, v),
         };
 
@@ -29,6 +31,8 @@ public static class ReadinessMapper
             return ModeCommands.IsToRun(s, vm) ? $"{vm} is started" : $"{vm} is not running, and stays stopped until actorha vm start {vm}";
         }
     }
+
+    private static bool IsSilent(SiteDto site, MemberName host) => !site.Members.Any(m => m.Name == host.Value && m.Word is not null);
 
     private static string? WhyUnfenced(ClusterState s, View v, MemberName host)
     {
@@ -53,8 +57,9 @@ public static class ReadinessMapper
         var has = hooks is null ? "may have no" : "has no";
         foreach (var driver in drivers.Where(driver => hooks?.IsInstalled(driver) != true))
         {
-            var obstacle = hooks?.Hypervisors.FirstOrDefault(hook => hook.Driver == driver)?.Obstacle;
-            if (hooks?.Planned == driver && obstacle is null) continue;
+            var hook = hooks?.Hypervisors.FirstOrDefault(one => one.Driver == driver);
+            var obstacle = hook?.Obstacle;
+            if (hook?.Due == true || (hooks?.Planned == driver && obstacle is null)) continue;
             var fix = hooks?.Planned == driver ? obstacle : $"run actorha hook on (on {host})";
             yield return $"{host} {has} {driver} hook, so a VM could be started there by hand while it runs elsewhere: {fix}";
         }

@@ -45,7 +45,11 @@ public sealed record NotFound(string Why) : HostWatcherMessage;
 public sealed record HypervisorEventReceived(VmNotice Notice) : HostWatcherMessage;
 
 /// <summary>This host's life was declared over: every VM process is killed at once.</summary>
-public sealed record KillEverything : HostWatcherMessage;
+public sealed record KillEverything : HostWatcherMessage
+{
+    /// <summary>See <see cref="Orders.Spared"/>.</summary>
+    public ImmutableSortedSet<VmName> Spared { get; init; } = [];
+}
 
 /// <summary>Searches this host for VM processes, at the start and every few seconds, and hands out what the hypervisor notices.</summary>
 public sealed class HostWatcherActor(
@@ -64,7 +68,7 @@ public sealed class HostWatcherActor(
     private ICancelable? _due;
     private bool _looking;
     private bool _again;
-    private bool _killAll;
+    private KillEverything? _killAll;
     private bool _describing;
 
     /// <summary>The same where nobody wants to know which guests stand still.</summary>
@@ -108,7 +112,7 @@ public sealed class HostWatcherActor(
                 troubles?.Found(f.Vms);
                 DescribeArrivals(f);
                 // What could not be killed at first is tried again with each search, for ever.
-                if (_killAll) Kill(f.Vms.Select(v => v.Vm).Where(_supervisors.ContainsKey));
+                if (_killAll is not null) Kill(f.Vms.Select(v => v.Vm).Where(_supervisors.ContainsKey));
                 foreach (var (vm, supervisor) in _supervisors)
                 {
                     var found = f.Vms.FirstOrDefault(v => v.Vm == vm);
@@ -133,8 +137,8 @@ public sealed class HostWatcherActor(
                 Listen();
                 PassOn(n.Notice);
                 break;
-            case KillEverything:
-                _killAll = true;
+            case KillEverything kill:
+                _killAll = kill;
                 Kill(_supervisors.Keys);
                 break;
         }
@@ -159,7 +163,7 @@ public sealed class HostWatcherActor(
 
     private void Kill(IEnumerable<VmName> vms)
     {
-        foreach (var vm in vms)
+        foreach (var vm in vms.Except(_killAll!.Spared))
             Pipe(async _ => Killed(await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None)), e => new NotFound(e.Message));
     }
 

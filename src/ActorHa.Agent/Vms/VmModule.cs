@@ -14,6 +14,10 @@ public sealed class VmModule
         if (agent.Parts.Hypervisor is not { } hypervisor) return;
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System);
+        var edits = new EditFollower(
+            self, () => agent.ReadModel.Now is { } now ? (now.State, now.View) : null, agent.Commands.IssueAsync, TimeProvider.System);
+        agent.Jobs.Add("edited definitions", edits.RunAsync);
+        agent.Alarms.Add(() => edits.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
         agent.Jobs.Add("VM prerequisites", prerequisites.RunAsync);
         agent.Jobs.Add("failover check", failover.RunAsync);
         agent.Alarms.Add(() => failover.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);

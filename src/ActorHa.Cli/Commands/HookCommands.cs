@@ -67,8 +67,15 @@ internal static class HookCommands
     }
 
     private static async Task<int> OffAsync(Call call, string? driver) => Chosen(call, driver) is { Count: > 0 } hooks
-        ? await ReportAsync(call, hooks, hook => hook.Off())
+        ? await ReportAsync(call, hooks, Decline)
         : await RefuseAsync(call, driver);
+
+    private static HookReport Decline(IHook hook)
+    {
+        var report = hook.Off();
+        hook.Decline();
+        return report;
+    }
 
     private static List<IHook> Chosen(Call call, string? driver) =>
         [.. AllHooks.Of(call.Terminal.Host).Where(h => h.IsHere && (driver is null || h.Driver == driver))];

@@ -57,7 +57,8 @@ internal static class ObserveCommands
         await SayAsync(call, List("With protection on:", found.Changes));
         // Also where the agent does not say that it observes: it may not have read the journal yet.
         if (!yes && !call.Terminal.Confirm("Let ActorHa manage these VMs, and power off hosts that fail?")) return ExitCodes.Bad;
-        return await call.SendAsync(ApiContract.Protect, new ModeCommand(call.Terminal.Operator));
+        var code = await call.SendAsync(ApiContract.Protect, new ModeCommand(call.Terminal.Operator));
+        return code == ExitCodes.Ok && found.AwaitsHooks ? await HookWaiter.WaitAsync(call) : code;
     }
 
     private static async Task<int> UnprotectAsync(Call call, bool yes)

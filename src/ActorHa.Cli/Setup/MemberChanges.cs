@@ -199,9 +199,10 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
-        // After a boot, libvirt's hook would wait for an agent that no longer starts.
-        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.Driver == "libvirt" && hook.IsHere)) hook.Off();
         machine.Systemctl("disable", "--now", Machine.Agent);
+        // After a boot, a hook would wait for an agent that no longer starts. One that still ran could install it again.
+        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.IsHere))
+            foreach (var trouble in hook.Off().Trouble) machine.Say(trouble);
         machine.Systemctl("disable", "--now", Machine.Etcd);
         var suffix = $".left-{call.Terminal.Clock.GetUtcNow():yyyyMMdd-HHmmss}";
         if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);

@@ -16,8 +16,8 @@ internal sealed class DiskChanges
         (_s, _v, Config) = (s, v, c.Config);
         foreach (var (vm, config) in c.Config.Vms) Refusal ??= WhyOld(vm, config, c.AllowOldDisks.Contains(vm));
         foreach (var vm in s.Derived.Operated.Where(vm => s.OperationOf(vm)!.IsMigration)) Refusal ??= WhyNotWhileMigrated(vm);
-        Refusal ??= s.Config.Vms.Keys.Select(WhyStillRuns).FirstOrDefault(why => why is not null);
-        var kept = s.Config.Vms.Keys.Select(Kept).OfType<VmDisksKept>().ToList();
+        Refusal ??= s.Config.Vms.Keys.Except(c.Release).Select(WhyStillRuns).FirstOrDefault(why => why is not null);
+        var kept = s.Config.Vms.Keys.Except(c.Release).Select(Kept).OfType<VmDisksKept>().ToList();
         var isRecorded = kept.Count == 0 || s.AllRead(kept[0]);
         if (isRecorded) _events.AddRange(kept);
         foreach (var holder in kept.Where(holder => Config.Vms.ContainsKey(holder.Vm)))

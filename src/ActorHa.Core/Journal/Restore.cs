@@ -136,11 +136,18 @@ internal static class RestoreRules
             }
             // Without a restore, a process under its current ownership needs no report. An adopted process carries no epoch, and stays
             // identified by its process ID.
-            else if (s.Restored > 0) running.Add(new(vm, seen.Epoch ?? s.Vm(vm).Epoch, seen.Pid) { Adopted = seen.Epoch is null });
+            else if (s.Restored > 0) running.Add(AsItRuns(s, v.Self, vm, seen));
         }
         var names = runs.Count == 0 ? "nothing" : string.Join(", ", runs);
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
         return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays]);
+    }
+
+    private static ReportedVm AsItRuns(ClusterState s, MemberName self, VmName vm, VmObservation seen)
+    {
+        var isAdopted = seen.Pid == s.Vm(vm).Adopted && s.Owns(self, vm);
+        var own = seen.Epoch is { } epoch && !(isAdopted && GiveBackRules.WasReleased(s, vm, epoch)) ? seen.Epoch : null;
+        return new(vm, own ?? s.Vm(vm).Epoch, seen.Pid) { Adopted = own is null };
     }
 
     /// <summary>
@@ -164,12 +171,14 @@ internal static class RestoreRules
         && seen.Condition is not (VmCondition.Unknown or VmCondition.Starting or VmCondition.Stopping);
 
     /// <summary>
-    /// Whether a process is unmanaged: its VM was removed from the configuration and released, and ActorHa did not start it.
+    /// Whether a process is unmanaged: its VM was removed from the configuration and released, and ActorHa did not start it, or
+    /// has left it running on purpose.
     /// </summary>
     internal static bool IsPeoplesOwn(ClusterState s, VmName vm, VmObservation seen)
     {
         if (s.Config.Vms.ContainsKey(vm)) return false;
-        return s.Vm(vm) is { Owner: null, Stray: null } && seen.Epoch is null;
+        if (s.Vm(vm) is not { Owner: null, Stray: null }) return false;
+        return seen.Epoch is not { } epoch || GiveBackRules.WasReleased(s, vm, epoch);
     }
 
     /// <summary>Whether a process here is a surplus copy.</summary>
@@ -188,16 +197,16 @@ internal static class RestoreRules
     }
 
     /// <summary>
-    /// Whether a process that ActorHa did not start is adopted: its VM was running when it was added to the configuration, and has never
+    /// Whether a process that ActorHa did not start, or has released, is adopted: its VM was running when it was added, and has never
     /// had an owner. A copy that is started manually later is a stray.
     /// </summary>
     internal static bool IsToAdopt(ClusterState s, VmName vm, VmObservation seen)
     {
-        if (seen.Condition != VmCondition.Running || seen.Epoch is not null) return false;
-        if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return false;
+        if (seen.Condition != VmCondition.Running || s.Config.Vms.GetValueOrDefault(vm) is not { } config) return false;
         var state = s.Vm(vm);
         // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
         var isJustStopped = state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
-        return (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
+        var isNew = (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
+        return isNew && (seen.Epoch is { } epoch ? GiveBackRules.IsComingBack(s, vm, epoch) : config.HasOtherStarters);
     }
 }

@@ -3,7 +3,11 @@ namespace ActorHa.Core;
 /// <summary>Ends observe mode.</summary>
 /// <param name="Voters">How many voting members etcd has; null = it did not say.</param>
 /// <param name="Operator">The operator's name.</param>
-public sealed record Protect(int? Voters, string Operator) : Command(Operator);
+public sealed record Protect(int? Voters, string Operator) : Command(Operator)
+{
+    /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>. It has no effect beside a member older than 0.4.0.</summary>
+    public bool InstallsHooks { get; init; }
+}
 
 /// <summary>Gives all VMs back to their hypervisors, and returns to observe mode.</summary>
 public sealed record Unprotect(string Operator) : Command(Operator);
@@ -41,6 +45,9 @@ public static class ModeCommands
     public static bool IsToRun(ClusterState s, VmName vm) =>
         Trial.HostOf(s, vm) is not null || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
 
+    /// <summary>Whether <c>actorha protect</c> can record that the hosts are to install their hooks.</summary>
+    public static bool WouldInstallHooks(ClusterState s) => s.AllRead(new ProtectionBegan("") { InstallsHooks = true });
+
     /// <summary>The answer in observe mode; null for a command that is decided as in a protected cluster.</summary>
     internal static Decision? WhileObserving(View v, Command command) => command switch
     {
@@ -56,11 +63,11 @@ public static class ModeCommands
     {
         if (!s.IsObserving) return Decision.Already("the cluster is protected already");
         if (Obstacles(s, v, c.Voters).ToList() is { Count: > 0 } obstacles) return Decision.Refused(string.Join("; ", obstacles));
-        return Decision.Record(
-            "protect", $"{c.Operator} turns protection on: running VMs are adopted without a restart", new ProtectionBegan(c.Operator));
+        var began = new ProtectionBegan(c.Operator) { InstallsHooks = c.InstallsHooks && WouldInstallHooks(s) };
+        return Decision.Record("protect", $"{c.Operator} turns protection on: running VMs are adopted without a restart", began);
     }
 
-    internal static Decision Decide(ClusterState s, Unprotect c)
+    internal static Decision Decide(ClusterState s, View v, Unprotect c)
     {
         if (s.IsObserving) return Decision.Already("the cluster is in observe mode already");
         foreach (var (host, h) in s.Hosts)
@@ -71,19 +78,11 @@ public static class ModeCommands
                 return Decision.Refused($"{host} is being powered on: wait until that is over");
         }
         foreach (var vm in s.Vms.Keys)
-            if (WhyBusy(s, vm) is { } why) return Decision.Refused(why);
+            if (GiveBackRules.WhyBusy(s, vm) is { } why) return Decision.Refused(why);
         return Decision.Record(
-            "unprotect", $"{c.Operator} turns protection off: all VMs go back to their hypervisors", new ProtectionEnded(c.Operator));
-    }
-
-    private static string? WhyBusy(ClusterState s, VmName vm)
-    {
-        if (s.OperationOf(vm) is { IsMigration: true } migration) return $"{vm} is in {migration}: wait until that is over";
-        if (s.HasStray(vm)) return $"a second process of {vm} is being stopped: wait until that is over";
-        if (!s.IsOwned(vm)) return null;
-        if (s.Vm(vm).MoveTo is { } target) return $"{vm} is being moved to {target}: wait until that is over";
-        if (s.Vm(vm).Stop is not null || !s.Config.Vms.ContainsKey(vm)) return $"{vm} is being stopped: wait until that is over";
-        return s.PhaseOf(vm) == VmPhase.Starting ? $"{vm} is being started: wait until it runs, or run actorha vm stop {vm}" : null;
+            "unprotect",
+            $"{c.Operator} turns protection off: all VMs go back to their hypervisors",
+            [.. GiveBackRules.All(s, v), new ProtectionEnded(c.Operator)]);
     }
 
     private static string? WhyNotReady(ClusterState s, View v, MemberName member)

@@ -17,11 +17,15 @@ public sealed record ObservationBegan(string Operator) : Event
 [Since("0.3.0")]
 public sealed record ProtectionBegan(string Operator) : Event
 {
+    /// <summary>From now on each host installs libvirt's hook, unless an operator has declined it there.</summary>
+    [Since("0.4.0")]
+    public bool InstallsHooks { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         if (!s.IsObserving) return s;
-        var next = s with { Observation = null };
+        var next = s with { Observation = null, InstallsHooks = InstallsHooks };
         foreach (var (vm, config) in s.Config.Vms)
         {
             var wanted = ModeCommands.IsToRun(s, vm);
@@ -92,7 +96,7 @@ public sealed record HostGaveBack(MemberName Host, ImmutableArray<VmName> HadAut
         if (s.Observation is not { } o) return s;
         var due = o.Autostart.RemoveRange(AutostartSet.Where(vm => o.Autostart.GetValueOrDefault(vm) == Host));
         foreach (var vm in o.GivingBack.Contains(Host) ? HadAutostart : [])
-            due = due.SetItem(vm, Trial.HostOf(s, vm) ?? Host);
+            due = due.SetItem(vm, Trial.HostOf(s, vm) ?? s.GivenBack.GetValueOrDefault(vm)?.Host ?? Host);
         return s with { Observation = o with { GivingBack = o.GivingBack.Remove(Host), Autostart = due } };
     }
 }

@@ -93,13 +93,17 @@ internal static class ObserveRules
         var o = s.Observation!;
         if (!s.IsPresentBoot(v) || !o.IsGivingBack(v.Self) || s.Host(v.Self).Watchdog is not null) return null;
         if (v.GiveBack is not { } done || done.Observation != o.Index) return null;
+        // A host that was removed may have left it another VM since.
+        if (s.GivenBack.Keys.Any(vm => GiveBackRules.IsDue(s, vm, v.Self)) && done.ConfigNumber < s.ConfigNumber) return null;
         if (done.Waits.Length > 0) return no.Say(v.Self.Value, $"{v.Self} is giving its VMs back: {done.Waits}");
         var isNews = o.GivingBack.Contains(v.Self) || done.AutostartSet.Any(vm => o.Autostart.GetValueOrDefault(vm) == v.Self);
         if (!isNews) return null;
         var what = o.GivingBack.Contains(v.Self)
             ? "has given the VMs back to its hypervisor"
             : $"has turned on the autostart of {string.Join(", ", done.AutostartSet)} again";
-        return Decision.Record("give-back", $"{v.Self} {what}", new HostGaveBack(v.Self, done.HadAutostart, done.AutostartSet));
+        var defined = s.GivenBack.Keys.Where(vm => GiveBackRules.IsDue(s, vm, v.Self)).Select(vm => new VmDefinedAgain(vm, v.Self));
+        return Decision.Record(
+            "give-back", $"{v.Self} {what}", [new HostGaveBack(v.Self, done.HadAutostart, done.AutostartSet), .. defined]);
     }
 
     /// <summary>Tasks are read only with each scan, so the end of a process may be the first sign of one.</summary>
@@ -118,4 +122,8 @@ internal static class ObserveRules
 /// <param name="HadAutostart">See <see cref="HostGaveBack"/>.</param>
 /// <param name="AutostartSet">See <see cref="HostGaveBack"/>.</param>
 public sealed record GiveBackSaid(long Observation, string Waits, ImmutableArray<VmName> HadAutostart, ImmutableArray<VmName> AutostartSet)
-    : QuorumMessage;
+    : QuorumMessage
+{
+    /// <summary>The configuration that was in force when the host began.</summary>
+    public long ConfigNumber { get; init; }
+}

@@ -317,5 +317,6 @@ public sealed partial class DecisionEngine
         todo.Add(new RefusalsChanged(refusals));
     }
 
-    private static bool Same(Orders a, Orders b) => a.KillAll == b.KillAll && a.Vms.SequenceEqual(b.Vms) && a.Fences.SequenceEqual(b.Fences);
+    private static bool Same(Orders a, Orders b) =>
+        a.KillAll == b.KillAll && a.Spared.SequenceEqual(b.Spared) && a.Vms.SequenceEqual(b.Vms) && a.Fences.SequenceEqual(b.Fences);
 }

@@ -44,7 +44,21 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 
     /// <summary>See <see cref="HostGuest.SharedDisks"/>; null = not known.</summary>
     public DiskSet? SharedDisks { get; init; }
+
+    /// <summary>How this host had it before the cluster managed it; null = it had no definition.</summary>
+    public VmOrigin? Origin { get; init; }
+
+    /// <summary>It was given back, and this host's hypervisor has its definition now.</summary>
+    public bool IsDefinedAgain { get; init; }
+
+    /// <summary>A person has changed its definition on this host, and the configuration is to follow; null = nobody has.</summary>
+    public VmEdit? Edit { get; init; }
 }
+
+/// <summary>A change to a VM's definition that was made at its hypervisor. It holds no new secret.</summary>
+/// <param name="BasedOn">The cluster's definition that was changed.</param>
+/// <param name="Definition">The result.</param>
+public sealed record VmEdit(string BasedOn, string Definition);
 
 /// <summary>
 /// A VM's memory, and the host that has its configuration, according to its hypervisor. All members then plan with one number.

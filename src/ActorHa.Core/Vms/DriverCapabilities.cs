@@ -4,7 +4,7 @@ namespace ActorHa.Core;
 public sealed record DriverCapabilities
 {
     private static readonly DriverCapabilities Qemu = new() { SourceWaits = true };
-    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true };
+    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true, DefinesOnOneHost = true };
     private static readonly DriverCapabilities Proxmox = new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true };
 
     /// <summary>Operators, and the hypervisor itself at boot, can start its VMs.</summary>
@@ -18,6 +18,9 @@ public sealed record DriverCapabilities
 
     /// <summary>The hypervisor has an HA manager of its own, which must not manage the same VM.</summary>
     public bool HasOwnHa { get; private init; }
+
+    /// <summary>Each host has definitions of its own, so one host must get that of a VM which leaves the cluster.</summary>
+    public bool DefinesOnOneHost { get; private init; }
 
     /// <summary>Those of a driver. Of one that is not known, assume that others can start its VMs.</summary>
     public static DriverCapabilities Of(string driver) => driver switch

@@ -167,6 +167,10 @@ public sealed record VmState
     [Since("0.4.0")]
     public ImmutableSortedDictionary<MemberName, LeftHost> Left { get; init; } = ImmutableSortedDictionary<MemberName, LeftHost>.Empty;
 
+    /// <summary>How its hypervisor had it before; null = not known, or no host had a definition.</summary>
+    [Since("0.4.0")]
+    public VmOrigin? Origin { get; init; }
+
     /// <summary>It is not started until an operator acts, and has an alarm of its own for that.</summary>
     internal bool WaitsForAPerson => Outside is not null || Destroyed is not null;
 

@@ -141,7 +141,9 @@ public sealed record ConfigurationApplied(
 
     /// <summary>A VM that may run somewhere before it was ever started by the cluster is looked for on each host first.</summary>
     private VmState New(ClusterState s, VmName vm, long index) =>
-        s.Restored > 0 || Config.Vms[vm].HasOtherStarters ? VmState.New with { Added = index } : VmState.New;
+        s.Restored > 0 || Config.Vms[vm].HasOtherStarters || s.GivenBack.GetValueOrDefault(vm)?.Release is not null
+            ? VmState.New with { Added = index }
+            : VmState.New;
 }
 
 /// <summary>Maintenance begins: nothing is started, stopped or fenced until it ends.</summary>

@@ -19,6 +19,7 @@ public sealed partial class HostHypervisor
         {
             var own = managed.Where(vm => vm.Value.Driver == one.Driver).ToList();
             one.KnowIdentities(own.Where(vm => vm.Value.Identity is not null).ToDictionary(vm => vm.Key, vm => vm.Value.Identity!));
+            one.KnowNames(own.Where(vm => vm.Value.Name is not null).ToDictionary(vm => vm.Key, vm => vm.Value.Name!));
             one.Know(own.ToDictionary(vm => vm.Key, vm => vm.Value.Text));
         }
 

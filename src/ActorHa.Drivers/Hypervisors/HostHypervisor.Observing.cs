@@ -30,4 +30,10 @@ public sealed partial class HostHypervisor : IObservesVms
 
     /// <inheritdoc/>
     public bool HadAutostart(VmName vm) => _backends.Any(one => one.HadAutostart(vm));
+
+    /// <inheritdoc/>
+    public void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
+    {
+        foreach (var one in _backends) one.KnowGivenBack(givenBack);
+    }
 }

@@ -41,6 +41,16 @@ internal interface IHypervisorBackend : IAsyncDisposable
     {
     }
 
+    /// <summary>The same for <see cref="VmDefinition.Name"/>.</summary>
+    void KnowNames(IReadOnlyDictionary<VmName, string> names)
+    {
+    }
+
+    /// <summary>See <see cref="IObservesVms.Know"/>.</summary>
+    void KnowGivenBack(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
+    {
+    }
+
     /// <summary>See <see cref="IKnowsVms.Confirm"/>.</summary>
     void Confirm(bool isCurrent)
     {

@@ -24,4 +24,7 @@ public sealed record HookDto(string Driver, bool Installed, bool On, int Vms, st
 {
     /// <summary>Why its hook cannot be installed, with the command that changes that; null = it can.</summary>
     public string? Obstacle { get; init; }
+
+    /// <summary>It does not guard the VMs yet, and will do so without a command once the cluster is protected.</summary>
+    public bool Due { get; init; }
 }

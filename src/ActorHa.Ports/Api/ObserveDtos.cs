@@ -14,6 +14,9 @@ public sealed record ReadinessDto(
 {
     /// <summary>All members are there, and a host's report of its VMs is due: an obstacle may go away within seconds.</summary>
     public bool IsReportDue { get; init; }
+
+    /// <summary>A hook may become active only a moment after protection has begun.</summary>
+    public bool AwaitsHooks { get; init; }
 }
 
 /// <summary>What was seen in observe mode.</summary>

@@ -49,11 +49,36 @@ public sealed class KeptDefinitionTests
 
         bench.Manage(agent, manages: true, await bench.VirshAsync("dumpxml"));
         Assert.Equal("", await bench.TroubleAsync(agent));
-        await EditAsync(bench, "<devices>", "<title>by hand</title><devices>");
-        Assert.Contains("virsh edit", await bench.TroubleAsync(agent));
+        await EditAsync(bench, "<devices>", "<title>by hand</title><devices><graphics type='vnc' autoport='yes' passwd='hidden'/>");
+        var told = Assert.Single(await agent.DescribeAsync(None));
+        Assert.Contains("with a password", told.Trouble);
+        Assert.Null(told.Edit);
         await bench.VirshAsync("undefine");
         Assert.True(await IsDefinedAsync(bench, agent, isHere: true));
         Assert.DoesNotContain("by hand", await bench.VirshAsync("dumpxml"));
+    }
+
+    [NeedsFact(Virsh.Programs, root: true)]
+    [Trait("Length", "Long")]
+    public async Task An_edit_of_the_newest_definition_is_passed_on_for_the_configuration()
+    {
+        await using var bench = new LibvirtBench();
+        var agent = await HomeAsync(bench, Domain.Empty());
+        await bench.VirshAsync("setmaxmem", "128M", "--config");
+        var told = Assert.Single(await agent.DescribeAsync(None));
+        Assert.Equal(("", Domain.Empty()), (told.Trouble, told.Edit!.BasedOn));
+        Assert.Contains("\n  <memory unit='KiB'>131072</memory>\n", told.Edit.Definition);
+        Assert.DoesNotContain("actorha", told.Edit.Definition);
+
+        bench.Manage(agent, manages: true, told.Edit.Definition);
+        Assert.True(Assert.Single(await agent.DescribeAsync(None)) is { Trouble: "", Edit: null });
+        await bench.VirshAsync("setmaxmem", "96M", "--config");
+        var second = Assert.Single(await agent.DescribeAsync(None)).Edit!.Definition;
+
+        // A third edit comes before the agent has written the second one back.
+        await bench.VirshAsync("setmaxmem", "80M", "--config");
+        bench.Manage(agent, manages: true, second);
+        Assert.Contains("81920", Assert.Single(await agent.DescribeAsync(None)).Edit!.Definition);
     }
 
     [NeedsFact(Virsh.Programs, root: true)]

@@ -8,14 +8,18 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
 /// Keeps a persistent definition of a managed VM on the host where it belongs, and only behind the hook: <c>virsh start</c> and
-/// <c>managedsave</c> need one. It is removed on every other host. What a person has changed in one is reported, and never overwritten.
+/// <c>managedsave</c> need one. It is removed on every other host. What a person has changed in one is passed on, and never overwritten.
 /// </summary>
-internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, DomainFollower follower)
+internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, DomainIds ids, DomainFollower follower)
 {
     /// <summary>A definition that has arrived by an offline migration waits this long for the journal to follow.</summary>
     private static readonly TimeSpan RelocateWithin = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<VmName, long> _arrived = new();
+    private readonly ConcurrentDictionary<VmName, VmEdit> _edits = new();
+
+    /// <summary>The last edits that were passed on since the definition was written. A further edit builds on them.</summary>
+    private readonly ConcurrentDictionary<VmName, string[]> _passedOn = new();
     private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
 
     /// <summary>Takes in where the VMs belong. True if a definition may have to be written or removed now.</summary>
@@ -31,6 +35,9 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
 
     /// <summary>See <see cref="VmDescription.WasDefinedHere"/>.</summary>
     internal bool HasArrived(VmName vm) => _arrived.TryGetValue(vm, out var since) && Stopwatch.GetElapsedTime(since) < RelocateWithin;
+
+    /// <summary>The edit that the last <see cref="Tend"/> has found; null = none. It is returned once.</summary>
+    internal VmEdit? TakeEdit(VmName vm) => _edits.TryRemove(vm, out var edit) ? edit : null;
 
     /// <summary>A definition has appeared that this host's agent did not write.</summary>
     internal void NoteArrival(VmName vm)
@@ -50,7 +57,7 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
     {
         _arrived.TryRemove(vm, out _);
         if (!IsToKeep(vm) || !PlaceOf(vm).IsSettled || !Write(connection, vm, definition)) return;
-        using var domain = connection.Find(vm.Value);
+        using var domain = connection.Find(ids.NameFor(connection, vm));
         if (domain is null || domain.IsActive) return;
         var present = domain.Records();
         foreach (var record in DomainRecord.Unpack(records) ?? [])
@@ -64,26 +71,28 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
         if (domain is null) return "";
         if (domain.StartsWithHost) domain.StartsWithHost = false;
         // Memory that was saved here is out of date once the VM runs, or belongs to another host.
-        if (IsSavedMemoryOld(vm, domain)) domain.RemoveSavedMemory();
+        if (IsSavedMemoryOld(vm, definedAs, domain)) domain.RemoveSavedMemory();
         if (PlaceOf(vm).IsHere) _arrived.TryRemove(vm, out _);
         else if (HasArrived(vm)) return "";
         var kept = new KeptDefinition(domain.Definition());
-        if (definedAs != vm.Value || IsChangedByPerson(vm, kept, definition)) return SayChanged(vm, kept, definition, definedAs);
+        if (definedAs != ids.NameFor(connection, vm)) return SayChanged(definedAs, "under another name");
+        var isCurrent = kept.IsMadeOf(Wanted(vm, definition, definedAs));
+        if (IsChangedByPerson(vm, kept, definition)) return PassOn(vm, kept, definition, definedAs, isCurrent);
         if (IsGuarded(vm) && !PlaceOf(vm).IsSettled) return "";
-        if (!IsToKeep(vm)) return Remove(vm, domain, records);
+        if (!IsToKeep(vm)) return Remove(vm, definedAs, domain, records);
         // The journal is about to follow the running domain's disks.
         if (kept.HasOtherImages && !HasDisksOf(vm, definition, kept)) return "";
-        if (kept.IsEdited || kept.HasOtherImages || !kept.IsMadeOf(DomainText.ForOwner(definition, vm, host)))
-            Write(connection, vm, definition);
+        if (kept.IsEdited || kept.HasOtherImages || !isCurrent) Write(connection, vm, definition);
         return "";
     }
 
     /// <summary>Writes the cluster's definition. False while the VM runs under another name or identity.</summary>
     internal bool Write(LibvirtConnection connection, VmName vm, string definition)
     {
-        if (follower.Of(vm) is { HasEnded: false } running && running.Name != vm.Value) return false;
-        var wanted = DomainText.ForOwner(definition, vm, host);
-        using (var before = connection.Find(vm.Value))
+        var name = ids.NameFor(connection, vm);
+        if (follower.Of(vm) is { HasEnded: false } running && running.Name != name) return false;
+        var wanted = Wanted(vm, definition, name);
+        using (var before = connection.Find(name))
         {
             if (before is not null && !DomainText.HasIdentity(wanted, before.Uuid))
             {
@@ -92,11 +101,15 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
             }
         }
 
+        _passedOn.TryRemove(vm, out _);
         connection.Define(KeptDefinition.FirstStep(wanted));
-        using var domain = connection.Find(vm.Value) ?? throw new IOException("its definition was removed while it was being written");
+        using var domain = connection.Find(name) ?? throw new IOException("its definition was removed while it was being written");
         connection.Define(new KeptDefinition(domain.Definition()).SecondStep(wanted));
         return true;
     }
+
+    private string Wanted(VmName vm, string definition, string name) =>
+        DomainText.Named(DomainText.ForOwner(definition, vm, host), vm, name);
 
     private VmPlace PlaceOf(VmName vm) => _places.GetValueOrDefault(vm) ?? new(IsHere: false, HasSavedMemory: false, IsSettled: true);
 
@@ -109,12 +122,12 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
         return HookScript.IsOurs(text) && HookScript.ListOf(text) is { } list && File.Exists(Path.Combine(list, "libvirt", vm.Value));
     }
 
-    private bool IsSavedMemoryOld(VmName vm, LibvirtDomainRef domain)
+    private bool IsSavedMemoryOld(VmName vm, string name, LibvirtDomainRef domain)
     {
         if (!domain.HasSavedMemory) return false;
         if (!PlaceOf(vm).IsHere) return true;
         // In this order: libvirt reports saved memory only after the process that it was saved from has ended.
-        return domain.IsActive && DomainStatus.Read(options.RuntimeDirectory, vm.Value) is { Job: "", IsStarting: false };
+        return domain.IsActive && DomainStatus.Read(options.RuntimeDirectory, name) is { Job: "", IsStarting: false };
     }
 
     private bool IsChangedByPerson(VmName vm, KeptDefinition kept, string definition)
@@ -128,22 +141,35 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
     private bool HasDisksOf(VmName vm, string definition, KeptDefinition kept) =>
         DomainDisks.Follow(definition, kept.Domain, text => DomainText.Filled(text, vm, host, Epoch.None)) == definition;
 
-    private string SayChanged(VmName vm, KeptDefinition kept, string definition, string definedAs)
+    /// <summary>Notes an edit for the configuration, or returns why that cannot follow it.</summary>
+    private string PassOn(VmName vm, KeptDefinition kept, string definition, string definedAs, bool isCurrent)
     {
         if (Overlays.Over(DomainText.Read(definition, vm, host, Epoch.None), kept.Domain) is { } overlay)
             return $"a snapshot that was taken on {host} while it was stopped has given it the image {overlay}, which the cluster "
                 + $"does not know yet: start it there with \"virsh start {definedAs}\", and on no other host";
-        return $"it was defined or edited in libvirt on {host} (virsh edit, virsh define), which ActorHa's own starts ignore: "
-            + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
+        if (!IsToKeep(vm)) return SayChanged(definedAs, "on a host where it does not belong, or without the hook");
+        var earlier = _passedOn.GetValueOrDefault(vm, []);
+        // Following it would undo what the cluster has changed since.
+        if (!isCurrent && !earlier.Contains(definition.Trim()))
+            return SayChanged(definedAs, "from a text that is not the cluster's newest");
+        var edited = DomainEdits.ForConfiguration(kept.Domain, vm, host);
+        if (DomainEdits.WhyNotFollow(definition, edited) is { } why) return SayChanged(definedAs, why);
+        _passedOn[vm] = [.. earlier.Union([edited]).TakeLast(8)];
+        if (PlaceOf(vm).IsSettled) _edits[vm] = new(definition, edited);
+        return "";
     }
 
+    private string SayChanged(string definedAs, string how) =>
+        $"it was defined or edited in libvirt on {host} (virsh edit, virsh define) {how}, so ActorHa's own starts ignore that: "
+        + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
+
     /// <summary>The journal carries the records of a running domain to the next host, but not those made while it was stopped.</summary>
-    private string Remove(VmName vm, LibvirtDomainRef domain, string records)
+    private string Remove(VmName vm, string name, LibvirtDomainRef domain, string records)
     {
         var carried = DomainRecord.Unpack(records) ?? [];
         if (!domain.IsActive && domain.Records().Find(record => !carried.Exists(record.IsSame)) is { } only)
             return $"only {host} has the record of its {only.Kind} {only.Name}, so its definition stays there: move the VM to {host}, "
-                + $"or discard the record with \"virsh {only.Kind}-delete --metadata {vm} {only.Name}\"";
+                + $"or discard the record with \"virsh {only.Kind}-delete --metadata {name} {only.Name}\"";
         if (!IsToKeep(vm)) domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
         return "";
     }

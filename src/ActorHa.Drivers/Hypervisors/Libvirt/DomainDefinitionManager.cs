@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -13,11 +14,14 @@ internal sealed class DomainDefinitionManager(
     LibvirtOptions options, MemberName host, DomainIds ids, NamesakeDomains namesakes, DomainFollower follower)
 {
     private readonly TakenDefinitions? _taken = options.StateDirectory is { } folder ? new(folder) : null;
-    private readonly DefinitionKeeper _keeper = new(options, host, follower);
+    private readonly DefinitionKeeper _keeper = new(options, host, ids, follower);
+    private readonly DomainReturner _returner = new(options, host, follower);
+    private readonly ConcurrentDictionary<VmName, GivenBackVm> _returned = new();
     private readonly LibvirtPreflight _preflight = new(host);
     private readonly ConcurrentDictionary<VmName, string> _newest = new();
     private readonly ConcurrentDictionary<VmName, string?> _obstacles = new();
     private volatile Managed _managed = new(new Dictionary<VmName, string>(), IsCurrent: false);
+    private volatile IReadOnlyDictionary<VmName, GivenBackVm> _givenBack = new Dictionary<VmName, GivenBackVm>();
 
     /// <summary>The VMs that the cluster manages now, with their definitions.</summary>
     internal IReadOnlyDictionary<VmName, string> Vms => _managed.Vms;
@@ -26,13 +30,20 @@ internal sealed class DomainDefinitionManager(
     internal bool IsCurrent => _managed.IsCurrent;
 
     /// <summary>Whether there is anything to ask libvirt about.</summary>
-    internal bool IsIdle => Vms.Count == 0 && _taken?.All() is null or { Count: 0 };
+    internal bool IsIdle => Vms.Count == 0 && _taken?.All() is null or { Count: 0 } && !Due().Any();
 
     /// <summary>Takes in what the cluster manages.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> vms) => Note(_managed with { Vms = vms });
 
     /// <summary>See <see cref="DefinitionKeeper.Know"/>.</summary>
     internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places) => _keeper.Know(places) && _managed.IsCurrent;
+
+    /// <summary>See <see cref="IObservesVms.Know"/>.</summary>
+    internal void Know(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
+    {
+        _givenBack = givenBack;
+        foreach (var vm in _returned.Keys.Where(vm => !givenBack.ContainsKey(vm))) _returned.TryRemove(vm, out _);
+    }
 
     /// <summary>Takes in whether that list is the newest: an agent that starts, or was cut off, reads lists of the past first.</summary>
     internal void Confirm(bool isCurrent) => Note(_managed with { IsCurrent = isCurrent });
@@ -41,7 +52,7 @@ internal sealed class DomainDefinitionManager(
     internal string? ObstacleTo(VmName vm) => _obstacles.GetValueOrDefault(vm);
 
     /// <summary>The VMs whose definitions libvirt has not got back.</summary>
-    internal List<VmName> Taken => _taken?.All() ?? [];
+    internal List<VmName> Taken => [.. (_taken?.All() ?? []).Union(Due().Where(vm => !vm.IsDone).Select(vm => vm.Vm))];
 
     /// <summary>See <see cref="TakenDefinitions.HadAutostart"/>.</summary>
     internal bool HadAutostart(VmName vm) => _taken?.HadAutostart(vm) == true;
@@ -51,7 +62,7 @@ internal sealed class DomainDefinitionManager(
     {
         foreach (var vm in vms)
         {
-            using var domain = connection.Find(vm.Value);
+            using var domain = connection.Find(_returner.NameOf(connection, vm, ids.DefinitionOf(vm), null));
             if (!IsSurelyManaged(vm, false)) return false;
             if (domain is { IsPersistent: true, StartsWithHost: false } && !namesakes.Exists(vm)) domain.StartsWithHost = true;
         }
@@ -90,11 +101,14 @@ internal sealed class DomainDefinitionManager(
 
             var ofDefinition = Look(connection, vm, definition, ids.DefinedAs(vm, defined));
             string[] troubles = [ofDefinition, WhyNoStart(connection, vm, definition), follower.TroubleOf(vm)];
-            said.Add(Describe(vm, string.Join("; ", troubles.Where(trouble => trouble.Length > 0))));
+            var trouble = string.Join("; ", troubles.Where(one => one.Length > 0));
+            said.Add(Describe(vm, trouble) with { Origin = OriginOf(vm), Edit = _keeper.TakeEdit(vm) });
         }
 
-        foreach (var vm in _taken?.All() ?? [])
+        foreach (var vm in Taken)
             if (IsSurelyManaged(vm, false)) GiveBack(connection, vm);
+        said.AddRange(Due().Where(vm => vm.IsDone && !Vms.ContainsKey(vm.Vm))
+            .Select(vm => new VmDescription(vm.Vm, 0, null, "") { IsDefinedAgain = true }));
         return said;
     }
 
@@ -103,6 +117,10 @@ internal sealed class DomainDefinitionManager(
 
     private string WhyNoStart(LibvirtConnection connection, VmName vm, string definition) =>
         (_obstacles[vm] = _preflight.WhyNot(connection, vm, definition)) is { } why ? CannotStart(why) : "";
+
+    /// <summary>A version before 0.4.0 noted no name, and has given the domain that of its VM.</summary>
+    private VmOrigin? OriginOf(VmName vm) =>
+        _taken?.Of(vm) is { WasDefined: true } taken ? new(host, taken.Name ?? vm.Value, _taken.HadAutostart(vm)) : null;
 
     private string CannotStart(string why) => $"it cannot be started on {host}: {why}";
 
@@ -141,8 +159,9 @@ internal sealed class DomainDefinitionManager(
     private void TakeOut(LibvirtConnection connection, VmName vm, TakenDefinition? begun, string definition, string? definedAs)
     {
         using var domain = definedAs is null ? null : connection.Find(definedAs);
+        var name = ids.NameFor(connection, vm);
         var taken = begun is null
-            ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false)
+            ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false) { Name = definedAs }
             : Newest(vm, begun);
         if (begun is null) _taken!.NoteAutostart(vm, had: false);
         if (domain is not null)
@@ -154,7 +173,7 @@ internal sealed class DomainDefinitionManager(
             // Its end without a definition would take the TPM's store along: it is taken out when it does not run.
             if (domain.IsActive && DomainText.MayLoseTpm(xml)) return;
             // Replaced, it keeps its snapshots and its saved memory.
-            var isReplaced = definedAs == vm.Value && _keeper.IsToKeep(vm) && _keeper.Write(connection, vm, definition);
+            var isReplaced = definedAs == name && _keeper.IsToKeep(vm) && _keeper.Write(connection, vm, definition);
             if (isReplaced) taken = taken with { IsDefined = true };
             else domain.Undefine(DomainText.HasTpm(xml));
         }
@@ -171,7 +190,8 @@ internal sealed class DomainDefinitionManager(
             if (definedAs is not null && !taken.IsDefined) _keeper.NoteArrival(vm);
             if (definedAs is not null) trouble = _keeper.Tend(connection, vm, now.Definition, definedAs, now.Records);
             else _keeper.Add(connection, vm, now.Definition, now.Records);
-            now = now with { IsDefined = IsDefined(connection, definedAs ?? vm.Value) && (definedAs is not null || _keeper.IsToKeep(vm)) };
+            var name = definedAs ?? ids.LastName(vm);
+            now = now with { IsDefined = IsDefined(connection, name) && (definedAs is not null || _keeper.IsToKeep(vm)) };
         }
 
         if (now != taken) _taken!.Keep(vm, now);
@@ -184,29 +204,21 @@ internal sealed class DomainDefinitionManager(
         return domain?.IsPersistent == true;
     }
 
-    /// <summary>It is not made to start with this host again: nobody knows here whether it still runs elsewhere.</summary>
     private void GiveBack(LibvirtConnection connection, VmName vm)
     {
-        if (_taken!.Of(vm) is not { } kept) return;
-        if (namesakes.Exists(vm))
-        {
-            // libvirt can keep only one definition of this name.
-            _taken.Forget(vm);
-            return;
-        }
-
-        var taken = Newest(vm, kept);
+        var given = _givenBack.GetValueOrDefault(vm);
+        var kept = _taken!.Of(vm) is { } known ? Newest(vm, known) : null;
+        // This host may have been down while the definition changed, or may never have seen the VM.
+        if (given?.Definition is { } last && last != kept?.Definition)
+            kept = (kept ?? new(last, null, WasDefined: false, IsOut: true)) with { Definition = last, Xml = null };
+        if (kept is null) return;
         try
         {
-            using var domain = connection.Find(vm.Value);
-            var isKept = domain?.IsPersistent == true;
-            // Where it was never defined, and does not run now, it is as unknown as before.
-            var isToKeep = taken.WasDefined || domain?.IsActive == true;
-            if (isToKeep && !isKept) Define(connection, vm, taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
-            else if (isKept && taken.IsOut) Unmark(connection, vm, taken, new KeptDefinition(domain!.Definition()));
-            // libvirt never forgot its own, which knows nothing of what the VM did on another host.
-            else if (isKept && taken is { IsOut: false, Xml: null }) Define(connection, vm, WithDisksOf(taken, vm, domain!.Definition()));
-            _taken.Forget(vm);
+            // libvirt can keep only one definition of this name, and one of this UUID.
+            var isTaken = namesakes.Exists(vm) || HasSuccessor(kept.Definition);
+            if (!isTaken) _returner.Return(connection, vm, kept, given);
+            if (given is not null) _returned[vm] = given;
+            if (_taken.Of(vm) is not null) _taken.Forget(vm);
         }
         catch (Exception e) when (e is IOException or FormatException)
         {
@@ -214,30 +226,14 @@ internal sealed class DomainDefinitionManager(
         }
     }
 
-    /// <summary>What a person has changed in the definition that ActorHa kept stays.</summary>
-    private void Unmark(LibvirtConnection connection, VmName vm, TakenDefinition taken, KeptDefinition kept)
-    {
-        if (!kept.IsMarked) return;
-        var own = DomainText.ForKeeping(kept.Domain.ToString(), vm, host);
-        if (kept.IsEdited || kept.HasOtherImages) connection.Define(own);
-        else Define(connection, vm, taken.Xml ?? DomainText.ForKeeping(taken.Definition, vm, host));
-    }
+    private bool HasSuccessor(string definition) => LibvirtDomain.Read(definition, out _)?.Uuid is { } uuid
+        && Vms.Values.Any(other => LibvirtDomain.Read(other, out _)?.Uuid == uuid);
 
-    private string WithDisksOf(TakenDefinition taken, VmName vm, string xml) =>
-        DomainDisks.Follow(xml, DomainText.Read(taken.Definition, vm, host, Epoch.None), text => text);
-
-    /// <summary>With the disks and records of its last process here: the journal does not follow a VM that has left the cluster.</summary>
-    private void Define(LibvirtConnection connection, VmName vm, string xml)
-    {
-        var last = follower.Of(vm) is { RanLast: true } followed ? followed : null;
-        var status = DomainStatus.Read(options.RuntimeDirectory, vm.Value) ?? last?.Status;
-        connection.Define(status is null ? xml : DomainDisks.Follow(xml, status.Domain, text => text));
-        using var domain = connection.Find(vm.Value);
-        if (domain is null || last is null) return;
-        var present = domain.Records();
-        foreach (var record in DomainRecord.Unpack(last.Records.Known) ?? [])
-            if (!present.Exists(record.IsSame)) domain.Redefine(record);
-    }
+    /// <summary>The VMs that the journal wants this host to define, and whether it has.</summary>
+    private IEnumerable<(VmName Vm, bool IsDone)> Due() =>
+        from vm in _givenBack
+        where vm.Value.Definition is not null && vm.Value.Host == host && _taken is not null
+        select (vm.Key, _returned.GetValueOrDefault(vm.Key) == vm.Value);
 
     private sealed record Managed(IReadOnlyDictionary<VmName, string> Vms, bool IsCurrent);
 }

@@ -13,10 +13,50 @@ internal sealed class DomainIds
 {
     private readonly ConcurrentDictionary<VmName, (string Definition, Guid? Id)> _known = new();
     private readonly ConcurrentDictionary<string, VmName> _calledOtherwise = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<VmName, string> _lastNames = new();
+    private volatile IReadOnlyDictionary<VmName, string> _names = new Dictionary<VmName, string>();
+    private volatile HashSet<VmName> _released = [];
+
+    /// <summary>These VMs are no longer to be stopped, so their names and UUIDs are free for others.</summary>
+    internal void KnowReleased(IEnumerable<VmName> vms) => _released = [.. vms];
+
+    /// <summary>See <see cref="IHypervisorBackend.KnowNames"/>.</summary>
+    internal void KnowNames(IReadOnlyDictionary<VmName, string> names) => _names = names;
+
+    /// <summary>The name under which a managed VM is defined and started here: the one that it has, or else had, if that is free.</summary>
+    /// <exception cref="IOException">libvirt does not answer.</exception>
+    internal string NameFor(LibvirtConnection connection, VmName vm)
+    {
+        if (!_names.TryGetValue(vm, out var wanted) || _known.GetValueOrDefault(vm).Id is not { } id) return vm.Value;
+        // The journal learns the name a moment after the definition was taken out.
+        if (wanted == vm.Value) wanted = LastName(vm);
+        var name = connection.NameOf(id) ?? (wanted == vm.Value || IsFree(connection, wanted) ? wanted : vm.Value);
+        if (Knows(new VmName(name))) name = vm.Value;
+        Learn(name, vm);
+        return _lastNames[vm] = name;
+    }
+
+    /// <summary>The last answer of <see cref="NameFor"/>, for who cannot ask libvirt.</summary>
+    internal string LastName(VmName vm) => _lastNames.GetValueOrDefault(vm, vm.Value);
+
+    /// <summary>The names under which an earlier agent may have started the VM.</summary>
+    internal IEnumerable<string> NamesOf(VmName vm) => new[] { vm.Value, LastName(vm), _names.GetValueOrDefault(vm, vm.Value) }.Distinct();
+
+    /// <summary>The VMs that a domain may be, also before libvirt was asked.</summary>
+    internal IEnumerable<VmName> MayBe(string domain) => _names.Where(vm => vm.Value == domain).Select(vm => vm.Key).Append(VmOf(domain));
+
+    /// <summary>Whether no domain has this name.</summary>
+    internal static bool IsFree(LibvirtConnection connection, string name)
+    {
+        using var domain = connection.Find(name);
+        return domain is null;
+    }
 
     /// <summary>Takes in what the cluster manages. What has left may still run, and be stopped.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
+        _released = [.. _released.Where(vm => !definitions.ContainsKey(vm))];
+        foreach (var vm in _released) _known.TryRemove(vm, out _);
         foreach (var (vm, definition) in definitions)
             if (!_known.TryGetValue(vm, out var known) || known.Definition != definition)
                 _known[vm] = (definition, LibvirtDomain.Read(definition, out _)?.Uuid);
@@ -24,6 +64,9 @@ internal sealed class DomainIds
 
     /// <summary>Whether the cluster manages the VM, or did during this agent's run.</summary>
     internal bool Knows(VmName vm) => _known.ContainsKey(vm);
+
+    /// <summary>The newest definition of a VM that <see cref="Knows"/>; else null.</summary>
+    internal string? DefinitionOf(VmName vm) => _known.GetValueOrDefault(vm).Definition;
 
     /// <summary>Whether the VM's definition has a UUID.</summary>
     internal bool HasUuid(VmName vm) => _known.GetValueOrDefault(vm).Id is not null;
@@ -43,10 +86,20 @@ internal sealed class DomainIds
         var id = IdIn(arguments);
         var isOurs = Arguments.ValuesOf(arguments, "-fw_cfg").Any(entry => entry.Contains(DomainText.OwnEntries, StringComparison.Ordinal));
         if (!isOurs) process = process with { Identity = id?.ToString() };
-        if (process.Epoch is not null || _known.ContainsKey(process.Vm)) return process;
-        if (VmOf(id) is not { } vm) return process;
+        var named = MarkedIn(arguments) ?? process.Vm;
+        // A domain that was released may be added again as another VM, while it carries the marks of the former one.
+        var isOpen = _released.Contains(named) || (process.Epoch is null && !Knows(named));
+        var vm = (isOpen ? VmOf(id) : null) ?? named;
+        if (vm == process.Vm) return process;
         _calledOtherwise[process.Vm.Value] = vm;
         return process with { Vm = vm, Id = process.Vm.Value };
+    }
+
+    private static VmName? MarkedIn(IReadOnlyList<string> arguments)
+    {
+        const string mark = $"name={DomainText.VmEntry},string=";
+        var entry = Arguments.ValuesOf(arguments, "-fw_cfg").FirstOrDefault(value => value.StartsWith(mark, StringComparison.Ordinal));
+        return entry is null ? null : new VmName(entry[mark.Length..]);
     }
 
     /// <summary>The hook has found that a domain is this VM.</summary>

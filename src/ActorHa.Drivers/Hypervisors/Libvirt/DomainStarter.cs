@@ -11,17 +11,17 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
 
     /// <summary>Starts it, and returns null when it runs. Otherwise the reason why it has to wait for a person.</summary>
     /// <exception cref="IOException">It did not start.</exception>
-    internal string? Start(LibvirtConnection connection, StartOrder order, string xml, CancellationToken mayGoOn)
+    internal string? Start(LibvirtConnection connection, StartOrder order, string name, string xml, CancellationToken mayGoOn)
     {
-        using var permit = permits.Lay("libvirt", order.Vm.Value, order.Epoch);
-        using var found = connection.Find(order.Vm.Value);
+        using var permit = permits.Lay("libvirt", name, order.Epoch);
+        using var found = connection.Find(name);
         // That question waits while libvirt calls the hook for somebody else.
         if (mayGoOn.IsCancellationRequested) throw new IOException("the start was cancelled");
         if (found is { IsActive: false, IsPersistent: true } domain)
         {
             var kept = new KeptDefinition(domain.Definition());
-            if (domain.HasSavedMemory && order.RestoresMemory) return Restore(domain, order);
-            if (WhyNotOnTheseDisks(order, kept) is { } why) return why;
+            if (domain.HasSavedMemory && order.RestoresMemory) return Restore(domain, order, name);
+            if (WhyNotOnTheseDisks(order, name, kept) is { } why) return why;
             // It would be restored by the next "virsh start", into disks that have changed since.
             if (domain.HasSavedMemory) domain.RemoveSavedMemory();
             if (!DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited)
@@ -30,7 +30,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
         }
 
         follower.Expect(order.Vm, order.Epoch, order.Definition, order.Records);
-        Create(connection, xml);
+        Create(connection, DomainText.Named(xml, order.Vm, name));
         return null;
     }
 
@@ -42,23 +42,25 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     }
 
     /// <summary>A write to the image below an overlay makes the overlay invalid.</summary>
-    private string? WhyNotOnTheseDisks(StartOrder order, KeptDefinition kept)
+    private string? WhyNotOnTheseDisks(StartOrder order, string name, KeptDefinition kept)
     {
         if (!kept.IsMarked || !kept.HasOtherImages) return null;
         return Overlays.Over(DomainText.Read(order.Definition, order.Vm, host, order.Epoch), kept.Domain) is { } overlay
-            ? $"a snapshot that was taken while it was stopped has given it the image {overlay}: use virsh start {order.Vm} on {host}"
+            ? $"a snapshot that was taken while it was stopped has given it the image {overlay}: use virsh start {name} on {host}"
             : null;
     }
 
-    private string? Restore(LibvirtDomainRef domain, StartOrder order)
+    private string? Restore(LibvirtDomainRef domain, StartOrder order, string name)
     {
         try
         {
-            domain.ChangeSavedDomain(saved => DomainText.WithEpoch(saved, order.Epoch));
+            domain.ChangeSavedDomain(saved => name == order.Vm.Value || saved.Contains(DomainText.VmEntry, StringComparison.Ordinal)
+                ? DomainText.WithEpoch(saved, order.Epoch)
+                : throw new FormatException("its process would not say which VM it is"));
         }
-        catch (LibvirtException e)
+        catch (Exception e) when (e is LibvirtException or FormatException)
         {
-            return $"ActorHa cannot restore its saved memory ({e.Message}): use virsh start {order.Vm} on {host}";
+            return $"ActorHa cannot restore its saved memory ({e.Message}): use virsh start {name} on {host}";
         }
 
         follower.Expect(order.Vm, order.Epoch, order.Definition, RecordsFor(order, domain));

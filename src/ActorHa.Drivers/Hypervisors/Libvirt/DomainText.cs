@@ -21,6 +21,13 @@ internal static class DomainText
     /// <summary>Stands where the epoch would: libvirt lets an entry of saved memory be replaced, but not added.</summary>
     private const string KeptEntry = OwnEntries + "kept";
 
+    /// <summary>Names the VM of a domain that is called otherwise, so that any agent recognises its process.</summary>
+    internal const string VmEntry = OwnEntries + "vm";
+
+    /// <summary>The result of <see cref="ForStart"/> or <see cref="ForOwner"/> under the name that the domain has on this host.</summary>
+    internal static string Named(string xml, VmName vm, string name) =>
+        name == vm.Value ? xml : WithEntry(Renamed(XElement.Parse(xml), name), VmEntry, vm.Value);
+
     /// <summary>For a start: the process will carry the epoch as those of other hypervisors do.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal static string ForStart(string definition, VmName vm, MemberName host, Epoch epoch) =>
@@ -33,7 +40,8 @@ internal static class DomainText
 
     /// <summary>The domain of saved memory, for a start by ActorHa.</summary>
     internal static string WithEpoch(string xml, Epoch epoch) =>
-        WithEntry(WithoutEntries(XElement.Parse(xml)), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
+        WithEntry(
+            WithoutEntries(XElement.Parse(xml), EpochEntry, KeptEntry), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Whether two definitions differ only in white space and in what ActorHa adds.</summary>
     internal static bool IsSame(string one, string other, VmName vm, MemberName host) =>
@@ -55,9 +63,15 @@ internal static class DomainText
         return domain.ToString(SaveOptions.DisableFormatting);
     }
 
-    private static XElement WithoutEntries(XElement domain)
+    private static XElement Renamed(XElement domain, string name)
     {
-        domain.Elements("sysinfo").Elements("entry").Where(e => (string?)e.Attribute("name") is EpochEntry or KeptEntry).Remove();
+        domain.SetElementValue("name", name);
+        return domain;
+    }
+
+    private static XElement WithoutEntries(XElement domain, params string[] names)
+    {
+        domain.Elements("sysinfo").Elements("entry").Where(e => names.Contains((string?)e.Attribute("name"))).Remove();
         domain.Elements("sysinfo").Where(s => !s.HasElements).Remove();
         return domain;
     }
@@ -71,8 +85,8 @@ internal static class DomainText
 
     /// <summary>For libvirt to keep when the VM has left the cluster.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
-    internal static string ForKeeping(string definition, VmName vm, MemberName host) =>
-        Read(definition, vm, host, Epoch.None).ToString(SaveOptions.DisableFormatting);
+    internal static string ForKeeping(string definition, VmName vm, MemberName host, string? name = null) =>
+        Renamed(Read(definition, vm, host, Epoch.None), name ?? vm.Value).ToString(SaveOptions.DisableFormatting);
 
     /// <summary>A text of a definition with its placeholders filled in.</summary>
     internal static string Filled(string text, VmName vm, MemberName host, Epoch epoch) => text
@@ -99,7 +113,7 @@ internal static class DomainText
         var domain = read.Element;
         Fill(domain, text => Filled(text, vm, host, epoch));
         // Taken from a domain that ActorHa had started or defined.
-        KeptDefinition.RemoveMark(WithoutEntries(domain));
+        KeptDefinition.RemoveMark(WithoutEntries(domain, EpochEntry, KeptEntry, VmEntry));
         domain.SetElementValue("name", vm.Value);
         if (domain.Element("uuid") is null) domain.Add(new XElement("uuid", new Guid(Invented(vm, "uuid").AsSpan(0, 16))));
         var card = 0;

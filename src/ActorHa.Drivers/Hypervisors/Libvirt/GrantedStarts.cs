@@ -29,7 +29,7 @@ internal sealed class GrantedStarts(string folder, LibvirtOptions options, Libvi
         if (!Directory.Exists(folder)) return [];
         var names = Directory.GetFiles(folder, $"*{Extension}").Select(file => Path.GetFileName(file)[..^Extension.Length]).ToList();
         var open = await Task.WhenAll(names.Select(name => IsOpenAsync(name, timeout)));
-        return [.. names.Where((_, i) => open[i]).Select(ids.VmOf)];
+        return [.. names.Where((_, i) => open[i]).SelectMany(ids.MayBe)];
     }
 
     private async Task<bool> IsOpenAsync(string name, TimeSpan timeout)

@@ -22,5 +22,12 @@ internal sealed partial class LibvirtBackend
     }
 
     /// <inheritdoc/>
+    public void KnowGivenBack(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
+    {
+        _ids.KnowReleased(givenBack.Where(vm => vm.Value.Release is not null).Select(vm => vm.Key));
+        _keeper.Know(givenBack);
+    }
+
+    /// <inheritdoc/>
     public bool HadAutostart(VmName vm) => _keeper.HadAutostart(vm);
 }

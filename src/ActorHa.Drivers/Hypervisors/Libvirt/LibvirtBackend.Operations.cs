@@ -54,7 +54,7 @@ internal sealed partial class LibvirtBackend
 
     /// <summary>Every start removes a managed save, so one that exists has ended the last process.</summary>
     private HypervisorTask? Hibernation(VmName vm) =>
-        File.Exists(Path.Combine(_options.SaveDirectory, $"{vm}.save")) ? LibvirtTasks.Of(OperationKind.Hibernate) : null;
+        File.Exists(Path.Combine(_options.SaveDirectory, $"{NameOf(vm)}.save")) ? LibvirtTasks.Of(OperationKind.Hibernate) : null;
 
     /// <inheritdoc/>
     public Task<bool> IsInertAsync(WatchedVm vm) => _migration.IsInertAsync(vm);

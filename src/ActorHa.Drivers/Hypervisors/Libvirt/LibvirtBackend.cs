@@ -62,7 +62,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         _keeper = new DomainDefinitionManager(options, host, _ids, _namesakes, _follower);
         _starter = new DomainStarter(options, host, _permits, _follower);
         _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _line, _ids);
-        _migration = new LibvirtMigration(options, _line, _follower, _namesakes);
+        _migration = new LibvirtMigration(options, _line, _follower, _namesakes, _ids);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
     }
 
@@ -85,6 +85,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         _follower.Know(definitions);
         _keeper.Know(definitions);
     }
+
+    /// <inheritdoc/>
+    public void KnowNames(IReadOnlyDictionary<VmName, string> names) => _ids.KnowNames(names);
 
     /// <inheritdoc/>
     public void Confirm(bool isCurrent) => _keeper.Confirm(isCurrent);
@@ -148,7 +151,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
             if (_namesakes.Exists(order.Vm)) return NamesakeDomains.Obstacle(order.Vm);
             _ends.Begin(order.Vm);
             _migrated.Forget(order.Vm);
-            return blocked = _starter.Start(connection, order, xml, mayGoOn);
+            return blocked = _starter.Start(connection, order, _ids.NameFor(connection, order.Vm), xml, mayGoOn);
         }
 
         var answer = await _starts.RunAsync(order, () => _line.Ask(Start), mayGoOn);
@@ -235,7 +238,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         if (!_ours.ContainsKey(vm)) return null;
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
         // Saved memory and snapshots carry the epoch of their run, so a permit that was left behind would let them pass.
-        _permits.Revoke(Driver, vm.Value);
+        foreach (var name in _ids.NamesOf(vm)) _permits.Revoke(Driver, name);
         if ((await _granted.OpenAsync(_options.Patience)).Contains(vm)) return "libvirt may still be starting it for somebody else";
         // It may have begun after the stop had looked for the last time.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
@@ -269,7 +272,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         }
     }
 
-    private string NameOf(VmName vm) => _follower.Of(vm)?.Name ?? vm.Value;
+    private string NameOf(VmName vm) => _follower.Of(vm) is { HasEnded: false } running ? running.Name : LastName(vm);
+
+    private string LastName(VmName vm) => _ids.LastName(vm) is var name && name != vm.Value ? name : _follower.Of(vm)?.Name ?? name;
 
     private string? WhyHeld(LibvirtConnection connection, VmName vm)
     {
@@ -277,11 +282,16 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         // What it had for a dead process it clears away within milliseconds.
         for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(Soon))
         {
-            using var domain = connection.Find(NameOf(vm));
-            if (domain is null || !domain.IsActive) return null;
+            if (!IsActive(NameOf(vm)) && !IsActive(_ids.NameFor(connection, vm))) return null;
         }
 
         return "libvirt is still cleaning up after it, or is restarting it";
+
+        bool IsActive(string name)
+        {
+            using var domain = connection.Find(name);
+            return domain?.IsActive == true;
+        }
     }
 
     /// <inheritdoc/>

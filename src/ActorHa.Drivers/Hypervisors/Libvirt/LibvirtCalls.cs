@@ -65,6 +65,9 @@ internal static unsafe partial class LibvirtCalls
     internal static partial DomainHandle virDomainLookupByName(ConnectionHandle connection, string name);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial nint virDomainLookupByUUIDString(ConnectionHandle connection, string uuid);
+
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial DomainHandle virDomainCreateXML(ConnectionHandle connection, string xml, uint flags);
 
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

@@ -85,6 +85,20 @@ internal sealed partial class LibvirtConnection : IDisposable
         return error.Code == LibvirtCalls.NoSuchDomain ? null : throw error;
     }
 
+    /// <summary>The name of the domain with this identity, running or defined; null where libvirt knows none.</summary>
+    internal string? NameOf(Guid uuid)
+    {
+        var found = LibvirtCalls.virDomainLookupByUUIDString(_handle, $"{uuid}");
+        if (found == 0)
+        {
+            var error = LibvirtException.Last();
+            return error.Code == LibvirtCalls.NoSuchDomain ? null : throw error;
+        }
+
+        using var domain = new DomainHandle(found);
+        return Marshal.PtrToStringUTF8(LibvirtCalls.virDomainGetName(found));
+    }
+
     /// <summary>All domains that libvirt keeps a definition of, by their names, with their identities.</summary>
     internal unsafe Dictionary<string, Guid> Defined()
     {

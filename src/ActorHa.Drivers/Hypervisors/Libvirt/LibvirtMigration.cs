@@ -11,7 +11,8 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// Live migration by libvirt. The source's daemon reaches the target's through the agents' tunnel, and sends the guest over that
 /// connection. The target's guest stays paused until the source's daemon has confirmed the migration, and so can only end its process.
 /// </summary>
-internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient line, DomainFollower follower, NamesakeDomains namesakes)
+internal sealed class LibvirtMigration(
+    LibvirtOptions options, LibvirtClient line, DomainFollower follower, NamesakeDomains namesakes, DomainIds ids)
     : IMigrationBackend
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
@@ -71,7 +72,7 @@ internal sealed class LibvirtMigration(LibvirtOptions options, LibvirtClient lin
         LibvirtClient.OnThread(() => line.Ask(connection =>
         {
             if (namesakes.Exists(vm)) return new MigrationAnswer(MigrationOutcome.Failed, NamesakeDomains.Obstacle(vm));
-            using var domain = connection.Find(vm.Value);
+            using var domain = connection.Find(ids.NameFor(connection, vm));
             if (domain is { HasSavedMemory: true } && !cancel.IsCancellationRequested) domain.RemoveSavedMemory();
             return new MigrationAnswer(MigrationOutcome.Done, options.Socket);
         })).WaitAsync(options.Patience * 4, cancel);

@@ -13,6 +13,9 @@ internal sealed record TakenDefinition(string Definition, string? Xml, bool WasD
     /// <summary>libvirt had a definition at the last look.</summary>
     public bool IsDefined { get; init; }
 
+    /// <summary>What libvirt called it; null = not noted.</summary>
+    public string? Name { get; init; }
+
     /// <summary>The snapshot and checkpoint records of the VM's last process here.</summary>
     public string Records { get; init; } = "";
 }
