@@ -4,47 +4,16 @@ using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
 
-/// <summary>A site in observe mode whose domains have names that no VM can have.</summary>
-public sealed class NamedDomainsSite : SiteUnderTest
-{
-    public const string Stopped = "NW_Old";
-
-    protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
-
-    protected override string? Missing => Needs.Missing(ObservedLibvirtSite.Programs);
-
-    public static string DomainOf(string vm) => $"NW_{vm}";
-
-    protected override SiteDescription Describe(SiteDescription site) => site with { Driver = "libvirt" };
-
-    protected override async Task BeforeConfigurationAsync()
-    {
-        var lab = new LabClient(Paths.Dir);
-        await lab.AskAsync("inside", "applejack", "bash", "-c", "until virsh domcapabilities >/dev/null; do sleep 0.2; done");
-        await File.AppendAllTextAsync(Paths.ClusterConf, "\ncluster.observe-first = yes\n");
-        foreach (var vm in SiteFiles.Vms)
-        {
-            var name = DomainOf(vm);
-            var domain = LibvirtFiles.Domain(Paths).Replace("{vm}", vm)
-                .Replace("<memory ", $"<name>{name}</name><uuid>{Guid.NewGuid()}</uuid><memory ");
-            await File.AppendAllTextAsync(Paths.ClusterConf, $"cluster.vms.{vm}.definition = \"\"\"{domain}\"\"\"\n");
-            var file = Path.Combine(Paths.Dir, $"{vm}.xml");
-            await File.WriteAllTextAsync(file, domain.Replace("{host}", "applejack").Replace("{epoch}", "0").Trim());
-            await lab.AskAsync("inside", "applejack", "bash", "-c", $"virsh define {file} && virsh autostart {name} && virsh start {name}");
-        }
-    }
-}
-
 /// <summary>What people see in libvirt from <c>protect</c> to <c>unprotect</c>.</summary>
 [Trait("Length", "Long")]
-public sealed class LibvirtGiveBackTests(NamedDomainsSite site, ITestOutputHelper output) : SiteTests<NamedDomainsSite>(site, output)
+public sealed class LibvirtGiveBackTests(ObservedLibvirtSite site, ITestOutputHelper output) : SiteTests<ObservedLibvirtSite>(site, output)
 {
-    private const string Here = "applejack", There = "rainbowdash", Old = NamedDomainsSite.Stopped;
+    private const string Here = "applejack", There = "rainbowdash", Old = "NW_Old", Win = "NW_Win10";
 
     [SiteFact(ObservedLibvirtSite.Programs)]
     public async Task Domains_stay_visible_under_their_names_can_be_edited_and_come_back_without_their_first_host()
     {
-        await AddStoppedAsync();
+        await AddDomainsAsync();
         await UntilAsync("protection", async () => (await ActorhaAsync("protect --yes || true")).Contains("accepted"));
         await ActorhaAsync("hook status");
         await UntilAsync("the cluster's definition", async () => (await OnAsync(Here, $"virsh dumpxml {Old} || true")).Contains("actorha"));
@@ -52,33 +21,40 @@ public sealed class LibvirtGiveBackTests(NamedDomainsSite site, ITestOutputHelpe
         await UntilAsync("the edit to be followed", async () => (await ActorhaAsync("config show")).Contains(">49152</memory>"));
 
         await Lab.PowerOffAsync(Here);
-        var mail = NamedDomainsSite.DomainOf("mail");
-        await UntilAsync("mail to keep its name", async () => (await ListAsync(There, "--persistent")).Contains(mail));
-        await UntilAsync("mail to be active", async () => (await Running.StatusAsync(There))!.Vms.Any(
-            vm => vm is { Name: "mail", Host: There, State: VmState.Active }));
-        var pid = await OnAsync(There, $"cat /run/libvirt/qemu/{mail}.pid");
-        await ReleaseAsync("mail");
-        await UntilAsync("mail to be given back", async () => (await ListAsync(There, "--autostart")).Contains(mail));
+        await UntilAsync("it to keep its name", async () => (await ListAsync(There, "--persistent")).Contains(Win));
+        await UntilAsync("it to be active", async () => (await Running.StatusAsync(There))!.Vms.Any(
+            vm => vm is { Name: "nw-win10", Host: There, State: VmState.Active }));
+        var pid = await OnAsync(There, $"cat /run/libvirt/qemu/{Win}.pid");
+        await ReleaseAsync("nw-win10");
+        await UntilAsync("it to be given back", async () => (await ListAsync(There, "--autostart")).Contains(Win));
 
         await UntilAsync("the way back", async () => (await ActorhaAsync("unprotect --yes || true")).Contains("accepted"));
-        string[] all = [.. SiteFiles.Vms.Select(NamedDomainsSite.DomainOf).Append(Old).Order()];
+        string[] all = [.. SiteFiles.Vms.Append(Old).Append(Win).Order()];
         await UntilAsync("all to be defined", async () => (await ListAsync(There, "--all --autostart")).SequenceEqual(all));
         Assert.Contains(">49152</memory>", await OnAsync(There, $"virsh dumpxml {Old}"));
         await Lab.PowerOnAsync(Here);
         await UntilAsync("the first host", async () => (await ActorhaAsync("unprotect --yes || true")).Contains("every host has given"));
         Assert.Empty(await ListAsync(Here, "--all"));
-        Assert.Equal(pid, await OnAsync(There, $"cat /run/libvirt/qemu/{mail}.pid"));
+        Assert.Equal(pid, await OnAsync(There, $"cat /run/libvirt/qemu/{Win}.pid"));
+        Site.IsUnfinished = false;
     }
 
-    private async Task AddStoppedAsync()
+    /// <summary>One that runs and one that does not, both with autostart.</summary>
+    private async Task AddDomainsAsync()
     {
-        var xml = $"<domain type='qemu'><name>{Old}</name><uuid>{Guid.NewGuid()}</uuid><memory unit='MiB'>32</memory>"
-            + "<os><type arch='x86_64' machine='q35'>hvm</type></os></domain>";
-        var (domain, file) = (Path.Combine(Site.Paths.Dir, "old.xml"), Path.Combine(Site.Paths.Dir, "with-old.conf"));
-        await File.WriteAllTextAsync(domain, xml);
-        await OnAsync(Here, $"virsh define {domain} && virsh autostart {Old}");
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
-        await File.WriteAllTextAsync(file, $"{text}\ncluster.vms.nw-old {{ driver = libvirt, definition = \"{xml}\" }}\n");
+        foreach (var (name, vm) in new[] { (Old, "nw-old"), (Win, "nw-win10") })
+        {
+            var xml = $"<domain type='qemu'><name>{name}</name><uuid>{Guid.NewGuid()}</uuid><memory unit='MiB'>16</memory>"
+                + "<os><type arch='x86_64' machine='q35'>hvm</type></os></domain>";
+            var domain = Path.Combine(Site.Paths.Dir, $"{vm}.xml");
+            await File.WriteAllTextAsync(domain, xml);
+            await OnAsync(Here, $"virsh define {domain} && virsh autostart {name}");
+            text += $"\ncluster.vms.{vm} {{ driver = libvirt, priority = 1000, definition = \"{xml}\" }}\n";
+        }
+        await OnAsync(Here, $"virsh start {Win}");
+        var file = Path.Combine(Site.Paths.Dir, "with-more.conf");
+        await File.WriteAllTextAsync(file, text);
         await ActorhaAsync($"config apply --yes {file}");
     }
 
