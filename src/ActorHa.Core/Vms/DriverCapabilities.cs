@@ -4,7 +4,8 @@ namespace ActorHa.Core;
 public sealed record DriverCapabilities
 {
     private static readonly DriverCapabilities Qemu = new() { SourceWaits = true, UsualStart = TimeSpan.FromMilliseconds(20) };
-    private static readonly DriverCapabilities Libvirt = new() { HasOtherStarters = true, UsualStart = TimeSpan.FromMilliseconds(70) };
+    private static readonly DriverCapabilities Libvirt =
+        new() { HasOtherStarters = true, DefinesOnOneHost = true, UsualStart = TimeSpan.FromMilliseconds(70) };
     private static readonly DriverCapabilities Proxmox =
         new() { HasOtherStarters = true, CommitsMigrations = true, HasOwnHa = true, UsualStart = TimeSpan.FromSeconds(2) };
 
@@ -22,6 +23,9 @@ public sealed record DriverCapabilities
 
     /// <summary>How long one start takes on an idle host. The forecast uses it until a failover has been measured.</summary>
     public TimeSpan UsualStart { get; private init; }
+
+    /// <summary>Each host has definitions of its own, so one host must get that of a VM which leaves the cluster.</summary>
+    public bool DefinesOnOneHost { get; private init; }
 
     /// <summary>Those of a driver. Of one that is not known, assume that others can start its VMs.</summary>
     public static DriverCapabilities Of(string driver) => driver switch
