@@ -163,6 +163,25 @@ public sealed class GuestCommandTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Join_offers_its_hosts_domains_with_one_question_and_only_names_them_without_a_terminal(bool isPerson)
+    {
+        var root = Directory.CreateTempSubdirectory("actorha-");
+        var folder = root.CreateSubdirectory("etc/libvirt/qemu").FullName;
+        await File.WriteAllTextAsync($"{folder}/wiki.xml", "<domain type='kvm'><name>wiki</name><memory>65536</memory></domain>");
+        using var said = new StringWriter();
+        var terminal = new Terminal { Out = said, Error = said, In = new StringReader("y\n"), InputIsTerminal = isPerson };
+        var client = new AgentClient(agent.Socket, TimeSpan.FromMinutes(1));
+        agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki" }] };
+        await Guests.DomainOffer.MakeAsync(new(terminal with { Host = new(root.FullName, (_, _) => null) }, client, default), "applejack");
+        root.Delete(recursive: true);
+        Assert.Contains("unprotected domains: wiki", said.ToString());
+        if (isPerson) Assert.Equal(["wiki"], Applied.KeepStopped);
+        else Assert.DoesNotContain(agent.Heard, heard => heard.Request.StartsWith("POST", StringComparison.Ordinal));
+    }
+
     private static ListedGuestDto Managed(string name, string id) =>
         new(name, "proxmox", id, $"proxmox/{id}/old", "applejack", true, true, GuestProtection.Protected, "");
 

@@ -13,6 +13,9 @@ internal sealed class AddGuests(Call call, bool yes)
     private readonly Dictionary<ListedGuestDto, List<string>> warnings = [];
     private bool hasRefused;
 
+    /// <summary>Whether it asks also about guests without warnings.</summary>
+    public bool AlwaysAsks { get; init; }
+
     /// <summary>Adds the guests that these words name; without words, all that are not ignored.</summary>
     public async Task<int> RunAsync(IReadOnlyList<string> words)
     {
@@ -21,13 +24,24 @@ internal sealed class AddGuests(Call call, bool yes)
         var wanted = words.Count > 0
             ? GuestList.Named(all, words, managed: false)
             : [.. all.Where(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected })];
+        return await AddAsync(current, all, wanted, FilesAsync);
+
+        Task<GuestFilesDto> FilesAsync(ListedGuestDto guest) => call.Agent.GetAsync<GuestFilesDto>(
+            $"{ApiContract.GuestFiles}?host={Uri.EscapeDataString(guest.Host ?? "")}&key={Uri.EscapeDataString(guest.Key)}", call.Cancel);
+    }
+
+    /// <summary>Adds the wanted ones among all guests.</summary>
+    public async Task<int> AddAsync(
+        CurrentConfig current, IEnumerable<ListedGuestDto> all, List<ListedGuestDto> wanted, Func<ListedGuestDto,
+        Task<GuestFilesDto>> files)
+    {
         using var import = new GuestImport(current.Config);
         var taken = all.Where(guest => guest.Managed).DistinctBy(g => (g.Driver, g.Id)).ToDictionary(g => (g.Driver, g.Id), g => g.Name);
         foreach (var guest in wanted)
         {
             if (guest.Managed) call.Terminal.Out.WriteLine($"{guest.Name} is managed already");
             else if (taken.TryGetValue((guest.Driver, guest.Id), out var other)) Refuse(guest, $"{other} has the same name or ID");
-            else if (await CheckAsync(import, guest)) taken[(guest.Driver, guest.Id)] = guest.Name;
+            else if (Check(import, guest, await files(guest))) taken[(guest.Driver, guest.Id)] = guest.Name;
         }
 
         if (wanted.Count == 0) call.Terminal.Out.WriteLine("every guest is managed or ignored already");
@@ -35,10 +49,8 @@ internal sealed class AddGuests(Call call, bool yes)
         return code == ExitCodes.Ok && hasRefused ? ExitCodes.Refused : code;
     }
 
-    private async Task<bool> CheckAsync(GuestImport import, ListedGuestDto guest)
+    private bool Check(GuestImport import, ListedGuestDto guest, GuestFilesDto files)
     {
-        var query = $"?host={Uri.EscapeDataString(guest.Host ?? "")}&key={Uri.EscapeDataString(guest.Key)}";
-        var files = await call.Agent.GetAsync<GuestFilesDto>(ApiContract.GuestFiles + query, call.Cancel);
         try
         {
             if (files.Obstacle is { } obstacle) Refuse(guest, obstacle);
@@ -79,8 +91,8 @@ internal sealed class AddGuests(Call call, bool yes)
     {
         var all = warnings.Values.SelectMany(each => each).ToList();
         foreach (var warning in all) call.Terminal.Out.WriteLine($"warning: {Terminal.Plain(warning)}");
-        if (all.Count > 0 && !yes && !call.Terminal.Confirm($"Add {UnprotectedGuests.List([.. names.Values])} all the same?"))
-            return ExitCodes.Bad;
+        var question = $"Add {UnprotectedGuests.List([.. names.Values])} to the cluster?";
+        if ((all.Count > 0 || AlwaysAsks) && !yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
         List<string> stopped = [.. names.Where(each => !each.Key.Running).Select(each => each.Value)];
         var code = await current.ReplaceAsync(text, command => command with { KeepStopped = stopped });
         if (code == ExitCodes.Ok) await ReportAsync(names.ToDictionary(each => each.Value, each => each.Key));

@@ -77,7 +77,8 @@ internal sealed class InitCommand(Call call, Machine machine)
             DisablesSleep = choices.DisablesSleep,
             DashboardPassword = dashboard is null ? null : $"{PasswordHash.Of(dashboard)}",
         };
-        SetupFiles.WritePrivate(_files.Cluster, plan.Text);
+        var text = ConfigMark.Without(plan.Text);
+        SetupFiles.WritePrivate(_files.Cluster, $"{ConfigMark.For(1, text)}\n{text}");
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
         if (dashboard is not null) machine.Say($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
@@ -104,7 +105,7 @@ internal sealed class InitCommand(Call call, Machine machine)
         if (current.Number > 0) return ClusterConfigReader.Parse(current.Text).Whole();
         var read = ClusterConfigReader.Load(_files.Cluster);
         var config = read.Whole();
-        var command = new ApplyConfigCommand(read.Text, 0, call.Terminal.Operator);
+        var command = new ApplyConfigCommand(ConfigMark.Without(read.Text), 0, call.Terminal.Operator);
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         return result.Accepted ? config : throw new SetupException(result.Because);
     }

@@ -51,6 +51,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
         machine.Say($"{settings.Name} has joined {settings.Cluster}.");
         var issuer = MemberAddress.AllOf(settings).FirstOrDefault(member => member.Address.Equals(token.Server))?.Name ?? $"{token.Server}";
         if (settings.Dashboard?.Url is { } url) machine.Say($"Its dashboard is at {url} and has the same password as that of {issuer}.");
+        if (settings.Role == MemberRole.Host) await Guests.DomainOffer.MakeAsync(call, settings.Name.Value);
         var missing = status.Members.Select(m => m.Name).Except(voters.Select(m => m.Name)).ToList();
         if (missing.Count > 0) machine.Say($"Still to join: {string.Join(", ", missing)}.");
         else if (status.Observing)

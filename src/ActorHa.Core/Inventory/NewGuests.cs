@@ -38,6 +38,10 @@ public static class NewGuests
         return guest.IsTagged || config.Policies.NewGuests == NewGuestPolicy.Protect;
     }
 
+    /// <summary>What in a guest's state keeps it from being added; null = nothing.</summary>
+    public static string? WhyNotAdd(HostGuest guest) =>
+        guest.HasSavedMemory ? "it is hibernated, and would lose its saved memory: start it first" : null;
+
     /// <summary>
     /// What keeps added VMs stopped. One may have been started since it was last seen, so all hosts search for it, and a copy that they
     /// find is adopted and wanted. In observe mode, <c>protect</c> does the same.

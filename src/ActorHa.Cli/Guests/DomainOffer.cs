@@ -1,0 +1,56 @@
+using ActorHa.Cli.Commands;
+using ActorHa.Cli.Import;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Guests;
+
+/// <summary>
+/// <c>actorha join</c> offers its host's libvirt domains; <c>init</c> has found those of Proxmox. They are read from the host's files,
+/// because the journal has no inventory before all members have joined.
+/// </summary>
+internal static class DomainOffer
+{
+    public static async Task MakeAsync(Call call, string host)
+    {
+        var folder = call.Terminal.Host.At("/etc/libvirt/qemu");
+        if (!Directory.Exists(folder)) return;
+        try
+        {
+            var (current, known) = (await CurrentConfig.GetAsync(call), await GuestList.GetAsync(call));
+            var taken = known.Where(guest => guest.Managed).Select(guest => guest.Key).ToHashSet();
+            var found = LibvirtFolder.Definitions(folder).Select(file => Read(call, file))
+                .Where(each => !NewGuests.IsIgnored(current.Config, each.Guest) && !taken.Contains(NewGuests.IgnoreEntry(each.Guest)))
+                .ToDictionary(each => Listed(each.Guest, host), each => each.Files);
+            if (found.Count == 0) return;
+            var names = UnprotectedGuests.List([.. found.Keys.Select(guest => guest.Name)]);
+            call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unprotected domains: {names}."));
+            var add = new AddGuests(call, yes: false) { AlwaysAsks = true };
+            if (call.Terminal.InputIsTerminal && await add.AddAsync(current, known, [.. found.Keys], g => Task.FromResult(found[g])) == 0)
+                return;
+        }
+        catch (Exception e) when (e is BadRequestException or Hocon.HoconException or IOException or UnauthorizedAccessException)
+        {
+            call.Terminal.Error.WriteLine(Terminal.Plain($"warning: this host's domains were not added: {e.Message}"));
+        }
+        call.Terminal.Out.WriteLine("When all members have joined, actorha vm add --all protects them.");
+    }
+
+    private static (HostGuest Guest, GuestFilesDto Files) Read(Call call, string file)
+    {
+        var (name, text) = (Path.GetFileNameWithoutExtension(file), SourceFile.Read(file).Text);
+        var guest = new HostGuest("libvirt", name, name)
+        {
+            Identity = $"{LibvirtDomain.Read(text, out _)?.Uuid}",
+            IsRunning = File.Exists(call.Terminal.Host.At($"/run/libvirt/qemu/{name}.pid")),
+            HasSavedMemory = File.Exists(call.Terminal.Host.At($"/var/lib/libvirt/qemu/save/{name}.save")),
+        };
+        return (guest, new(new Dictionary<string, string> { [Path.GetFileName(file)] = text }, NewGuests.WhyNotAdd(guest)));
+    }
+
+    private static ListedGuestDto Listed(HostGuest guest, string host) =>
+        new(
+            guest.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(
+                guest), host, guest.IsRunning, false, GuestProtection.Unprotected, "");
+}
