@@ -52,6 +52,16 @@ internal sealed class DashboardContent : IDisposable
         }));
     }
 
+    public async Task<byte[]> GuestAsync(HistoryForm form)
+    {
+        var history = await await _worker.RunAsync(() => _source.HistoryAsync(form.Filter(_time.GetUtcNow())));
+        return await OfPictureAsync(picture => _renderer.Render<GuestPage>(new(Frame(picture))
+        {
+            [nameof(GuestPage.Form)] = form,
+            [nameof(GuestPage.History)] = history,
+        }));
+    }
+
     public Task<byte[]> RunbookAsync(string? name) => OfPictureAsync(picture =>
         _renderer.Render<RunbookPage>(new(Frame(picture)) { [nameof(RunbookPage.Name)] = name }));
 

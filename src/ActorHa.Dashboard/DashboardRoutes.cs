@@ -70,6 +70,8 @@ internal sealed partial class DashboardRoutes(
         var runbook = path.StartsWith(alarms, StringComparison.Ordinal) ? path[alarms.Length..] : null;
         if (path == "/") await SendAsync(context, 200, Html, (await content.OverviewAsync().WaitAsync(ContentTimeout)).Html);
         else if (path == "/history") await SendAsync(context, Html, content.HistoryAsync(HistoryForm.Of(context.Request.Query)));
+        else if (path == "/guest" && HistoryForm.Of(context.Request.Query) is { Vm.Length: > 0 } guest)
+            await SendAsync(context, Html, content.GuestAsync(guest));
         else if (path == "/metrics") await SendAsync(context, "text/plain; version=0.0.4; charset=utf-8", content.MetricsAsync());
         else if (path == "/events") await FollowAsync(context);
         else if (path == "/login") context.Response.Redirect("/");

@@ -12,6 +12,7 @@ public sealed class AccessTests
     [Theory]
     [InlineData("/")]
     [InlineData("/history")]
+    [InlineData("/guest?vm=vm000")]
     [InlineData("/events")]
     [InlineData("/metrics")]
     [InlineData("/alarms/vm-waits")]

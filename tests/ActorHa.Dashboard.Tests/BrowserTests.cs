@@ -14,7 +14,8 @@ public sealed class BrowserTests
         await using var server = await TestServer.StartAsync();
         (server.Shown, server.History) = (Pictures.Troubled(text: markup), Pictures.History(markup));
         await using var browser = await Browser.StartAsync();
-        foreach (var path in new[] { "/", $"/history?vm={Uri.EscapeDataString(markup)}", "/alarms/vm-waits" })
+        var name = Uri.EscapeDataString(markup);
+        foreach (var path in new[] { "/", $"/history?vm={name}", $"/guest?vm=vm000{name}", "/alarms/vm-waits" })
         {
             var page = await browser.OpenAsync(new(server.Url, path), Browser.Phone);
             await Expect(page.Locator("main")).ToContainTextAsync(markup);

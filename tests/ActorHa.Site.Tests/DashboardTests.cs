@@ -48,13 +48,15 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         await AllShowAsync("during", (".answer", "applejack is being fenced"), ("[data-vm=mail]", "lost"), ("#blocked", "actorha"));
         await Lab.ChassisAsync("silent", "off");
 
-        await AllShowAsync("after", ("#last-failover", "2 of 4 VMs back"), ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
+        await AllShowAsync(
+            "after", (".answer", "applejack was lost"), ("#last-failover", "2 of 4 VMs back"), ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
         var vms = (await Running.StatusAsync("witness"))!.Vms;
         Assert.All(forecast.Hosts[0].Vms, vm => Assert.Equal(vm.Target, vms.Single(real => real.Name == vm.Vm).Host));
         Assert.Equal(503, await HealthAsync(pages[0]));
         foreach (var page in pages) await page.GetByRole(AriaRole.Navigation).GetByText("History").ClickAsync();
         foreach (var page in pages) await page.GetByText("Evidence", new() { Exact = true }).PressAsync("Enter");
         await AllShowAsync("history", (".failover", "started on rainbowdash"), (".failover .evidence:visible >> nth=-1", "off"));
+        await Expect(pages[0].Locator(".group").First).ToContainTextAsync("Fencing of applejack");
         await pages[0].GetByLabel("VM").First.SelectOptionAsync("lists");
         await pages[0].GetByRole(AriaRole.Button, new() { Name = "Filter" }).ClickAsync();
         await Expect(pages[0].Locator("#entries")).Not.ToContainTextAsync("mail runs on");

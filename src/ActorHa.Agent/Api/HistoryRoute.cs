@@ -52,6 +52,7 @@ internal static class HistoryRoute
             e.Index, e.When, e.Who.Value, e.Command, e.Because, e.Evidence, [.. e.Events.Select(Print)], found.Learned, found.IsLost)
         {
             Drill = e.Events.Select(DrillResultOf).FirstOrDefault(result => result is not null),
+            Step = HistorySteps.Of(e.Events),
         };
     }
 

@@ -151,9 +151,11 @@ internal static class StatusView
     {
         var table = new Table().NoBorder();
         foreach (var head in heads)
-            table.AddColumn(
-                new TableColumn(
-                    new Text(head, Head)) { Padding = new Padding(0, 0, head == heads[^1] ? 0 : 2, 0), NoWrap = head != heads[^1] });
+            table.AddColumn(new TableColumn(new Text(head, Head))
+            {
+                Padding = new Padding(0, 0, head == heads[^1] ? 0 : 2, 0),
+                NoWrap = head == "ADDRESS" || (head, heads[0]) is ("STATE", "MEMBER"),
+            });
         return table;
     }
 

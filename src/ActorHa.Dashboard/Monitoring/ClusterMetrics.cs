@@ -24,6 +24,7 @@ internal sealed class ClusterMetrics
         metrics.AddCluster(picture);
         metrics.AddMembers(picture.Status.Members);
         metrics.AddVms(picture.Status.Vms);
+        metrics.AddUnprotected(picture.Status.Members);
         metrics.AddFailovers(picture);
         using var text = new MemoryStream();
         metrics._registry.CollectAndExportAsTextAsync(text).GetAwaiter().GetResult();
@@ -76,6 +77,16 @@ internal sealed class ClusterMetrics
         foreach (var vm in vms.Where(vm => vm.Host is not null)) places.WithLabels(vm.Name, vm.Host!).Set(1);
 
         void Vm(string name, string help, Func<VmDto, bool> of) => Gauges($"vm_{name}", help, "vm", vms, vm => vm.Name, vm => One(of(vm)));
+    }
+
+    private void AddUnprotected(IReadOnlyList<MemberDto> members)
+    {
+        const string help = "Guests on the host that are neither managed nor ignored.";
+        var hosts = members.Where(member => member.Unmanaged is not null).ToList();
+        Gauges("host_unprotected_guests", help, "host", hosts, host => host.Name, host => host.Unmanaged!.Count(guest => !guest.Ignored));
+        var guests = _factory.CreateGauge("actorha_unprotected_guest_info", "A guest that would not fail over.", "host", "id", "name");
+        foreach (var host in hosts)
+            foreach (var guest in host.Unmanaged!.Where(guest => !guest.Ignored)) guests.WithLabels(host.Name, guest.Id, guest.Name).Set(1);
     }
 
     private void AddFailovers(ClusterPicture picture)

@@ -3,22 +3,60 @@ using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Dashboard.Pages;
 
-/// <summary>The answer to "If a host died now, would everything come back?"</summary>
-/// <param name="Word">Yes, no, or unknown.</param>
+/// <summary>The headline: what is happening to a host that was lost, or else what would happen if one died now.</summary>
+/// <param name="Word">The answer in a few words.</param>
 /// <param name="Sentence">Why.</param>
 /// <param name="Tone">How good that is.</param>
 internal sealed record Answer(string Word, string Sentence, Tone Tone)
 {
+    /// <summary>What it answers.</summary>
+    public string Question { get; init; } = "If a host died now, would everything come back?";
+
     public static Answer Of(ClusterPicture picture)
     {
-        var (status, forecast) = (picture.Status, picture.Forecast);
+        var status = picture.Status;
         if (!status.Quorate) return new("Unknown", $"{status.Member} has no quorum, so what it shows may be out of date.", Tone.Bad);
+        return (During(status) ?? After(picture)) is { } incident ? incident with { Question = "What is happening?" } : Forecast(picture);
+    }
+
+    private static Answer? During(StatusDto status)
+    {
+        if (status.Members.FirstOrDefault(member => member.FenceRequest is not null) is not { } host) return null;
+        List<string> lost = [.. status.Vms.Where(vm => vm.Host == host.Name && vm.Wanted).Select(vm => vm.Name)];
+        var waiting = lost.Count == 0 ? "It had no running VM." : $"Waiting until it is proven off: {UnprotectedGuests.List(lost)}.";
+        return new($"{host.Name} is being fenced", waiting, Tone.Bad);
+    }
+
+    /// <summary>A failover is the headline until its host is back.</summary>
+    private static Answer? After(ClusterPicture picture)
+    {
+        var status = picture.Status;
+        if (picture.Failovers is not [var failover, ..]) return null;
+        var host = status.Members.FirstOrDefault(member => member.Name == failover.Host.Value);
+        if (host is not { Off: true, Verdict: not "alive" }) return null;
+        var had = failover.Vms.Select(start => start.Vm.Value).ToHashSet();
+        var vms = status.Vms.Where(vm => vm.Wanted && had.Contains(vm.Name)).ToList();
+        List<string> down =
+        [
+            .. vms.Where(vm => vm.State != VmState.Active).Select(vm => vm.Name),
+            .. (host.Unmanaged ?? []).Where(guest => guest is { Running: true, Ignored: false })
+                .Select(guest => $"{UnprotectedGuests.NameOf(guest.Name, guest.Id)}, which is not protected"),
+        ];
+        var back = vms.Count(vm => vm.State == VmState.Active);
+        var took = down.Count == 0 && failover.Took is { } time ? $" after {Wording.Seconds(time)}" : "";
+        var sentence = vms.Count == 0 ? "It had no protected VM." : $"{back} of {Wording.Count(vms.Count, "VM")} back{took}.";
+        return down.Count == 0
+            ? new($"{host.Name} was lost", sentence, Tone.Warn)
+            : new($"{host.Name} was lost", $"{sentence} Still down: {UnprotectedGuests.List(down)}.", Tone.Bad);
+    }
+
+    private static Answer Forecast(ClusterPicture picture)
+    {
+        var (status, forecast) = (picture.Status, picture.Forecast);
         if (forecast.Hosts.Count == 0) return new("No", "No host has joined yet.", Tone.Bad);
         if (forecast.Observing) return new("No", "The cluster is in observe mode, and would do nothing.", Tone.Warn);
         if (status.Stopped) return new("No", "The cluster is stopped: no VM starts.", Tone.Warn);
         if (status.Maintenance.On) return new("No", "Maintenance is on: nothing fails over.", Tone.Warn);
-        if (status.Members.FirstOrDefault(member => member.FenceRequest is not null) is { } fenced)
-            return new("Not now", $"{fenced.Name} is being fenced, and its VMs wait until it is proven off.", Tone.Bad);
         if (!forecast.Complete)
         {
             var worst = forecast.Hosts.MaxBy(host => host.Stranded)!;
@@ -29,9 +67,13 @@ internal sealed record Answer(string Word, string Sentence, Tone Tone)
         if (down > 0) return new("No", $"{Wording.Count(down, "VM")} {(down == 1 ? "is" : "are")} down already.", Tone.Bad);
         if (forecast.Hosts.FirstOrDefault(host => host.Caveat is not null) is { } doubtful)
             return new("Mostly", $"Not every failure of {doubtful.Host} is covered equally well: see below.", Tone.Warn);
+        if (UnprotectedGuests.Of(status.Members) is [_, ..] unprotected)
+            return new("Not everything", $"Not protected: {UnprotectedGuests.List(unprotected)}.", Tone.Warn);
         var vms = forecast.Hosts.SelectMany(host => host.Vms).ToList();
         if (vms.Max(vm => vm.Seconds) is not { } seconds) return new("Yes", "No running VM is meant to fail over.", Tone.Good);
-        var which = vms.Exists(vm => vm.Intended) ? "All protected VMs" : "All VMs";
+        var which = vms.Exists(vm => vm.Intended) || status.Members.Any(member => member.Unmanaged is [_, ..])
+            ? "All protected VMs"
+            : "All VMs";
         var when = forecast.PastFailovers > 0 ? $" in {seconds:0.0} s" : "";
         return new("Yes", $"{which} would be back{when}.", Tone.Good);
     }

@@ -43,6 +43,8 @@ internal static class Wording
 
     public static string HistoryOf(string what, string name) => $"/history?{what}={Uri.EscapeDataString(name)}";
 
+    public static string PageOf(string guest) => $"/guest?vm={Uri.EscapeDataString(guest)}";
+
     public static string RunbookOf(string alarm) => $"/alarms/{AlarmKinds.Named(alarm).Name()}";
 
     public static Label LabelOf(VmDto vm) => vm switch

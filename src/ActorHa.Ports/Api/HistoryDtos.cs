@@ -69,6 +69,10 @@ public sealed record HistoryEntryDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DrillResultDto? Drill { get; init; }
 
+    /// <summary>Its part in an incident or a move, if it can have one. Agents before 0.4.0 do not send it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HistoryStepDto? Step { get; init; }
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public HistoryEntryDto(
         long Index, DateTimeOffset When, string Who, string Command, string Because, IReadOnlyList<string> Evidence,

@@ -1,0 +1,31 @@
+using System.Text.Json.Serialization;
+
+namespace ActorHa.Ports.Api;
+
+/// <summary>The part that a journal entry has in an incident or a move.</summary>
+/// <param name="Kind">One of this record's constants. A later version may add others.</param>
+/// <param name="Subject">The host for <see cref="FenceRequested"/> and <see cref="Fence"/>, otherwise the VM.</param>
+[method: JsonConstructor]
+public sealed record HistoryStepDto(string Kind, string Subject)
+{
+    /// <summary>A host is to be fenced.</summary>
+    public const string FenceRequested = "fence-requested";
+
+    /// <summary>A later step of that fence.</summary>
+    public const string Fence = "fence";
+
+    /// <summary>A VM is to move.</summary>
+    public const string MoveOrdered = "move-ordered";
+
+    /// <summary>A later step of that move.</summary>
+    public const string Move = "move";
+
+    /// <summary>A step on the way to a running VM.</summary>
+    public const string Start = "start";
+
+    /// <summary>The VM runs.</summary>
+    public const string Running = "running";
+
+    /// <summary>Its guest answers.</summary>
+    public const string Answers = "answers";
+}

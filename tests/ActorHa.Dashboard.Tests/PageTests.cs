@@ -1,0 +1,84 @@
+using System.Text;
+using ActorHa.Dashboard.Monitoring;
+using ActorHa.Dashboard.Pages;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Dashboard.Tests;
+
+/// <summary>The headline, the guests' pages and the grouped history.</summary>
+public sealed class PageTests
+{
+    private static readonly UnmanagedGuestDto Web = new("proxmox", "105", "web", Running: true);
+
+    [Fact]
+    public void During_a_failover_the_headline_names_the_VMs_that_wait()
+    {
+        var answer = Answer.Of(WithFirstHost(Pictures.Healthy(), host => host with { FenceRequest = 7 }));
+        Assert.Equal(("pve1 is being fenced", "Waiting until it is proven off: vm000, vm002."), (answer.Word, answer.Sentence));
+    }
+
+    [Fact]
+    public void After_a_failover_the_headline_says_what_is_back_until_the_host_returns()
+    {
+        var lost = WithFirstHost(Pictures.Healthy(), host => host with { Off = true, Verdict = "powered-off" });
+        Assert.Equal(new("pve1 was lost", "4 of 4 VMs back after 0.60 s.", Tone.Warn) { Question = "What is happening?" }, Answer.Of(lost));
+
+        var vms = lost.Status.Vms.Select(vm => vm.Name == "vm002" ? vm with { State = VmState.Waiting, Host = null } : vm);
+        var partly = Answer.Of(lost with { Status = lost.Status with { Vms = [.. vms] } });
+        Assert.Equal(("3 of 4 VMs back. Still down: vm002.", Tone.Bad), (partly.Sentence, partly.Tone));
+        Assert.Equal("Yes", Answer.Of(Pictures.Healthy()).Word);
+    }
+
+    [Fact]
+    public async Task An_unprotected_guest_is_named_by_the_headline_its_host_its_page_and_the_metrics()
+    {
+        await using var server = await TestServer.StartAsync();
+        server.Shown = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web] });
+        using var client = server.Client();
+        var overview = await client.GetStringAsync("/");
+        Assert.Contains("Not protected: web (105) on pve1.", overview);
+        Assert.Contains("href=\"/guest?vm=105\"", overview);
+        Assert.Contains("actorha vm add", await client.GetStringAsync("/guest?vm=105"));
+        Assert.Contains("actorha_unprotected_guest_info{host=\"pve1\",id=\"105\",name=\"web\"} 1", await client.GetStringAsync("/metrics"));
+    }
+
+    [Fact]
+    public void An_ignored_guest_is_no_finding()
+    {
+        var picture = WithFirstHost(Pictures.Healthy(), host => host with { Unmanaged = [Web with { Ignored = true }] });
+        Assert.Equal(("Yes", "All protected VMs would be back in 0.6 s."), (Answer.Of(picture).Word, Answer.Of(picture).Sentence));
+        Assert.Contains("actorha_host_unprotected_guests{host=\"pve1\"} 0", Encoding.UTF8.GetString(ClusterMetrics.Export(picture)));
+    }
+
+    [Fact]
+    public async Task A_guests_page_has_its_forecast_and_its_history()
+    {
+        await using var server = await TestServer.StartAsync();
+        using var client = server.Client();
+        var page = await client.GetStringAsync("/guest?vm=vm001");
+        Assert.Contains("If pve2 died, it would run on pve1.", page);
+        Assert.Contains("pve1 is proven off", page);
+        Assert.Equal("vm001", server.LastFilter!.Vm);
+    }
+
+    [Fact]
+    public void The_history_is_grouped_by_incident_and_by_move()
+    {
+        var failovers = Pictures.Healthy().Failovers;
+        HistoryEntryDto Entry(long index, string? kind, string subject = "") =>
+            new(index, failovers[0].ProofEntry.When, "pve2", "", "", [], []) { Step = kind is null ? null : new(kind, subject) };
+        HistoryEntryDto[] entries =
+        [
+            Entry(38, HistoryStepDto.FenceRequested, "pve1"), Entry(39, HistoryStepDto.Fence, "pve1"), Entry(40, null),
+            Entry(41, HistoryStepDto.Start, "vm000"), Entry(42, HistoryStepDto.Running, "vm000"), Entry(43, HistoryStepDto.Answers, "vm000"),
+            Entry(44, HistoryStepDto.Start, "vm000"), Entry(45, HistoryStepDto.MoveOrdered, "vm001"), Entry(46, HistoryStepDto.Start, "other"),
+            Entry(47, HistoryStepDto.Running, "vm001"), Entry(48, HistoryStepDto.Move, "vm001"),
+        ];
+        Assert.Equal(
+            ["Move of vm001: 45 47 48", ": 46", ": 44", "Fencing of pve1: 38 39 41 42 43", ": 40"],
+            HistoryGroup.Of(entries, failovers).Select(group => $"{group.Title}: {string.Join(' ', group.Entries.Select(e => e.Index))}"));
+    }
+
+    private static ClusterPicture WithFirstHost(ClusterPicture picture, Func<MemberDto, MemberDto> change) =>
+        picture with { Status = picture.Status with { Members = [change(picture.Status.Members[0]), .. picture.Status.Members.Skip(1)] } };
+}
