@@ -132,17 +132,19 @@ public sealed class FenceDriverContractTests
         }
     }
 
-    [Fact]
-    public async Task The_password_can_be_tried_before_the_host_is_known()
+    [NeedsFact(Programs, root: true), Trait("Needs", "root")]
+    public async Task A_device_can_be_tried_before_its_host_is_known()
     {
-        Task<string?> ProbeAsync(IFenceDevice device)
+        await Each(async (_, device) =>
         {
             device.Expect(null, Incarnation.None);
-            return FenceProbe.WhyNoAnswerAsync(device, Patience, default);
-        }
-
-        await Each(async (_, device) => Assert.Null(await ProbeAsync(device)));
-        await Each(Patience, async (_, device) => Assert.NotNull(await ProbeAsync(device)), new Secret("anotherPassword"));
+            Assert.Null(await FenceProbe.WhyNoAnswerAsync(device, Patience, default));
+        });
+        await Each(Short, async (world, device) =>
+        {
+            world.Darken();
+            Assert.NotNull(await FenceProbe.WhyNoAnswerAsync(device, Short, default));
+        });
     }
 
     private static Task Each(Func<DriverWorld, IFenceDevice, Task> act) => Each(Patience, act);
