@@ -42,7 +42,6 @@ internal static class ConfigCommands
         var read = ClusterConfigReader.Read(document);
         var ofMembers = SiteFileCheck.Of(document, read.Config, read.Doubts);
         var isOwnWrong = WarnOfOwn(call, file, document, read.Config, [.. read.Errors, .. ofMembers]);
-        var verdict = isOwnWrong ? "the member section is wrong, the cluster section is valid" : "OK";
         var ofThisOne = read.Config is { } known ? SecretCheck.OfOwn(WithMember(call, document), known) : [];
         // A warning: a member that is not to fence with a device needs no password for it.
         Warn(call, read.Doubts.Warnings.Where(w => ofThisOne.All(e => e.Origin != w.Origin)).Concat(ofThisOne));
@@ -51,8 +50,9 @@ internal static class ConfigCommands
         HoconError[] errors = [.. read.Errors, .. faults, .. ofMembers];
         if (errors.Length > 0 || read.Config is not { } config) return Refuse(call, file, errors);
         call.Terminal.Out.WriteLine(
-            $"{file}: {verdict}: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, "
-                + $"{Count(config.Witnesses.Count, "witness", "es")}, {Count(config.Vms.Count, "virtual machine", "s")}");
+            $"{file}: OK: {config.Name}, {Count(config.Hosts.Count, "host", "s")}, {Count(config.Witnesses.Count, "witness", "es")}, "
+                + $"{Count(config.Vms.Count, "virtual machine", "s")}");
+        if (isOwnWrong) call.Terminal.Out.WriteLine("That is the cluster section only: the member section is wrong, as the warnings say.");
         return ExitCodes.Ok;
     }
 

@@ -42,7 +42,8 @@ public class SleepCheckTests
         using var root = Host("freeze mem disk", "quiet");
         foreach (var target in Targets) Mask(root, target);
         Assert.Equal(
-            new SleepAnswer(true, "the kernel can hibernate (add nohibernate to its command line, and reboot)"), SleepCheck.Look(root.Path));
+            new SleepAnswer(true, "the kernel can hibernate (add nohibernate to its command line, and reboot)"),
+            SleepCheck.Look(root.Path));
         root.File("sys/power/disk", "[disabled]\n");
         Assert.False(SleepCheck.Look(root.Path).CanSleep);
     }

@@ -106,7 +106,7 @@ public sealed class SetupChecksTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_file_with_which_the_agent_would_not_start_is_not_called_OK()
+    public async Task A_member_file_with_which_the_agent_would_not_start_ends_with_that()
     {
         _machine.Found();
         File.WriteAllText(_machine.Files.PasswordFile("ims-password"), "");
