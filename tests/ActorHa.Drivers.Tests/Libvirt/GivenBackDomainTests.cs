@@ -68,6 +68,7 @@ public sealed class GivenBackDomainTests
         var agent = Agent(bench, Name);
         bench.Place(agent, isHere: true);
         await agent.DescribeAsync(None);
+        await bench.Daemon.VirshAsync("setmaxmem", Name, "128M", "--config");
         GiveBack(bench, agent, "hostB");
         Assert.Empty(await agent.GiveBackAsync([], None));
         Assert.Equal("", await ListAsync(bench, "--all"));

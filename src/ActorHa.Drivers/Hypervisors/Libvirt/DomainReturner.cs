@@ -38,9 +38,9 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
         return connection.NameOf(uuid) ?? (former is not null && DomainIds.IsFree(connection, former) ? former : vm.Value);
     }
 
-    /// <summary>What a person has defined or changed here may be the only record of that, and stays.</summary>
+    /// <summary>A person's own definition stays, and so does one with other images: it may be the only record of the newest.</summary>
     private static bool IsLeftOver(TakenDefinition taken, KeptDefinition kept) =>
-        !taken.IsOut || kept is { IsEdited: false, HasOtherImages: false };
+        !taken.IsOut || kept is { IsMarked: true, HasOtherImages: false };
 
     /// <summary>The guest may run on the other host at any time from now on, so memory that was saved here is useless.</summary>
     private static void Remove(LibvirtDomainRef domain)
