@@ -13,7 +13,7 @@ public sealed class PageTests
     [Fact]
     public void During_a_failover_the_headline_names_the_VMs_that_wait()
     {
-        var answer = Answer.Of(WithFirstHost(Pictures.Healthy(), host => host with { FenceRequest = 7 }));
+        var answer = Answer.Of(WithFirstHost(Pictures.Healthy(), host => host with { FenceRequest = new(7, "", "", null) }));
         Assert.Equal(("pve1 is being fenced", "Waiting until it is proven off: vm000, vm002."), (answer.Word, answer.Sentence));
     }
 

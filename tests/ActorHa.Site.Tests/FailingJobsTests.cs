@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>Failover needs none of the agent's background jobs.</summary>
+[Trait("Length", "Long")]
 public sealed class FailingJobsTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteFact]

@@ -15,6 +15,7 @@ public sealed class LockingSite : SiteUnderTest
 }
 
 /// <summary>An NFS server keeps the locks of a host that has died.</summary>
+[Trait("Length", "Long")]
 public sealed class ImageLockTests(LockingSite site, ITestOutputHelper output) : SiteTests<LockingSite>(site, output)
 {
     private const long PidfdOpen = 434, PidfdGetFd = 438;

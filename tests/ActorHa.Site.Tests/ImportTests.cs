@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>From what people have to a recovery, by the pages alone: the way there is <see cref="ImportedSite"/>.</summary>
+[Trait("Length", "Long")]
 public sealed class ImportTests(ImportedSite site, ITestOutputHelper output) : SiteTests<ImportedSite>(site, output)
 {
     [SiteFact(ImportedSite.Programs)]

@@ -16,6 +16,8 @@ public sealed class LibvirtNewGuestTests(LibvirtHookedSite site, ITestOutputHelp
         await UntilAsync("Wiki to be listed", async () => (await ActorhaAsync("witness", "vm list")).Contains("Wiki"));
         Assert.Contains("wiki (Wiki in libvirt) is protected", await ActorhaAsync("witness", "vm add --all --yes"));
         Assert.Equal(process, await ProcessAsync(Here, "Wiki"));
+        await UntilAsync("the journal to know the domain's name", async () =>
+            (await ActorhaAsync("witness", "history --vm wiki --json")).Contains("vmoriginfound", StringComparison.OrdinalIgnoreCase));
 
         await Lab.PowerOffAsync(Here);
         await IsActiveAsync("wiki");

@@ -8,6 +8,7 @@ namespace ActorHa.Site.Tests;
 /// mail is migrated from applejack to rainbowdash with plain QEMU. The target's agent is frozen just before or just after it commits the
 /// hand-over, and meanwhile a process is killed or a host loses its power. Exactly one copy runs afterwards.
 /// </summary>
+[Trait("Length", "Long")]
 public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteTheory]

@@ -37,6 +37,7 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
     }
 
     [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Long")]
     public async Task A_backup_that_stops_one_vm_and_starts_a_stopped_one_leaves_both_as_they_were()
     {
         await DoAsync(A, "qm", "stop", Lists);

@@ -10,6 +10,7 @@ public sealed class TwoVotesSite : ProxmoxSite
 }
 
 /// <summary>Proxmox VE's lost quorum keeps no VM down.</summary>
+[Trait("Length", "Long")]
 public sealed class ProxmoxTwoVotesTests(TwoVotesSite site, ITestOutputHelper output) : SiteTests<TwoVotesSite>(site, output)
 {
     [SiteFact(ProxmoxSite.Programs)]

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ActorHa.Site.Tests;
 
 /// <summary>Both hosts are rebooted in turn under systemd, with the units that ship, and no guest reboots.</summary>
+[Trait("Length", "Long")]
 public sealed class RollingRebootTests(InstalledSite site, ITestOutputHelper output) : SiteTests<InstalledSite>(site, output)
 {
     [SiteFact]

@@ -8,6 +8,7 @@ namespace ActorHa.Site.Tests;
 /// While it recovers the VMs of a lost host, the survivor's agent dies by SIGKILL, at every step between the notice and the
 /// start. Its next run, or the witness, goes on: nothing is lost, nothing is done twice.
 /// </summary>
+[Trait("Length", "Long")]
 public sealed class SurvivorDiesTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteTheory]

@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>libvirt's daemon dies, stands still and comes back, in the middle of what it was asked.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class DaemonFaultTests
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);

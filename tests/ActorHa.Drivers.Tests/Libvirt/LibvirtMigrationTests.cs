@@ -11,6 +11,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 /// <summary>The steps of a live migration between two real daemons. The target's socket stands in for the tunnel.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class LibvirtMigrationTests
 {
     private static readonly MigrationOrder Order = new(1, null, new MemberName("hostB")) { Definition = Domain.Empty() };

@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>The steps of a live migration by Proxmox VE. Whole migrations need two process tables, and are tested on a site.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class ProxmoxLiveMigrationTests
 {
     private const string Running = "args: -no-reboot";

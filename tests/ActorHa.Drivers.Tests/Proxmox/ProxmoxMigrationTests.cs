@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>A VM that Proxmox VE may have taken to another node is not started, and its configuration is left there.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class ProxmoxMigrationTests
 {
     [NeedsFact(StandInCluster.Programs, root: true)]

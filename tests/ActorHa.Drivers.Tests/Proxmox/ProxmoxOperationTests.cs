@@ -10,6 +10,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>What the driver reports of the tasks that people and tools run in Proxmox VE.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class ProxmoxOperationTests
 {
     private const string Node = "hostb", Hooked = "hookscript: local:snippets/actorha-hook";

@@ -9,6 +9,7 @@ namespace ActorHa.Drivers.Tests.Proxmox;
 /// <summary>A hibernated VM of Proxmox VE continues from its memory, unless its guest may have run since.</summary>
 [Collection("vms of this host")]
 [Trait("Needs", "root")]
+[Trait("Length", "Long")]
 public sealed class SavedMemoryTests
 {
     private StandInCluster _cluster = null!;
