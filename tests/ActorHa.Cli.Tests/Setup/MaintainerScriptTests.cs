@@ -23,6 +23,15 @@ public sealed class MaintainerScriptTests : IDisposable
     public void The_installation_explains_the_message_that_the_masked_etcd_causes() =>
         Assert.Contains("\"systemctl preset failed on etcd.service\", that is expected", Run("preinst", "install"));
 
+    [NeedsFact("sh")]
+    public void A_purge_keeps_definitions_that_were_not_given_back()
+    {
+        _machine.With("/var/lib/actorha/libvirt/wiki.json", "<domain/>");
+        Assert.Contains("actorha/wiki.json", Run("postrm", "purge"));
+        Assert.Equal("<domain/>", File.ReadAllText(_machine.Host.At("/var/backups/actorha/wiki.json")));
+        Assert.False(Directory.Exists(_machine.Host.At("/var/lib/actorha")));
+    }
+
     private string Run(string script, string argument)
     {
         string Text(string name) => File.ReadAllText(Path.Combine(Page.Root, "ops", "debian", name));
