@@ -70,8 +70,9 @@ public sealed class PageTests
         HistoryEntryDto[] entries =
         [
             Entry(38, HistoryStepDto.FenceRequested, "pve1"), Entry(39, HistoryStepDto.Fence, "pve1"), Entry(40, null),
-            Entry(41, HistoryStepDto.Start, "vm000"), Entry(42, HistoryStepDto.Running, "vm000"), Entry(43, HistoryStepDto.Answers, "vm000"),
-            Entry(44, HistoryStepDto.Start, "vm000"), Entry(45, HistoryStepDto.MoveOrdered, "vm001"), Entry(46, HistoryStepDto.Start, "other"),
+            Entry(41, HistoryStepDto.Start, "vm000"), Entry(42, HistoryStepDto.Running, "vm000"),
+            Entry(43, HistoryStepDto.Answers, "vm000"), Entry(44, HistoryStepDto.Start, "vm000"),
+            Entry(45, HistoryStepDto.MoveOrdered, "vm001"), Entry(46, HistoryStepDto.Start, "other"),
             Entry(47, HistoryStepDto.Running, "vm001"), Entry(48, HistoryStepDto.Move, "vm001"),
         ];
         Assert.Equal(

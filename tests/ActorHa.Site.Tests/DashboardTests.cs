@@ -49,7 +49,8 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         await Lab.ChassisAsync("silent", "off");
 
         await AllShowAsync(
-            "after", (".answer", "applejack was lost"), ("#last-failover", "2 of 4 VMs back"), ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
+            "after", (".answer", "applejack was lost"), ("#last-failover", "2 of 4 VMs back"),
+            ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
         var vms = (await Running.StatusAsync("witness"))!.Vms;
         Assert.All(forecast.Hosts[0].Vms, vm => Assert.Equal(vm.Target, vms.Single(real => real.Name == vm.Vm).Host));
         Assert.Equal(503, await HealthAsync(pages[0]));

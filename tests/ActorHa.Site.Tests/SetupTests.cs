@@ -9,7 +9,7 @@ using static ActorHa.Site.Tests.MemberConsole;
 namespace ActorHa.Site.Tests;
 
 /// <summary>Machines under systemd that have only the programs and units become a cluster by the commands of docs/install.md.</summary>
-public sealed class SetupTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetime
 {
     internal const string Init = "init --yes --name ppnrw --host applejack=192.168.41.11 --host rainbowdash=192.168.41.12 "
         + "--witness witness=192.168.41.13 --memory 512M --fence modular-server --fence-address 192.168.41.2 "
