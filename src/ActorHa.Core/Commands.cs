@@ -49,6 +49,12 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
 
     /// <summary>VMs that get the disks which the file names, also where they have written to newer ones.</summary>
     public IReadOnlyList<VmName> AllowOldDisks { get; init; } = [];
+
+    /// <summary>VMs that it removes, and that go back to their hypervisors instead of being shut down.</summary>
+    public IReadOnlyList<VmName> Release { get; init; } = [];
+
+    /// <summary>VMs that it adds, and that were stopped when they were last seen.</summary>
+    public IReadOnlyList<VmName> KeepStopped { get; init; } = [];
 }
 
 /// <summary>The agent will stop and be back.</summary>
@@ -89,9 +95,10 @@ public static class CommandDecider
         _ when !v.Quorate => Decision.NotHere("not quorate: nothing can be recorded"),
         MoveVm or RequestStart or Unprotect when s.IsStopped => Decision.Refused($"{ClusterStop.Reason}: first run actorha cluster start"),
         Protect c => ModeCommands.Decide(s, v, c),
-        Unprotect c => ModeCommands.Decide(s, c),
+        Unprotect c => ModeCommands.Decide(s, v, c),
         WantVm c => Want(s, c),
         MoveVm c => MoveCommand.Decide(s, c),
+        PauseChecks c => CheckPauseRules.Decide(s, c),
         CancelMove c => GroupMoves.Cancel(s, c),
         RequestStart c => StartGrants.Decide(s, v, c),
         SetMaintenance c => Maintain(s, c),

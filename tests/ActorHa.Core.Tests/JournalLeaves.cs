@@ -15,7 +15,7 @@ public sealed class JournalLeaves
         new PowerOnOrdered(A, B, RunOf(B), "operator"), new PowerOnEnded(A, true, "reads on"),
         new DrillBegan(A, E(5), B, "operator"), new DrillEnded(A, DrillGrade.Good, "proven off after 0.5 s", Sec(0.3)),
         new FencingArmed(A, "mac at slot", "seen"), new FencingDisarmed(A, "another's slot"),
-        new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"),
+        new HardwareReported(A, new("uuid", "serial", false)), new SmartPlugsDrilled(A, "mac at plug"), new SleepChanged(A, "not masked"),
         new WatchdogDrillBegan(A, I(1), B, RunOf(B), RunOf(A), "operator"),
         new WatchdogLeftUnfed(A, new("/dev/watchdog0", "iTCO_wdt", Sec(10), Sec(20), ["mac"])), new WatchdogDrillTimed(A, Sec(19.5)),
         new WatchdogDrillEnded(A, WatchdogDrillOutcome.Passed), new WatchdogDrillVoided(A),
@@ -46,9 +46,11 @@ public sealed class JournalLeaves
         new VmOrderTimedOut(Mail), new VmOrderRestored(Mail), new VmGroupMoveBegan(Mail, A), new VmGroupMoveEnded(Mail),
         new VmFailbackBegan(Mail), new VmFailbackEnded(Mail), new VmKeptOnHost(Mail, B),
         new InventoryChanged(A, I(1), [new("libvirt", "web", "web") { IsRunning = true, Disks = new(["a"]) }], ["libvirt/old"]),
+        new VmOriginFound(Mail, new(A, "Mail", true)), new VmGivenBack(Mail, A) { IsReleased = true }, new VmDefinedAgain(Mail, A),
         new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),
+        new GuestChecksPaused(Mail, Sec(60), "ann"),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

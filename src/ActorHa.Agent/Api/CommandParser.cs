@@ -35,6 +35,7 @@ public sealed class CommandParser
                 Force = c.Force,
             },
         });
+        Add<PauseChecksCommand>(ApiContract.PauseChecks, c => new PauseChecks(new(c.Vm), LengthOf(c.ForSeconds), c.Operator));
         Add<MaintenanceCommand>(ApiContract.Maintenance, c => new SetMaintenance(c.On, LengthOf(c.ForSeconds), c.Operator));
         Add<ClusterStopCommand>(ApiContract.ClusterStop, c => new StopCluster(c.Operator) { Hold = c.Hold, For = LengthOf(c.ForSeconds) });
         Add<ModeCommand>(ApiContract.ClusterStart, c => new StartCluster(c.Operator));
@@ -94,8 +95,12 @@ public sealed class CommandParser
         return new ApplyConfig(read.Text, hash, config, c.ExpectedNumber, c.Operator)
         {
             NewKeys = read.NewKeys,
-            AllowOldDisks = [.. (c.AllowOldDisks ?? []).Select(vm => new VmName(vm ?? ""))],
+            AllowOldDisks = Vms(c.AllowOldDisks),
+            Release = Vms(c.Release),
+            KeepStopped = Vms(c.KeepStopped),
         };
+
+        static List<VmName> Vms(IReadOnlyList<string>? names) => [.. (names ?? []).Select(vm => new VmName(vm ?? ""))];
     }
 }
 

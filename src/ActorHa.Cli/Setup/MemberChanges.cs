@@ -126,10 +126,11 @@ internal sealed class MemberChanges(Call call, Machine machine)
     {
         if (InitAnswers.WhyNoName(name) is { } form) throw new BadRequestException(Terminal.Plain($"NAME: found {name}, expected {form}"));
         var known = MemberAddress.AllOf(settings);
-        address ??= known.FirstOrDefault(m => m.Name == name)?.Address.ToString()
+        var network = LocalNetwork.OfThisMachine();
+        address ??= (known.FirstOrDefault(m => m.Name == name)?.Address ?? network.AddressOf(name))?.ToString()
             ?? throw new BadRequestException($"the address of {name} is not known here: give it after the name");
-        if (InitAnswers.WhyNoAddress(address) is { } why) throw new BadRequestException(Terminal.Plain($"found {address}, expected {why}"));
-        var member = MemberAddress.At(name, IPAddress.Parse(address));
+        if (network.WhyNoAddress(address) is { } why) throw new BadRequestException(Terminal.Plain($"found {address}, expected {why}"));
+        var member = MemberAddress.At(name, network.AddressOf(address)!);
         return known.FirstOrDefault(m => m.Name != name && m.Address.Equals(member.Address)) is { } other
             ? throw new SetupException($"{other.Name} has the address {address} already")
             : member;
@@ -199,9 +200,10 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
-        // After a boot, libvirt's hook would wait for an agent that no longer starts.
-        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.Driver == "libvirt" && hook.IsHere)) hook.Off();
         machine.Systemctl("disable", "--now", Machine.Agent);
+        // After a boot, a hook would wait for an agent that no longer starts. One that still ran could install it again.
+        foreach (var hook in Hooks.AllHooks.Of(call.Terminal.Host).Where(hook => hook.IsHere))
+            foreach (var trouble in hook.Off().Trouble) machine.Say(trouble);
         machine.Systemctl("disable", "--now", Machine.Etcd);
         var suffix = $".left-{call.Terminal.Clock.GetUtcNow():yyyyMMdd-HHmmss}";
         if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);
