@@ -146,6 +146,17 @@ public sealed class OneConfigurationTests : IAsyncLifetime
         Assert.Equal(First + "# with overlays\n", await File.ReadAllTextAsync(Path.Combine(folder.FullName, "actorha", "cluster.conf")));
     }
 
+    [Fact]
+    public async Task A_backup_is_written_through_a_link()
+    {
+        agent.Answers["GET /config/effective"] = applied[0];
+        var (link, target) = (Path.Combine(folder.FullName, "latest"), Path.Combine(folder.FullName, "backup.tar.gz"));
+        File.CreateSymbolicLink(link, target);
+        Assert.Equal(ExitCodes.Ok, (await Run.Plain(agent, "backup", link)).Code);
+        Assert.Equal(target, new FileInfo(link).LinkTarget);
+        Assert.NotEmpty(await File.ReadAllBytesAsync(target));
+    }
+
     private void Apply(string text)
     {
         applied.Add(new(applied.Count + 1, ConfigMark.For(0, text).Sha256, text));

@@ -22,7 +22,8 @@ public sealed class SqliteHistory : HistoryDatabase
     public SqliteHistory(string stateDirectory)
     {
         _path = Path.Combine(stateDirectory, FileName);
-        ConnectionString = new SqliteConnectionStringBuilder { DataSource = _path, DefaultTimeout = 10 }.ToString();
+        // On a busy machine, the archive's other connection can hold the write lock for a long time.
+        ConnectionString = new SqliteConnectionStringBuilder { DataSource = _path, DefaultTimeout = 60 }.ToString();
     }
 
     /// <inheritdoc/>

@@ -1,7 +1,4 @@
 using System.Diagnostics;
-using System.Formats.Tar;
-using System.IO.Compression;
-using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorHa.Cli.Commands;
@@ -40,16 +37,10 @@ internal static partial class Bundle
         }
 
         var secrets = Secrets(files, cluster?.Config).Where(s => s.Length > 0).OrderByDescending(s => s.Length).ToList();
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        await using var archive = new TarWriter(new GZipStream(new FileStream(file, options), CompressionLevel.Optimal));
-        foreach (var (name, text) in parts)
-        {
-            var masked = secrets.Aggregate(NamedSecret().Replace(text, $"${{name}}{Mask}"), (t, secret) => t.Replace(secret, Mask));
-            using var content = new MemoryStream(Encoding.UTF8.GetBytes(masked));
-            await archive.WriteEntryAsync(
-                new PaxTarEntry(TarEntryType.RegularFile, $"actorha/{name}") { DataStream = content }, call.Cancel);
-        }
+        await PrivateArchive.WriteAsync(file, parts.Select(part => (part.Key, Masked(part.Value))), call.Cancel);
+
+        string Masked(string text) =>
+            secrets.Aggregate(NamedSecret().Replace(text, $"${{name}}{Mask}"), (rest, secret) => rest.Replace(secret, Mask));
     }
 
     /// <summary>Without comments, which may hold anything.</summary>
