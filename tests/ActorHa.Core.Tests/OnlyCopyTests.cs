@@ -40,5 +40,5 @@ public sealed class OnlyCopyTests
     [Fact]
     public void A_stop_that_a_reboot_of_its_host_has_interrupted_does_not_count() => SiteOf("proxmox")
         .And(new VmWanted(Mail, false, "ann"), new VmStopping(Mail, E(1), RunOf(A), "stop"), Joins(A, life: 2), Admits(A, life: 2))
-        .Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmAdopted>();
+        .And(new HostReported(A, I(2), [])).Sees(Mail, VmCondition.Running).Decides().ThenRecords<VmAdopted>();
 }
