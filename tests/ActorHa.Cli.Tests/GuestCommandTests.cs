@@ -187,11 +187,11 @@ public sealed class GuestCommandTests : IAsyncLifetime
 
     private void Vm(string id, string name, string setting = "", bool running = true, string ha = "") =>
         Add("proxmox", id, name, running, new()
-    {
-        [$"nodes/rainbowdash/qemu-server/{id}.conf"] = $"name: {name}\n{setting}\n",
-        ["storage.cfg"] = "dir: local\n\tpath /var/lib/vz\n",
-        ["ha/resources.cfg"] = ha,
-    });
+        {
+            [$"nodes/rainbowdash/qemu-server/{id}.conf"] = $"name: {name}\n{setting}\n",
+            ["storage.cfg"] = "dir: local\n\tpath /var/lib/vz\n",
+            ["ha/resources.cfg"] = ha,
+        });
 
     private void Domain(string name) => Add("libvirt", name, name, true, new()
     {

@@ -146,7 +146,7 @@ internal static class StatusView
 
     private static string Memory(long mebibytes) => mebibytes == 0 ? "0" : Units.PrintMebibytes(mebibytes);
 
-    // No frames: they cost columns, and a pipe wants lines. Where it is tight, only the last column wraps.
+    // No frames: they cost columns, and a pipe wants lines. Names, addresses and a member's state stay whole; the rest wraps.
     internal static Table NewTable(params string[] heads)
     {
         var table = new Table().NoBorder();
@@ -154,7 +154,7 @@ internal static class StatusView
             table.AddColumn(new TableColumn(new Text(head, Head))
             {
                 Padding = new Padding(0, 0, head == heads[^1] ? 0 : 2, 0),
-                NoWrap = head == "ADDRESS" || (head, heads[0]) is ("STATE", "MEMBER"),
+                NoWrap = head == heads[0] || head == "ADDRESS" || (head, heads[0]) is ("STATE", "MEMBER"),
             });
         return table;
     }

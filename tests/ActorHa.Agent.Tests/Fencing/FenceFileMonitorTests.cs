@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Tests.Fencing;
 
 public sealed class FenceFileMonitorTests
 {
-    [NeedsFact("sh")]
+    [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task An_installed_agent_and_a_corrected_password_work_without_a_restart()
     {
         using var root = new TempFolder();

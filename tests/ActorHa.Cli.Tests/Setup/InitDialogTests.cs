@@ -57,7 +57,7 @@ public sealed class InitDialogTests : IDisposable
         Assert.Equal((false, false, Password), (choices.HasDashboard, choices.DisablesSleep, choices.Passwords["ipmi-password"]));
     }
 
-    [NeedsFact("sh")]
+    [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task A_password_that_the_device_refuses_is_asked_again()
     {
         _machine.WithFenceAgent();
@@ -66,7 +66,7 @@ public sealed class InitDialogTests : IDisposable
         Assert.Equal((Password, 0), (choices.Passwords["ipmi-password"], choices.DeviceFaults.Count));
     }
 
-    [NeedsFact("sh")]
+    [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task A_script_is_told_of_a_wrong_password_and_goes_on_without_a_question()
     {
         _machine.WithFenceAgent().With("/password", "wrong\n");

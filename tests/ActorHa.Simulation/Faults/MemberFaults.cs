@@ -55,6 +55,13 @@ internal static class MemberFaults
         if (!s.World.CanSleep.Contains(host.Name)) return;
         host.Machine.Suspend();
         s.AtTheEnd(host.Machine.Thaw);
+        // As soon as it is awake, somebody disables sleep.
+        if (s.OneIn(2))
+            s.AtTheEnd(() =>
+            {
+                s.World.CanSleep.Remove(host.Name);
+                host.Tell(new SleepSaid(""));
+            });
     });
 
     public static readonly FaultKind SwitchInMaintenance = Script.Kind("the switch is away under maintenance", "network", s =>
