@@ -22,9 +22,7 @@ public static class ConfigRoutes
         server.Show(ApiContract.ConfigOrigin, query => BlockingWork.RunAsync(() =>
         {
             if (!long.TryParse(query["number"], CultureInfo.InvariantCulture, out var number)) return null;
-            var entries = history.Find(new(MostSearched) { Kinds = [nameof(ConfigurationApplied)] }).Entries.Where(found => !found.IsLost);
-            var applied = entries.SelectMany(found => found.Entry.Events.OfType<ConfigurationApplied>());
-            return Origin(applied, new(number, $"{query["sha256"]}"), $"{query["place"]}");
+            return Origin(readModel, history, new(number, $"{query["sha256"]}"), $"{query["place"]}");
         }));
     }
 
@@ -41,9 +39,14 @@ public static class ConfigRoutes
         return new(s.ConfigNumber, s.ConfigSha256, text);
     }
 
-    /// <summary>See <see cref="ApiContract.ConfigOrigin"/>; null = none of these.</summary>
-    public static ConfigDto? Origin(IEnumerable<ConfigurationApplied> applied, ConfigMark mark, string place) =>
-        applied.LastOrDefault(c => mark.IsInStepWith(c.Number, c.Sha256, c.Text, place)) is { } origin
+    /// <summary>See <see cref="ApiContract.ConfigOrigin"/>; null = not known here.</summary>
+    public static ConfigDto? Origin(ClusterReadModel readModel, HistoryQueryService history, ConfigMark mark, string place)
+    {
+        var entries = history.Find(new(MostSearched) { Kinds = [nameof(ConfigurationApplied)] }).Entries.Where(found => !found.IsLost);
+        var archived = entries.SelectMany(found => found.Entry.Events.OfType<ConfigurationApplied>()).Where(c => c.Text.Length > 0);
+        return archived.Concat(readModel.Configurations()).LastOrDefault(c => mark.IsInStepWith(c.Number, c.Sha256, c.Text, place))
+            is { } origin
             ? new(origin.Number, origin.Sha256, origin.Text)
             : null;
+    }
 }

@@ -11,6 +11,8 @@ public sealed class ClusterReadModel
     public const int EntriesKept = 1000;
 
     private const int TimesKept = 20_000;
+    private const int MostConfigurationText = 2 << 20;
+    private readonly Queue<ConfigurationApplied> _configurations = new();
     private readonly Lock _door = new();
     private readonly Queue<LearnedEntry> _entries = new();
     private readonly Dictionary<long, DateTimeOffset> _when = [];
@@ -24,6 +26,12 @@ public sealed class ClusterReadModel
 
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public Snapshot? First => Volatile.Read(ref _first);
+
+    /// <summary>The newest configurations with their texts, which <see cref="Entries"/> lacks; oldest first.</summary>
+    public IReadOnlyList<ConfigurationApplied> Configurations()
+    {
+        lock (_door) return [.. _configurations];
+    }
 
     /// <summary>A new picture.</summary>
     /// <param name="snapshot">The picture.</param>
@@ -43,10 +51,18 @@ public sealed class ClusterReadModel
             if (entry.Index > _newest + 1) _entries.Clear();
             _newest = entry.Index;
             _entries.Enqueue(new LearnedEntry(Light(entry), learned));
+            foreach (var applied in entry.Events.OfType<ConfigurationApplied>()) KeepText(applied);
             _when[entry.Index] = entry.When;
             if (_entries.Count > EntriesKept) _entries.Dequeue();
             if (_when.Count > TimesKept) foreach (var old in _when.Keys.Where(i => i < entry.Index - (TimesKept / 2)).ToList()) _when.Remove(old);
         }
+    }
+
+    private void KeepText(ConfigurationApplied applied)
+    {
+        _configurations.Enqueue(applied with { Config = ClusterConfig.None });
+        while (_configurations.Count > EntriesKept || _configurations.Sum(kept => kept.Text.Length) > MostConfigurationText)
+            _configurations.Dequeue();
     }
 
     /// <summary>A thousand configurations of a megabyte each would not fit into the agent's heap; history tells their digests.</summary>
