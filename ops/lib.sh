@@ -51,6 +51,8 @@ package_of() {
     strace) echo strace ;;
     as | ld | objdump) echo binutils ;;
     dpkg-deb) echo dpkg ;;
+    ssh) echo openssh-client ;;
+    mke2fs) echo e2fsprogs ;;
     promtool) echo prometheus ;;
     chromium) echo 'chromium fonts-liberation' ;;
     debootstrap | lintian | git | redfishtool) echo "$1" ;;
