@@ -291,8 +291,9 @@ public sealed partial class Audit(WorldModel world)
             case HostFenced f when s.Host(f.Host) is var h && h.Request?.Number == f.Request:
                 var machine = world.Member(f.Host).Machine;
                 var lives = machine.Powered && h.Boot == machine.Boot && h.Joined == f.Incarnation;
-                // A person's order is no fault of the host.
-                if (h.Request.Operator is null) _fences[f.Host] = _fences.GetValueOrDefault(f.Host) + 1;
+                // Neither a person's order nor an orderly shutdown is a fault of the host.
+                var wasShutDown = f.WasShutDown && h.Leaving && !s.Vms.Keys.Any(vm => s.Owns(f.Host, vm));
+                if (h.Request.Operator is null && !wasShutDown) _fences[f.Host] = _fences.GetValueOrDefault(f.Host) + 1;
                 if (f.Incarnation == Incarnation.None) machine.Disown();
                 if (lives && f.Proof.Method == "person") _declaredOver.Add((f.Host, machine.Boot));
                 else if (lives) Breach("I2", f.Proof.Method == "watchdog" ? $"{f.Host} is taken for reset by its watchdog while that life goes on" : $"{f.Host} is proven off while it has power");

@@ -18,7 +18,11 @@ public static class GuestListMapper
         var others = s.Config.Hosts.Keys.SelectMany(host => HostInventory.Unmanaged(s, host).Select(guest => Unmanaged(s, host, guest)));
         // A domain may be defined on several hosts, and a host lists a guest that was just added until its next scan.
         var guests = managed.Concat(others.OrderByDescending(guest => guest.Running)).DistinctBy(guest => guest.Key);
-        return new([.. guests.OrderBy(guest => !guest.Managed).ThenBy(guest => guest.Name, StringComparer.Ordinal)]);
+        return new([.. guests.OrderBy(guest => !guest.Managed).ThenBy(guest => guest.Name, StringComparer.Ordinal)])
+        {
+            BeingGivenBack = s.GivenBack.Where(vm => GiveBackRules.IsDue(s, vm.Key, vm.Value.Host))
+                .ToDictionary(vm => vm.Key.Value, vm => vm.Value.Host.Value),
+        };
 
         static string Why(HostForecastDto host, VmForecastDto vm) => vm.Reason.Length > 0 ? vm.Reason : host.Obstacle ?? "";
     }

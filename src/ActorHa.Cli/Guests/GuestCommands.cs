@@ -10,6 +10,7 @@ namespace ActorHa.Cli.Guests;
 internal static class GuestCommands
 {
     private const string Guests = "NAME|ID";
+    private const int DefinitionPolls = 80;
 
     public static IEnumerable<Command> Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
@@ -59,7 +60,25 @@ internal static class GuestCommands
         var names = guests.ConvertAll(guest => guest.Name);
         var text = ConfigEdits.SetIgnored(
             ConfigEdits.RemoveVms(current.Text, names), current.Config.Ignored.Union(guests.Select(g => g.Key)));
-        return await current.ReplaceAsync(text, command => command with { Release = names });
+        var result = await current.ReplaceAsync(text, command => command with { Release = names });
+        if (result == ExitCodes.Ok) await AwaitDefinitionsAsync(call, names);
+        return result;
+    }
+
+    /// <summary>Until then, a guest that shuts down would be missing from its hypervisor.</summary>
+    private static async Task AwaitDefinitionsAsync(Call call, List<string> names)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var list = await call.Agent.GetAsync<GuestListDto>(ApiContract.Guests, call.Cancel);
+            if (names.Find(list.BeingGivenBack.ContainsKey) is not { } name) return;
+            if (tries == DefinitionPolls)
+            {
+                await call.Terminal.Out.WriteLineAsync($"{list.BeingGivenBack[name]} has not defined {name} yet, and will when it can");
+                return;
+            }
+            await Task.Delay(TimeSpan.FromMilliseconds(250), call.Cancel);
+        }
     }
 
     private static async Task<int> IgnoreAsync(Call call, string[] words)

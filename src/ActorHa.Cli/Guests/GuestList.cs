@@ -15,8 +15,8 @@ internal static class GuestList
 
     public static async Task<int> PrintAsync(Call call, bool json)
     {
-        var guests = await GetAsync(call);
-        var text = json ? JsonSerializer.Serialize(new GuestListDto(guests), Indented) : string.Join('\n', Lines(guests));
+        var list = await call.Agent.GetAsync<GuestListDto>(ApiContract.Guests, call.Cancel);
+        var text = json ? JsonSerializer.Serialize(list, Indented) : string.Join('\n', Lines(list.Guests));
         await call.Terminal.Out.WriteLineAsync(text);
         return ExitCodes.Ok;
     }

@@ -85,7 +85,7 @@ public static class GiveBackRules
         RunsOn(s, vm) is { } host ? $"; {vm} is released, and keeps running on {host}" : $"; {vm} is released";
 
     /// <summary>Whether this host has yet to say that it has defined a VM that was given back.</summary>
-    internal static bool IsDue(ClusterState s, VmName vm, MemberName host) =>
+    public static bool IsDue(ClusterState s, VmName vm, MemberName host) =>
         HasLeft(s, vm) && s.GivenBack.GetValueOrDefault(vm) is { Definition: not null } given && given.Host == host;
 
     /// <summary>Whether a process carries an epoch from before the VM was released.</summary>

@@ -23,7 +23,7 @@ public static class StartDependencies
     private static bool IsKeptDown(ClusterState s, VmName vm)
     {
         if (s.IsOwned(vm) || !s.Derived.Relations.HasPlacementRules(vm)) return false;
-        if (s.Derived.Relations.With(vm).Any(other => s.Vm(other).MoveTo is not null)) return false;
+        if (s.Derived.Relations.With(vm).Any(other => s.IsOwned(other) && s.Vm(other).MoveTo is not null)) return false;
         return new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
     }
 

@@ -3,7 +3,11 @@ using System.Text.Json.Serialization;
 namespace ActorHa.Ports.Api;
 
 /// <summary>Every guest of the site, managed or not.</summary>
-public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests);
+public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests)
+{
+    /// <summary>VMs that were given back and that their hypervisor does not have yet, each with the host that is to define it.</summary>
+    public IReadOnlyDictionary<string, string> BeingGivenBack { get; init; } = new Dictionary<string, string>();
+}
 
 /// <summary>A guest, and whether it would be back after its host's death.</summary>
 /// <param name="Name">Its name in the cluster if it is managed; else its hypervisor's, which may be any text.</param>
