@@ -36,7 +36,7 @@ resource vm {
   device /dev/drbd0; disk /dev/loop7; meta-disk internal;
   net { protocol C; }
   disk { fencing resource-and-stonith; }
-  handlers { fence-peer "/usr/bin/actorha hook drbd"; }
+  handlers { fence-peer "/usr/lib/actorha/drbd-fence-peer"; }
   on applejack { address 192.0.2.11:7788; }
   on rainbowdash { address 192.0.2.12:7788; }
 }

@@ -153,6 +153,8 @@ public static class ClusterConfigReader
             "shutdown", ("release", ShutdownPolicy.Release), ("freeze", ShutdownPolicy.Freeze), ("migrate", ShutdownPolicy.Migrate)),
         NewGuests = section.OneOf(
             "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
+        NfsEviction = section.Boolean("nfs-eviction"),
+        NfsCommand = HealthReader.Command(section, "nfs-command"),
         MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),
         FreezeAtMost = section.Value("freeze-at-most") is null
             ? null

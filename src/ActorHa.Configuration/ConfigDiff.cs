@@ -101,6 +101,7 @@ public static class ConfigDiff
         ("starts-at-once", Number(p.StartsAtOnce)), ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : "on"),
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
+        ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"),
     ];
 
     private static List<(string, string)> Show(DeviceConfig d) => [("driver", d.Driver), .. d.Options.Select(o => (o.Key, o.Value))];

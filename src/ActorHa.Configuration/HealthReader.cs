@@ -53,6 +53,14 @@ internal static class HealthReader
         }
     }
 
+    /// <summary>A program with its arguments, as a JSON array; null if the list is empty.</summary>
+    public static string? Command(Section section, string key)
+    {
+        if (section.Texts(key) is not [var program, ..] words) return null;
+        if (!program.Text.StartsWith('/')) section.Refuse(key, program.Text, "the absolute path of a program");
+        return JsonSerializer.Serialize(words.Select(word => word.Text), Readable);
+    }
+
     private static ProbeConfig ReadProbe(Section section)
     {
         List<ProbeConfig> kinds = [];
@@ -61,11 +69,7 @@ internal static class HealthReader
             kinds.Add(new(ProbeKind.Tcp, section.Parsed("tcp", "an address with its port, such as \"192.0.2.25:25\"", AsEndpoint) ?? ""));
         if (section.Value("http") is not null)
             kinds.Add(new(ProbeKind.Http, section.Parsed("http", "an http or https URL without a user or a password", AsUrl) ?? ""));
-        if (section.Texts("command") is [var program, ..] words)
-        {
-            if (!program.Text.StartsWith('/')) section.Refuse("command", program.Text, "the absolute path of a program");
-            kinds.Add(new(ProbeKind.Command, JsonSerializer.Serialize(words.Select(word => word.Text), Readable)));
-        }
+        if (Command(section, "command") is { } command) kinds.Add(new(ProbeKind.Command, command));
         if (kinds.Count != 1 && !section.IsBad("guest-agent") && !section.IsBad("command"))
         {
             var found = kinds.Count == 0 ? "none of them" : string.Join(" and ", kinds.Select(k => ConfigDiff.Word(k.Kind)));

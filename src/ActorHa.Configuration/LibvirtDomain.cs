@@ -110,7 +110,7 @@ public sealed class LibvirtDomain
                 yield return new(place, "UEFI variable store");
     }
 
-    private static bool MayShare(XElement disk)
+    internal static bool MayShare(XElement disk)
     {
         if ((string?)disk.Attribute("device") is "cdrom" or "floppy") return true;
         return disk.Elements().Any(e => e.Name.LocalName is "readonly" or "shareable" or "transient");

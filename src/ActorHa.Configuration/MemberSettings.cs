@@ -121,7 +121,11 @@ public sealed record CopySettings(string? PostgreSql, Secret? Password)
 /// <summary>The QEMU driver.</summary>
 /// <param name="Binary">Name or path of the program.</param>
 /// <param name="RuntimeDir">Folder for sockets and pid files.</param>
-public sealed record QemuSettings(string Binary, string RuntimeDir);
+public sealed record QemuSettings(string Binary, string RuntimeDir)
+{
+    /// <summary>How long a new process may take to answer.</summary>
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
+}
 
 /// <summary>The libvirt driver.</summary>
 /// <param name="Uri">Where libvirt is asked.</param>

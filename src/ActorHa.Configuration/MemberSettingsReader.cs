@@ -155,7 +155,11 @@ public static class MemberSettingsReader
         return new(endpoint, new(paths["ca-file"], paths["certificate-file"], paths["key-file"])) { DataDir = data };
     }
 
-    private static QemuSettings ReadQemu(Section section, SecretReader secrets) => new(section.Text("binary"), secrets.PathOf(section, "runtime-dir") ?? "");
+    private static QemuSettings ReadQemu(Section section, SecretReader secrets) =>
+        new(section.Text("binary"), secrets.PathOf(section, "runtime-dir") ?? "")
+        {
+            StartTimeout = section.Duration("start-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)),
+        };
 
     private static ProxmoxSettings ReadProxmox(Section section, SecretReader paths) =>
         new(paths.PathOf(section, "config-dir") ?? "", section.Text("qm"), section.Text("pvecm"))

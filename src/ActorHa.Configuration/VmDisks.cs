@@ -14,20 +14,23 @@ public static class VmDisks
     private static readonly ConditionalWeakTable<string, Parsed> Known = [];
 
     /// <summary>A <see cref="DiskReader"/>. A definition that cannot be read has no disks: nothing can be started from it.</summary>
-    public static DiskSet Of(VmName vm, VmConfig config)
+    public static DiskSet Of(VmName vm, VmConfig config) => Of(vm, config.Driver, config.Definition);
+
+    /// <summary>The same for a definition alone.</summary>
+    public static DiskSet Of(VmName vm, string driver, string definition)
     {
-        if (Known.TryGetValue(config.Definition, out var known) && (known.Vm, known.Driver) == (vm, config.Driver)) return known.Disks;
-        var disks = new DiskSet(Read(vm.Value, config));
-        Known.AddOrUpdate(config.Definition, new(vm, config.Driver, disks));
+        if (Known.TryGetValue(definition, out var known) && (known.Vm, known.Driver) == (vm, driver)) return known.Disks;
+        var disks = new DiskSet(Read(vm.Value, driver, definition));
+        Known.AddOrUpdate(definition, new(vm, driver, disks));
         return disks;
     }
 
-    private static IEnumerable<string> Read(string vm, VmConfig config) => config.Driver switch
+    private static IEnumerable<string> Read(string vm, string driver, string definition) => driver switch
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
-        "proxmox" => [$"of VM {config.Definition}"],
-        "libvirt" => OfDomain(LibvirtDomain.Read(QemuArgumentParser.Filled(config.Definition, vm), out _)),
-        _ => OfArguments(Arguments(config.Definition).Select(argument => QemuArgumentParser.Filled(argument, vm))),
+        "proxmox" => [$"of VM {definition}"],
+        "libvirt" => OfDomain(LibvirtDomain.Read(QemuArgumentParser.Filled(definition, vm), out _)),
+        _ => OfArguments(Arguments(definition).Select(argument => QemuArgumentParser.Filled(argument, vm))),
     };
 
     private static IEnumerable<string> OfArguments(IEnumerable<string> arguments) =>

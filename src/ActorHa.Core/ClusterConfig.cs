@@ -307,6 +307,14 @@ public sealed record Policies
     /// <summary>What becomes of a guest that the configuration does not name.</summary>
     [Since("0.4.0")]
     public NewGuestPolicy NewGuests { get; init; }
+
+    /// <summary>Whether the NFSv4 client of a host that is proven off is evicted from its server.</summary>
+    [Since("0.4.0")]
+    public bool NfsEviction { get; init; } = true;
+
+    /// <summary>The program that does so, with its arguments, as a JSON array; null = ActorHa tells the server itself.</summary>
+    [Since("0.4.0")]
+    public string? NfsCommand { get; init; }
 }
 
 /// <summary>What becomes of a fenced host.</summary>

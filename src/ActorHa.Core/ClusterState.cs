@@ -58,6 +58,15 @@ public sealed record ClusterState
     [Since("0.4.0")]
     public ImmutableSortedDictionary<VmName, GivenBackVm> GivenBack { get; init; } = ImmutableSortedDictionary<VmName, GivenBackVm>.Empty;
 
+    /// <summary>DRBD resources by name. Read them with <see cref="Core.Replicas.Of"/>.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedDictionary<string, ReplicaState> Replicas
+    {
+        get;
+        // The state's hash depends on the order, which must be the same under every locale.
+        init => field = value.WithComparers(StringComparer.Ordinal);
+    } = ImmutableSortedDictionary.Create<string, ReplicaState>(StringComparer.Ordinal);
+
     /// <summary>See <see cref="ProtectionBegan.InstallsHooks"/>.</summary>
     [Since("0.4.0")]
     public bool InstallsHooks { get; init; }

@@ -21,6 +21,8 @@ internal sealed class Derived(ClusterState state)
     private VmName[]? _searched;
     private VmName[]? _operated;
     private KeyValuePair<VmName, VmState>[]? _failedGuests;
+    private KeyValuePair<VmName, VmState>[]? _replicated;
+    private KeyValuePair<VmName, VmState>[]? _stopping;
     private DiskUsers? _disks;
     private Refusal[]? _failureWarnings;
     private Refusal[]? _affinityWarnings;
@@ -40,6 +42,9 @@ internal sealed class Derived(ClusterState state)
     /// The newest listing of this host's guests that has nothing to add to this state. It saves comparing them on every run of the rules.
     /// </summary>
     public GuestsListed? RecordedListing { get; set; }
+
+    /// <summary>The same for <see cref="View.Storage"/>.</summary>
+    public ImmutableSortedDictionary<VmName, DiskFacts>? RecordedFacts { get; set; }
 
     /// <summary>See <see cref="JournalCodec.Hash(ClusterState)"/>.</summary>
     public string Hash => _hash ??= JournalCodec.WorkHash(state);
@@ -84,6 +89,13 @@ internal sealed class Derived(ClusterState state)
         vm.Value.Health?.Failure is not null
         && state.PhaseOf(vm.Key) is VmPhase.Active or VmPhase.Stopping
         && state.Config.Vms.GetValueOrDefault(vm.Key)?.Health is not null);
+
+    /// <summary>VMs that are meant to fail over, and have DRBD resources.</summary>
+    public KeyValuePair<VmName, VmState>[] Replicated => _replicated ??= Array.FindAll(Vms, vm =>
+        vm.Value.Storage?.Replicas.IsEmpty == false && state.Config.Vms.GetValueOrDefault(vm.Key)?.Failover == true);
+
+    /// <summary>VMs that their owners are stopping.</summary>
+    public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Key) == VmPhase.Stopping);
 
     /// <summary>Which VMs may be writing to which disk.</summary>
     public DiskUsers Disks(View v) =>

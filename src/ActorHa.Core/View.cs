@@ -75,6 +75,9 @@ public sealed record View
     /// <summary>What VMs that failed here lack.</summary>
     public VmLacks Lacks { get; init; } = VmLacks.Unlooked;
 
+    /// <summary>What this host has last found out about the VMs' disks.</summary>
+    public ImmutableSortedDictionary<VmName, DiskFacts> Storage { get; init; } = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
+
     /// <summary>What this member's health monitor has found.</summary>
     public GuestsSaid Guests { get; init; } = GuestsSaid.Nothing;
 

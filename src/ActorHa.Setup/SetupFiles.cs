@@ -94,6 +94,11 @@ public sealed class SetupFiles(Host host)
     /// <exception cref="SetupException">etcd's user cannot be given its key.</exception>
     public void Install(MemberSetup setup, KeyPair own)
     {
+        var top = Path.GetDirectoryName(Member)!;
+        const UnixFileMode passable = UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+        if (!OperatingSystem.IsWindows() && Directory.Exists(top) && (File.GetUnixFileMode(top) & passable) == 0)
+            throw new SetupException(
+                $"etcd could not read its certificates below {top}: run chmod 755 {top} (secrets have their own mode)");
         foreach (var folder in new[] { "tls", "etcd" })
         {
             WritePublic(At($"{folder}/ca.crt"), setup.Authority.Certificate);

@@ -22,7 +22,7 @@ public sealed class ApiModule : IAsyncDisposable
     /// <summary>Registers the routes. Nothing listens before <see cref="StartAsync"/>.</summary>
     public ApiModule(
         AgentContext agent, HeartbeatModule heartbeats, MonitorModule monitors, HistoryModule history, ClusterModule cluster,
-        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests)
+        NotificationModule notifications, ForecastModule forecasts, Guests.GuestModule guests, Vms.VmModule vms)
     {
         _agent = agent;
         var (who, model) = (agent.Who, agent.ReadModel);
@@ -51,6 +51,7 @@ public sealed class ApiModule : IAsyncDisposable
             IsQuorate = () => model.Now?.View.Quorate == true,
         };
         _server.Take<HookRequestCommand>(ApiContract.HookRequest, requests.AnswerAsync);
+        _server.Take<FencePeerCommand>(ApiContract.FencePeer, c => vms.Storage.AnswerAsync(agent.Parts.Hypervisor as IUsesStorage, c));
         _server.Take<EvacuateCommand>(ApiContract.HostEvacuate, command => GracefulStop.EvacuateAsync(agent, command.Operator));
     }
 

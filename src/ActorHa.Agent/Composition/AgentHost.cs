@@ -69,7 +69,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _decisions = new DecisionModule(_agent, _heartbeats, _fencing, vms, monitors);
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
         var guests = new Guests.GuestModule(_agent, forecasts);
-        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests);
+        _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests, vms);
         DashboardModule.Register(_agent, _api, forecasts, _history, _cluster);
     }
 

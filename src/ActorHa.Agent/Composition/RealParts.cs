@@ -87,7 +87,13 @@ public static class RealParts
 
     private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => new()
     {
-        Qemu = new QemuOptions { Host = settings.Name, RuntimeDirectory = settings.Qemu.RuntimeDir, Binary = settings.Qemu.Binary },
+        Qemu = new QemuOptions
+        {
+            Host = settings.Name,
+            RuntimeDirectory = settings.Qemu.RuntimeDir,
+            Binary = settings.Qemu.Binary,
+            StartPatience = settings.Qemu.StartTimeout,
+        },
         Libvirt = new LibvirtOptions { Uri = settings.Libvirt.Uri, StateDirectory = Path.Combine(settings.StateDir, "libvirt") },
         Proxmox = new ProxmoxOptions { Directory = settings.Proxmox.ConfigDir, Qm = settings.Proxmox.Qm, Pvecm = settings.Proxmox.Pvecm },
         Migration = new MigrationOptions

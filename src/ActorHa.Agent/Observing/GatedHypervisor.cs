@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Observing;
 /// </summary>
 internal sealed class GatedHypervisor
     : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests
+        IChecksGuests, IUsesStorage
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
     private static readonly Task<ProbeAnswer> CannotCheck = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "the driver cannot"));
@@ -103,6 +103,15 @@ internal sealed class GatedHypervisor
 
     public Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) =>
         _gate.IsOpen && _inner is IChecksGuests checks ? checks.ResumeAfterIoErrorAsync(vm, cancel) : Task.FromResult(false);
+
+    /// <summary>The driver changes storage only in a start or a stop.</summary>
+    public void Use(IStorageAuthority authority) => (_inner as IUsesStorage)?.Use(authority);
+
+    public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+        (_inner as IUsesStorage)?.LookAtDisksAsync(vm, definition, cancel) ?? Task.FromResult(DiskFacts.None);
+
+    public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
+        (_inner as IUsesStorage)?.LookAtReplicaAsync(resource, cancel) ?? Task.FromResult<ReplicaCopy?>(null);
 
     public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
 

@@ -40,11 +40,13 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
         // A long journal comes in pieces of a thousand entries: the state that each led to would fill the mailboxes of those who are told
         // it, and the last one, the only one that counts, would be lost.
         var newest = effects.LastOrDefault(e => e is StateChanged);
+        var snapshot = new Snapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly);
+        // A driver that executes an order asks the read model what it may do to the storage.
+        if (effects.Any(e => e is Obey)) parts.ClusterReadModel.Show(snapshot, hasRead: !_begins);
         foreach (var effect in effects)
             if (effect is not StateChanged || ReferenceEquals(effect, newest)) Perform(effect);
         Begin();
         Confirm(engine.View.Quorate && engine.ReadOnly is null && engine.State.ConfigNumber > 0);
-        var snapshot = new Snapshot(engine.State, engine.Head, engine.Newest, engine.View, engine.Refusals, engine.ReadOnly);
         parts.ClusterReadModel.Show(snapshot, hasRead: !_begins);
         parts.Turned(Now);
     }

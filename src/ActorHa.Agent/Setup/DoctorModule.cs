@@ -45,9 +45,20 @@ public static class DoctorModule
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
-            findings = [.. waiting, .. MachineChecks.Run(machine)];
+            findings = [.. waiting, .. Delays(state, self), .. MachineChecks.Run(machine)];
         }
     }
+
+    private static IEnumerable<FindingDto> Delays(ClusterState s, MemberName host) =>
+        from vm in s.Config.Vms
+        where vm.Value.Failover && s.Vm(vm.Key).Delays.ContainsKey(host)
+        group vm.Key.Value by s.Vm(vm.Key).Delays[host] into vms
+        select new FindingDto(
+            "storage-delay",
+            host.Value,
+            IsSerious: false,
+            $"{UnprotectedGuests.List([.. vms])} would fail over late: {vms.Key.Reason}",
+            $"{vms.Key.Remedy} (docs/storage.md)");
 
     private static FindingDto WouldWait(VmName vm, MemberName host, string why) => new(
         "failover",

@@ -1,4 +1,7 @@
 using ActorHa.Agent.Modules;
+using ActorHa.Agent.Os;
+using ActorHa.Agent.Storage;
+using ActorHa.Ports;
 
 namespace ActorHa.Agent.Vms;
 
@@ -11,7 +14,15 @@ public sealed class VmModule
         var self = agent.Who.Name;
         Guests = new GuestStateMonitor(self) { HasFailed = vm => agent.ReadModel.Now?.State.Vm(vm).Health?.Failure is not null };
         agent.Alarms.Add(() => Guests.Alarms, AlarmTargets.People | AlarmTargets.Peers);
+        Storage = new StorageAuthority(agent.ReadModel, agent.Commands.DecideAsync, () => MonotonicClock.System.Now);
         if (agent.Parts.Hypervisor is not { } hypervisor) return;
+        if (hypervisor is IUsesStorage storage)
+        {
+            storage.Use(Storage);
+            agent.Jobs.Add(
+                "storage", new StorageMonitor(self, storage, agent.ReadModel, agent.Commands.Tell, TimeProvider.System).RunAsync);
+        }
+
         var prerequisites = new VmPrerequisiteMonitor(self, hypervisor, agent.ReadModel, agent.Commands.Tell, TimeProvider.System);
         var failover = Failover = new FailoverCheck(self, hypervisor, agent.ReadModel, TimeProvider.System);
         var edits = new EditFollower(
@@ -25,6 +36,9 @@ public sealed class VmModule
 
     /// <summary>Knows what this host lacks for a failover; null on a witness.</summary>
     public FailoverCheck? Failover { get; }
+
+    /// <summary>Says what may be done to the VMs' storage.</summary>
+    public StorageAuthority Storage { get; }
 
     /// <summary>Knows which guests are paused or hung.</summary>
     public GuestStateMonitor Guests { get; }

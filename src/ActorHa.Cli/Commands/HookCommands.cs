@@ -20,7 +20,10 @@ internal static class HookCommands
         act(on, (call, parsed) => OnAsync(call, parsed.GetValue(asking)));
         act(off, (call, parsed) => OffAsync(call, parsed.GetValue(silent)));
         act(status, (call, parsed) => HookStatusCommand.RunAsync(call, parsed.GetValue(json)));
-        return new("hook", "Have the hypervisors ask the cluster before they start a managed VM") { on, off, status, Request(act) };
+        return new("hook", "Have the hypervisors ask the cluster before they start a managed VM")
+        {
+            on, off, status, FencePeer(act), Request(act),
+        };
     }
 
     /// <summary>What the hook script calls. A libvirt domain comes on standard input.</summary>
@@ -37,6 +40,16 @@ internal static class HookCommands
             return await call.SendAsync(ApiContract.HookRequest, new HookRequestCommand(parsed.GetRequiredValue(vm), hook));
         });
         return request;
+    }
+
+    /// <summary>What ops/drbd-fence-peer calls.</summary>
+    private static Command FencePeer(Action<Command, Func<Call, ParseResult, Task<int>>> act)
+    {
+        var resource = new Argument<string>("RESOURCE");
+        var ask = new Command("fence-peer", "Ask whether this host may write to a DRBD resource without its peer") { resource };
+        ask.Hidden = true;
+        act(ask, (call, parsed) => call.SendAsync(ApiContract.FencePeer, new FencePeerCommand(parsed.GetRequiredValue(resource))));
+        return ask;
     }
 
     private static Option<string?> Driver()

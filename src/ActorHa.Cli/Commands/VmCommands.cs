@@ -12,9 +12,16 @@ internal static class VmCommands
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> pause)
     {
         var (started, stopped, force) = (Vm(), Vm(), Force());
-        var start = new Command("start", "Start a VM on a host with enough free memory") { started };
+        var copy = new Option<string?>("--use-copy-on")
+        {
+            Description = "Use the disks that this host has; writes that they lack are lost",
+            HelpName = "HOST",
+        };
+        var start = new Command("start", "Start a VM on a host with enough free memory") { started, copy };
         var stop = new Command("stop", "Stop a VM and keep it stopped") { stopped, force };
-        act(start, (call, parsed) => call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(started), VmAction.Start)));
+        act(start, (call, parsed) => parsed.GetValue(copy) is { } host
+            ? call.SendAsync(ApiContract.UseCopy, new UseCopyCommand(parsed.GetRequiredValue(started), host, call.Terminal.Operator))
+            : call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(started), VmAction.Start)));
         act(stop, (call, parsed) =>
             call.SendAsync(
                 ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));

@@ -139,8 +139,9 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
             foreach (var name in DeviceSecrets.Of(device, config))
             {
                 var kept = _files.PasswordFile(name);
-                // Generated devices are all of one kind, and share the password that is given.
-                var file = options.PasswordFile is { } given && (passwords.Count == 0 || options.Config is null) ? given : kept;
+                // The password that is given is that of all devices, except further ones of a configuration that have their own file.
+                var hasOwn = passwords.Count > 0 && options.Config is not null && File.Exists(kept);
+                var file = options.PasswordFile is { } given && !hasOwn ? given : kept;
                 if (file != kept && !File.Exists(file)) throw new BadRequestException($"--fence-password-file: there is no file {file}");
                 passwords[name] = Checked(name, File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : Typed(name, kept), config);
             }

@@ -71,6 +71,22 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
         };
     }
 
+    /// <summary>A volume on Ceph, with the files by which Proxmox VE logs in (pve-storage, CephConfig.pm); null for other types.</summary>
+    /// <param name="volume">Without the storage's name. A linked clone is named after its base image first.</param>
+    /// <param name="directory">The cluster's files.</param>
+    public RbdImage? RbdImageOf(string volume, string directory)
+    {
+        if (Type != "rbd") return null;
+        string?[] spec = [section["pool"] ?? "rbd", section["namespace"], volume.Split('/')[^1]];
+        var monitors = section["monhost"]?.Split([' ', ',', ';'], StringSplitOptions.RemoveEmptyEntries);
+        var (own, keyring) = ($"{directory}/priv/ceph/{Id}.conf", $"{directory}/priv/ceph/{Id}.keyring");
+        return new(string.Join('/', spec.OfType<string>()), RbdImage.Given(
+            ("id", section["username"] ?? "admin"),
+            ("keyring", File.Exists(keyring) ? keyring : null),
+            ("mon_host", string.Join(',', monitors ?? [])),
+            ("conf", monitors is null ? $"{directory}/ceph.conf" : File.Exists(own) ? own : null)));
+    }
+
     /// <summary>The storages that a <c>storage.cfg</c> lists.</summary>
     public static IReadOnlyList<ProxmoxStorage> Read(string text) =>
         [.. ProxmoxSection.Read(text).Where(s => s.Kind.Length > 0).Select(s => new ProxmoxStorage(s))];

@@ -37,6 +37,10 @@ internal sealed class DiskUsers
     {
         (_state, Reader, Described) = (s, v.DisksOf, v.Described);
         foreach (var (vm, config) in s.Config.Vms) _needs[vm] = v.DisksOf(vm, config).Union(v.Described.GetValueOrDefault(vm)?.Disks);
+        // One disk may have two names.
+        foreach (var (vm, state) in s.Derived.Vms)
+            if (state.Storage is { } storage && NeededBy(vm).Union(state.Writes) is var names)
+                _needs[vm] = NeededBy(vm).Union(new(storage.Identities.Where(disk => names.Has(disk.Name)).Select(disk => disk.Id)));
         foreach (var (vm, state) in s.Derived.Vms)
         {
             if (!Presence.IsAnywhere(s, vm)) continue;

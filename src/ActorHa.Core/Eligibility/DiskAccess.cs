@@ -13,6 +13,7 @@ internal static class DiskAccess
         {
             LocalDisk when q.VmState.Pin is { } pin && v is null => q.Say($"cannot leave {pin.Host}: {pin.Reason}"),
             LocalDisk when q.VmState.Pin is { } pin && pin.Host != host => q.Say($"has a disk that only {pin.Host} has"),
+            OldCopy when Replicas.OnlyHost(s, q.VmState) is { } newest && newest != host => q.Say($"has its newest data only on {newest}"),
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),
             FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm) => q.Say("leaves the disks of its former definition"),
             UnsettledDisks => q.Say(WhyUnsettled(vm, q.VmState)),

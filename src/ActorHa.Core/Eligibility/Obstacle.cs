@@ -63,6 +63,7 @@ internal enum ObstacleKind
 
     // DiskAccess: whether the host has the VM's current data.
     LocalDisk,
+    OldCopy,
     DiskInUse,
     FormerDisks,
     UnsettledDisks,

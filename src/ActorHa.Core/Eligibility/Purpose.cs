@@ -20,7 +20,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.None, [Unlooked, Search, Operation, Reported, Outside, Destroyed, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
 
     /// <summary>The owner keeps a VM that does not run. Otherwise it releases the VM, because others may wait for what it holds.</summary>
-    public static readonly Purpose Keep = new(Subject.It, [LocalDisk, DiskInUse, FormerDisks]);
+    public static readonly Purpose Keep = new(Subject.It, [LocalDisk, OldCopy, DiskInUse, FormerDisks]);
 
     /// <summary>The owner starts or restarts a VM.</summary>
     public static readonly Purpose Start = new(
@@ -43,15 +43,15 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.Name,
         [
             .. Hook.Obstacles, OwnedElsewhere, Migration, Reported, Outside, Unlooked, HostWithoutAgent, ProcessHere, SearchDue,
-            MovingAway, BeingStarted, OldMemory, LocalDisk, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
+            MovingAway, BeingStarted, OldMemory, LocalDisk, OldCopy, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
         ]);
 
     /// <summary>This member's host adopts the only process of a VM, which an operator has started without the hook.</summary>
     public static readonly Purpose Adopt = new(
         Subject.Name,
         [
-            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, DiskInUse,
-            RequestedDisks,
+            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, OldCopy,
+            DiskInUse, RequestedDisks,
         ]);
 
     /// <summary>An operator moves a VM, wherever to.</summary>
@@ -59,13 +59,14 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);
 
     /// <summary>A move to this host is ordered, or stays in force.</summary>
-    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving]);
+    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving, OldCopy]);
 
     /// <summary>ActorHa chooses this host as the target of a move: for standby, failback, an evacuation or a failed guest.</summary>
     public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Leaving]);
 
     /// <summary>A VM moves to this host with its group.</summary>
-    public static readonly Purpose MoveAlong = new(Subject.Name, [NoFailover, LocalDisk, NotAllowed, StartedByHand, Migration, MovingAway]);
+    public static readonly Purpose MoveAlong = new(
+        Subject.Name, [NoFailover, LocalDisk, OldCopy, NotAllowed, StartedByHand, Migration, MovingAway]);
 
     /// <summary>The guest is migrated to this host now, or shut down to be started there.</summary>
     public static readonly Purpose BeginMove = new(Subject.It, [.. Target.Obstacles, NoMemory, PlacementRule]);

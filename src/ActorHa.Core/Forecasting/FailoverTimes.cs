@@ -33,7 +33,9 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             // How long a guest needs from its start until its probes answer is not counted.
             begins = vm.After.Select(running.GetValueOrDefault).Append(begins).Append(fenced + (vm.Timeout ?? TimeSpan.Zero)).Max();
             var takes = Median(starts[vm.Vm]) ?? usual ?? config.Vms[vm.Vm].Capabilities.UsualStart;
-            underWay.Enqueue(vm.Vm, running[vm.Vm] = begins + takes);
+            underWay.Enqueue(vm.Vm, begins + takes);
+            // A start that waits for a lock keeps no other from starting.
+            running[vm.Vm] = (begins > vm.StorageDelay ? begins : vm.StorageDelay) + takes;
         }
         return running;
     }

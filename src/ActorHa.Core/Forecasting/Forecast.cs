@@ -28,6 +28,9 @@ public sealed record VmForecast(VmName Vm, MemberName? Target, string Reason, bo
 
     /// <summary>How long it would wait in vain for a VM that stays down; null = it would not.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>How long after the host's death the storage would let go of it.</summary>
+    public TimeSpan StorageDelay { get; init; }
 }
 
 /// <summary>What would happen if a host lost its power now.</summary>

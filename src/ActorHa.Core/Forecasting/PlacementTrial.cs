@@ -11,8 +11,8 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
     private readonly OrderedDictionary<VmName, VmForecast> _outcomes = [];
     private readonly Dictionary<VmName, string> _notes = [];
     private readonly HashSet<VmName> _displaced = [];
+    private readonly ClusterState _fenced = fenced;
     private ClusterState _s = fenced;
-
     /// <summary>What becomes of the lost VMs, and of those that make room for them.</summary>
     public ImmutableArray<VmForecast> Play(IReadOnlyCollection<VmName> lost)
     {
@@ -63,7 +63,11 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
             events.Add(new VmAssigned(vm, host, _s.Host(host).Joined, epoch));
             if (facts.Lacks(host, vm) is not { } missing)
             {
-                Record(new(vm, host, _notes.GetValueOrDefault(vm, "")));
+                var delay = _fenced.Vm(vm) is { Owner: { } lost } before ? Evictions.DelayOf(before, lost.Host, host) : null;
+                Record(new(vm, host, _notes.GetValueOrDefault(vm, delay is null ? "" : $"{delay.Reason} ({delay.Remedy})"))
+                {
+                    StorageDelay = delay?.Length ?? TimeSpan.Zero,
+                });
                 continue;
             }
             _notes[vm] = $"its start would fail on {host}, which lacks {missing}";

@@ -53,6 +53,8 @@ internal sealed class GuestFindings
         if (guest.Sign == GuestSign.IoError) return Report(GuestFinding.StorageLost, guest.SignDetail);
         // A guest that has lost its disk may crash. A restart here would not help.
         if (guest.Disks.Misses > 0 || _now - guest.Resumes.At < ResumeHolds) return Report(GuestFinding.Pending);
+        // After a restart of the agent, the journal alone knows that the disks were lost.
+        if (guest.State.Health?.Failure?.Cause == FailureCause.Storage && guest.Disks.Last is null) return Report(GuestFinding.Pending);
         if (guest.Sign == GuestSign.Crashed) return Report(GuestFinding.Crashed, guest.SignDetail);
         if (guest.IsInResetLoop(_now))
             return Report(

@@ -44,9 +44,12 @@ internal sealed class ProbeState(string name, ProbeConfig? config)
     /// <summary>Processes the answer of the open run. In the start-up grace, a miss is not counted.</summary>
     public void Hear(ProbeAnswer answer, bool isInGrace)
     {
+        var miss = Last;
         (Open, Last, LastAsked) = (0, answer, Asked);
         var isMiss = answer.Outcome is ProbeOutcome.Fails or ProbeOutcome.Unreachable && !isInGrace;
-        (Misses, FirstMiss) = isMiss ? (Misses + 1, FirstMiss ?? Asked) : (0, null);
+        // Only a successful reading shows that lost disks are back.
+        if (Config is null && answer.Outcome == ProbeOutcome.Unknown && Misses > 0) Last = miss;
+        else (Misses, FirstMiss) = isMiss ? (Misses + 1, FirstMiss ?? Asked) : (0, null);
         Unknowns = answer.Outcome == ProbeOutcome.Unknown && !isInGrace ? Unknowns + 1 : 0;
         if (answer.Outcome == ProbeOutcome.Answers) (HasAnswered, EverAnswered) = (true, true);
     }

@@ -6,6 +6,8 @@ internal static class MoveCommand
     /// <summary>What the command records, or why it is refused.</summary>
     public static Decision Decide(ClusterState s, MoveVm c)
     {
+        if (c.Target is { } here && s.Owns(here, c.Vm) && s.Vm(c.Vm).MoveTo is not null && s.Maintenance is null)
+            return GroupMoves.Cancel(s, new CancelMove(c.Vm, c.Operator));
         if ((Eligibility.Of(Purpose.Move, s, null, c.Vm)?.Text ?? WhyNotLive(s, c, c.Vm)) is { } refusal)
             return Decision.Refused(refusal);
         var from = s.Vm(c.Vm).Owner!.Host;

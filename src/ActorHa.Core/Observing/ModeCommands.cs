@@ -52,6 +52,8 @@ public static class ModeCommands
     internal static Decision? WhileObserving(View v, Command command) => command switch
     {
         Protect or Unprotect or AnnounceStop or LeaveHost or ReleaseHost or SetStandby { On: false } => null,
+        // DRBD suspends its writes in every mode, and the record must be true when protection begins.
+        ClaimReplica or UseCopy => null,
         // Without quorum, this member may not know that protection has been turned on.
         RequestStart when !v.Quorate => null,
         // A hook that has not learned yet that its VM was given back.

@@ -79,6 +79,8 @@ public sealed record ProtectionEnded(string Operator) : Event
         Identity = vm.Identity,
         Destroyed = vm.Destroyed,
         Outside = vm.Outside,
+        Storage = vm.Storage,
+        Delays = vm.Delays,
         Since = index,
     };
 }

@@ -18,6 +18,7 @@ public static class HostCapacity
         if (state.Pin is { } pin) return [pin.Host];
         var all = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
         // Not marked for failover: it waits for its home, the first host of its list, or the host that owned it last.
-        return vm.Failover ? all : [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
+        if (!vm.Failover) all = [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
+        return Replicas.OnlyHost(s, state) is { } newest ? all.Where(host => host == newest) : all;
     }
 }

@@ -142,7 +142,7 @@ public static class Placer
         // It ran well until it lost its host: an older failure on the last host that is left is no reason to wait.
         var hasJustFailed = state.Owner is null && state.LastHost is { } last && state.GaveUpOn.Contains(last);
         if (!hasJustFailed && here.FindIndex(h => free[h] >= vm.MemoryMb) is >= 0 and var left) return here[left];
-        if (here.Count == 0) reason = rule is null ? WhyNoHost(vm, state, allowed) : "waits for a host";
+        if (here.Count == 0) reason = rule is null ? WhyNoHost(s, name, allowed) : "waits for a host";
         else if (willing.Count == 0)
             reason = $"{FailedTooOften}{string.Join(", ", here)}: it is tried again in ever longer pauses (actorha vm start tries at once)";
         else reason = WhyNoRoom(vm, free, willing, here.Except(willing));
@@ -150,8 +150,11 @@ public static class Placer
         return null;
     }
 
-    private static string WhyNoHost(VmConfig vm, VmState state, List<MemberName> allowed)
+    private static string WhyNoHost(ClusterState s, VmName name, List<MemberName> allowed)
     {
+        var (vm, state) = (s.Config.Vms[name], s.Vm(name));
+        if (Replicas.OnlyHost(s, state) is { } newest)
+            return $"waits for {newest}, which alone is known to have its newest data ({Replicas.WayOut(name, "HOST")})";
         if (state.Pin is { } pin) return $"waits for its host {pin.Host}, which alone has one of its disks";
         if (vm.Failover) return "waits for a host that may run it";
         if (allowed.Count > 0) return $"waits for its host {allowed[0]}: not marked for failover";

@@ -128,6 +128,7 @@ public sealed record VmReleased(VmName Vm, Epoch Epoch, bool GaveUp) : Event
             Stop = null,
             Active = false,
             Failures = 0,
+            Clients = null,
             // A copy that is being searched for has the same disks.
             Writes = v.Search is null ? null : v.Writes,
             Operation = v.Operation is { IsMigration: true } ? v.Operation : null,

@@ -29,13 +29,7 @@ internal static class VmRules
                     [new VmStopping(vm, state.Epoch, v.Run, reason), .. own.EndedUnwatched(v) ? Searches.Begin(s, v, vm) : []]);
             if (seen.Order != state.Stop!.Index || seen.Condition != VmCondition.Absent)
             {
-                // Uninterruptible sleep, most often: it may still write, so it stays owned here (docs/cases.md, 41).
-                if (!seen.IsGone && v.SinceLearned(state.Stop.Index) > s.StopGraceOf(vm) + VmLifecycle.KillTakes)
-                    no.Alarm(
-                        AlarmKind.VmDoesNotEnd,
-                        vm.Value,
-                        $"{vm} was killed on {v.Self}, but its process is still there or its images are not flushed: it cannot start yet");
-                else no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
+                no.Say(vm.Value, $"{vm} is being stopped on {v.Self}: {reason}");
                 continue;
             }
             if (RunningDisks.IsUnrecorded(s, v, own))
@@ -50,6 +44,21 @@ internal static class VmRules
             var search = seen.MayHaveMoved ? Searches.Begin(s, v, vm) : [];
             return Decision.Record("release", $"{vm} {left}: {reason}", [.. search, new VmReleased(vm, state.Epoch, gaveUp), .. noted]);
         }
+        return null;
+    }
+
+    /// <summary>
+    /// Every member names a VM that its host cannot release. It may still write, so it stays owned there (docs/cases.md, 41).
+    /// </summary>
+    public static Decision? WarnOfStuck(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (vm, state) in s.Derived.Stopping)
+            if (v.SinceLearned(state.Stop!.Index) > s.StopGraceOf(vm) + VmLifecycle.KillTakes)
+                no.Alarm(
+                    AlarmKind.VmDoesNotEnd,
+                    vm.Value,
+                    $"{vm} was killed on {state.Owner!.Host}, but its process is still there or its disks are not released: "
+                    + "it cannot start yet");
         return null;
     }
 

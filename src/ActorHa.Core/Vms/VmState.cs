@@ -175,6 +175,19 @@ public sealed record VmState
     [Since("0.4.0")]
     public VmOrigin? Origin { get; init; }
 
+    /// <summary>What its disks are; null = nothing is known.</summary>
+    [Since("0.4.0")]
+    public VmStorage? Storage { get; init; }
+
+    /// <summary>The clients that hold locks for it; null = none is known. Read it with <see cref="Evictions.Allowed"/>.</summary>
+    [Since("0.4.0")]
+    public VmClients? Clients { get; init; }
+
+    /// <summary>The hosts from or to which its failover would have to wait for the storage.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedDictionary<MemberName, StorageDelay> Delays { get; init; } =
+        ImmutableSortedDictionary<MemberName, StorageDelay>.Empty;
+
     /// <summary>It is not started until an operator acts, and has an alarm of its own for that.</summary>
     internal bool WaitsForAPerson => Outside is not null || Destroyed is not null;
 

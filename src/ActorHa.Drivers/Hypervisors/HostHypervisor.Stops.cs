@@ -72,6 +72,7 @@ public sealed partial class HostHypervisor
 
         foreach (var one in _backends)
             if (await one.SettleAsync(vm, cancel) is { } open) return new StopAnswer(vm, false, $"gone, but {open}");
+        if (await ReleaseStorageAsync(vm, cancel) is { } held) return new StopAnswer(vm, false, $"gone, but {held}");
         return new StopAnswer(vm, true, story.Count == 0 ? "it does not run" : $"{string.Join(", ", story)}; flushed");
     }
 

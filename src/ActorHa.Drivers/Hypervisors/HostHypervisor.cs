@@ -6,6 +6,7 @@ using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Inventory;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Storage;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
@@ -32,6 +33,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly VmInspector _inspector;
     private readonly GuestInventory _inventory;
     private readonly LiveMigrations _migrations;
+    private readonly HostStorage _storage;
     private readonly HashSet<VmName> _spawning = [];
     private readonly Lock _watching = new();
     private readonly CancellationTokenSource _closing = new();
@@ -56,7 +58,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _search = new Search<VmProcess>(() => Adopt(_table.Scan), () => Adopt(() => _table.ScanLikely(IsWatched)), kernel.SearchPatience);
         _inspector = new VmInspector(_backends, kernel.SearchPatience);
         _inventory = new GuestInventory(_backends);
-        _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this);
+        _storage = new HostStorage(new StorageSystem(), options.Say);
+        _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this) { PrepareAsync = PrepareMigrationAsync };
         _closed = _closing.Token;
         Directory.CreateDirectory(options.Qemu.RuntimeDirectory);
         foreach (var one in _backends) one.Begin(this);
@@ -159,7 +162,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
                 return No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
             QueueOf(order.Vm).ForgetEnds();
             ForgetUntold(order.Vm);
-            return await backend.StartAsync(order, mayGoOn);
+            return await PrepareAndStartAsync(order, backend, mayGoOn);
         }
         catch (OperationCanceledException)
         {
@@ -209,12 +212,16 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     }
 
     /// <inheritdoc/>
+    bool IVmProcessMonitor.IsProvidedAtStart(string path) => _storage.Authority is not null && _storage.Lvm.IsInactive(path);
+
+    /// <inheritdoc/>
     WatchedVm? IVmProcessMonitor.Watched(VmName vm) => Alive(vm).FirstOrDefault();
 
     /// <inheritdoc/>
     async Task<bool> IVmProcessMonitor.KillAsync(WatchedVm vm)
     {
         _untold.TryRemove(vm, out _);
+        _killedInKernel[vm.Process.Vm] = State(vm.Process.Pid).Contains("(disk sleep)", StringComparison.Ordinal);
         vm.Order();
         vm.Kill();
         await Task.WhenAny(vm.Ended, Task.Delay(_options.KillPatience));

@@ -21,6 +21,9 @@ internal sealed class HostNeeds
 
     private readonly List<string> _missing = [];
 
+    /// <summary>See <see cref="IVmProcessMonitor.IsProvidedAtStart"/>.</summary>
+    internal Func<string, bool> IsProvidedAtStart { get; init; } = _ => false;
+
     /// <summary>Whether nothing is missing so far.</summary>
     internal bool AreMet => _missing.Count == 0;
 
@@ -61,6 +64,7 @@ internal sealed class HostNeeds
     /// <param name="mayHaveBacking">False for a raw image, whose first bytes are the guest's, and where the chain is spelled out.</param>
     internal void Image(string? path, bool mayHaveBacking)
     {
+        if (path is not null && IsProvidedAtStart(path)) return;
         for (var depth = 0; depth < LongestChain; depth++)
         {
             if (!Path(path, depth == 0 ? null : $"the backing file {path}") || !mayHaveBacking) return;

@@ -4,6 +4,7 @@ using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Qemu;
+using ActorHa.Drivers.Storage;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
@@ -180,6 +181,10 @@ internal interface IHypervisorBackend : IAsyncDisposable
     /// <summary>The disks that a VM writes to: as paths on this host where they have one. May be stuck.</summary>
     IEnumerable<string> DiskPaths(VmName vm, VmConfig config) => VmDisks.Of(vm, config).Names;
 
+    /// <summary>The disks for which the hypervisor leaves something to ActorHa's storage drivers. May be stuck.</summary>
+    /// <exception cref="FormatException">The definition cannot be read.</exception>
+    VmStorageParts StorageOf(VmName vm, string definition) => VmStorageParts.None;
+
     /// <summary>Small housekeeping for a VM that runs; with each search.</summary>
     void KeepHouse(VmProcess process)
     {
@@ -201,6 +206,11 @@ internal interface IVmProcessMonitor
 
     /// <summary>The VM's process if it is watched already, without a search; else null.</summary>
     WatchedVm? Watched(VmName vm);
+
+    /// <summary>
+    /// Whether a disk that is missing now will be there at a start, like a logical volume that is not active. May be stuck.
+    /// </summary>
+    bool IsProvidedAtStart(string path) => false;
 
     /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
     Task<bool> KillAsync(WatchedVm vm);

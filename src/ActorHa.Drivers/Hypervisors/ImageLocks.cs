@@ -18,7 +18,7 @@ internal static partial class ImageLocks
         if (!FileLock().IsMatch(answer.Detail)) return answer;
         var image = Image().Match(answer.Detail) is { Success: true } named ? $"its image {named.Groups[1].Value}" : "one of its images";
         return Blocked($"{image} is locked by another process or host; an NFS server keeps a dead host's locks for 90 s (NFSv4) "
-            + "or until that host is back (NFSv3)");
+            + "or until that host is back (NFSv3, on some servers)");
 
         StartAnswer Blocked(string why) => answer with { IsBlocked = true, Detail = why };
     }

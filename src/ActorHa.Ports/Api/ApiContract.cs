@@ -55,6 +55,12 @@ public static class ApiContract
     /// <summary>POST <see cref="PauseChecksCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string PauseChecks = "/vm/pause-checks";
 
+    /// <summary>POST <see cref="UseCopyCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string UseCopy = "/vm/use-copy";
+
+    /// <summary>POST <see cref="FencePeerCommand"/> → <see cref="CommandResult"/>; accepted when the other copy is outdated.</summary>
+    public const string FencePeer = "/hook/fence-peer";
+
     /// <summary>POST <see cref="ApplyConfigCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string ConfigApply = "/config/apply";
 

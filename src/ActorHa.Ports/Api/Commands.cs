@@ -42,6 +42,16 @@ public sealed record VmCommand(string Vm, VmAction Action, string? Target, strin
 /// <param name="Call">What the hook knows.</param>
 public sealed record HookRequestCommand(string Vm, HookCall Call);
 
+/// <summary>DRBD's <c>fence-peer</c> handler asks whether this host may write without the other copy.</summary>
+/// <param name="Resource">The DRBD resource.</param>
+public sealed record FencePeerCommand(string Resource);
+
+/// <summary>Starts a VM on the disks that a host has, even if they are older or other ones than it last wrote to.</summary>
+/// <param name="Vm">Its name.</param>
+/// <param name="Host">The host.</param>
+/// <param name="Operator">Who.</param>
+public sealed record UseCopyCommand(string Vm, string Host, string Operator);
+
 /// <summary>If this host is being shut down and its policy is to migrate, it begins with that now.</summary>
 /// <param name="Operator">Who.</param>
 public sealed record EvacuateCommand(string Operator);

@@ -316,7 +316,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
     {
-        var (needs, obstacle) = (new HostNeeds(), _keeper.ObstacleTo(vm));
+        var (needs, obstacle) = (new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart }, _keeper.ObstacleTo(vm));
         LibvirtConnection? connection = null;
         try
         {

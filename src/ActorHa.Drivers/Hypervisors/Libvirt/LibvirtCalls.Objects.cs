@@ -86,4 +86,16 @@ internal static unsafe partial class LibvirtCalls
 
     [LibraryImport(Library)]
     internal static partial int virSecretFree(nint secret);
+
+    /// <summary>A secret's value; null if libvirt does not give it.</summary>
+    internal static string? Base64ValueOf(nint secret)
+    {
+        var value = virSecretGetValue(secret, out var size, 0);
+        var text = value is null ? null : Convert.ToBase64String(new ReadOnlySpan<byte>(value, (int)size));
+        NativeMemory.Free(value);
+        return text;
+    }
+
+    [LibraryImport(Library)]
+    private static partial byte* virSecretGetValue(nint secret, out nuint size, uint flags);
 }

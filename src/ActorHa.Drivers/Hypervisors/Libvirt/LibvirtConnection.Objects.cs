@@ -3,7 +3,7 @@ using static ActorHa.Drivers.Hypervisors.Libvirt.LibvirtCalls;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// What libvirt has beside domains. Nothing is changed, and no secret's value is read.
+// What libvirt has beside domains. Nothing is changed.
 internal sealed partial class LibvirtConnection
 {
     // virSecretUsageType
@@ -33,6 +33,11 @@ internal sealed partial class LibvirtConnection
         var kind = type switch { "ceph" => ForCeph, "iscsi" => ForIscsi, _ => ForVolume };
         return With(virSecretLookupByUsage(_handle, kind, usage), virSecretFree, false, _ => true);
     }
+
+    /// <summary>A Ceph key, as Ceph writes it; null if there is none, or its secret is private.</summary>
+    internal string? CephKey(string? uuid, string usage) => With(
+        uuid is null ? virSecretLookupByUsage(_handle, ForCeph, usage) : virSecretLookupByUUIDString(_handle, uuid),
+        virSecretFree, null, Base64ValueOf);
 
     /// <summary>Asks an object that was looked up. One that a working daemon cannot find, for any reason, a start would not find.</summary>
     private T With<T>(nint found, Func<nint, int> free, T missing, Func<nint, T> ask)

@@ -28,6 +28,10 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     /// <summary>See <see cref="Ports.IMigratesVms.Progress"/>.</summary>
     internal IReadOnlyDictionary<VmName, int> Progress => _progress;
 
+    /// <summary>What the VM's storage has against the source's check or the target's start; null = nothing.</summary>
+    internal Func<VmName, MigrationOrder, CancellationToken, Task<MigrationAnswer?>> PrepareAsync { get; init; } =
+        (_, _, _) => Task.FromResult<MigrationAnswer?>(null);
+
     /// <summary>Begins one step, and returns at once. It must be called in the order of the steps; they may then overlap.</summary>
     /// <param name="vm">Which.</param>
     /// <param name="order">The step.</param>
@@ -89,6 +93,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     {
         var process = await ProcessOfAsync(vm);
         if (process.Process.Driver != order.Driver) return Impossible("it is running under another driver than its definition names");
+        if (await PrepareAsync(vm, order, session.Aborted) is { } storage) return storage;
         var check = await backend.CheckAsync(process, order);
         if (check.Obstacle is { } why) return Impossible(why);
         var fingerprint = backend.UsesTunnel ? session.OpenTunnel().Fingerprint : "";
@@ -103,6 +108,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         if (offer.Processor.Length > 0 && options.Processor() is var own && own != offer.Processor)
             return Impossible($"its guest uses the host's processor ({offer.Processor}), and the target has another ({own})");
         if (await processes.FindAsync(vm, cancel) is { } there) return Failed($"the target already has its process {there.Process.Pid}");
+        if (await PrepareAsync(vm, order, cancel) is { } storage) return storage;
         var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
         if (answer.HasFailed || !backend.UsesTunnel) return answer;
         var tunnel = session.OpenTunnel();

@@ -7,12 +7,9 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 internal static class DiskReading
 {
     private const int Block = 4096;
-    private const int SetFlags = 4;
 
     // EIO, ENXIO, ENODEV, ENOLINK, ENOTCONN, ETIMEDOUT, EHOSTDOWN, EHOSTUNREACH, ESTALE, EREMOTEIO, EBADE (a reservation conflict)
     private static readonly int[] Lost = [5, 6, 19, 67, 107, 110, 112, 113, 116, 121, 52];
-
-    private static int Direct => RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
 
     /// <summary>
     /// Reads each disk. One that is no path, or whose path is gone, proves no loss: its images could not be flushed through that path.
@@ -38,7 +35,7 @@ internal static class DiskReading
     {
         var isReadable = disk.StartsWith('/') && (!disk.StartsWith("/dev/", StringComparison.Ordinal) || PageCache.IsDisk(disk));
         if (!isReadable) return new(ProbeOutcome.Unknown, $"{disk} is no file or block device on this host");
-        var fd = FileOwner.Open(disk, out var error);
+        var fd = FileOwner.Open(disk, out var error, staysDirect: true);
         if (fd >= 0)
         {
             error = ReadBlock(fd);
@@ -51,8 +48,6 @@ internal static class DiskReading
 
     private static unsafe int ReadBlock(int fd)
     {
-        // A file system without direct I/O refuses the flag. It is local then, and a cached answer is as good.
-        _ = Fcntl(fd, SetFlags, Direct);
         var buffer = NativeMemory.AlignedAlloc(Block, Block);
         try
         {
@@ -63,9 +58,6 @@ internal static class DiskReading
             NativeMemory.AlignedFree(buffer);
         }
     }
-
-    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    private static extern int Fcntl(int fd, int command, int argument);
 
     [DllImport("libc", EntryPoint = "read", SetLastError = true)]
     private static extern unsafe nint Read(int fd, void* buffer, nint count);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
@@ -11,12 +12,43 @@ internal static class FileOwner
     internal const int NotPermitted = 1, NoEntry = 2, NoAccess = 13, NoDirectory = 20;
 
     private const int CurrentDirectory = -100;
-    private const uint BasicFields = 0x7ff;
+    private const uint BasicFields = 0x7ff, BirthField = 0x800;
     private const int TypeBits = 0xf000, RegularFile = 0x8000;
+    private const int Invalid = 22, SetFlags = 4, LongestPath = 4096;
 
-    /// <summary>Opens a file for reading; its descriptor, or -1 and why not.</summary>
-    internal static int Open(string path, out int error) =>
-        Call(path, () => Native.Open(path, Native.OReadOnly | Native.OCloseOnExec | Native.ONonBlock, 0), out error);
+    private static int Direct => RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
+
+    /// <summary>
+    /// Opens a file for reading; its descriptor, or -1 and why not. It is opened for direct I/O, for which Linux asks an NFS server for no
+    /// delegation: after this host's death, that would keep others from opening the file for a whole lease.
+    /// </summary>
+    /// <param name="path">The file.</param>
+    /// <param name="error">Why it could not be opened.</param>
+    /// <param name="staysDirect">Whether it is also read past the page cache, where its file system can do that.</param>
+    internal static int Open(string path, out int error, bool staysDirect = false)
+    {
+        const int flags = Native.OReadOnly | Native.OCloseOnExec | Native.ONonBlock;
+        var descriptor = Call(path, () => Native.Open(path, flags | Direct, 0), out error);
+        if (error == Invalid) return Call(path, () => Native.Open(path, flags, 0), out error);
+        if (descriptor >= 0 && !staysDirect) _ = Fcntl(descriptor, SetFlags, Native.ONonBlock);
+        return descriptor;
+    }
+
+    /// <summary>A path without symbolic links; null if there is no such file, or it cannot be seen.</summary>
+    internal static string? Resolve(string path)
+    {
+        var buffer = new byte[LongestPath];
+        if (Call(path, () => RealPath(path, buffer) == 0 ? -1 : 0, out _) < 0) return null;
+        return Encoding.UTF8.GetString(buffer, 0, Array.IndexOf(buffer, (byte)0));
+    }
+
+    /// <summary>What tells a file from any other, also from its copy on a cloned disk; null if its file system does not say.</summary>
+    internal static string? Identify(string path)
+    {
+        if (Statx(CurrentDirectory, path, 0, BasicFields | BirthField, out var status) != 0 || (status.Fields & BirthField) == 0)
+            return null;
+        return $"inode {status.Inode} of {status.BirthSeconds}.{status.BirthNanoseconds:000000000}";
+    }
 
     /// <summary>Looks at a file without opening it; 0, or why it cannot be seen.</summary>
     internal static int Look(string path, out bool isRegular)
@@ -73,6 +105,12 @@ internal static class FileOwner
         }
     }
 
+    [DllImport("libc", EntryPoint = "fcntl")]
+    private static extern int Fcntl(int descriptor, int command, int argument);
+
+    [DllImport("libc", EntryPoint = "realpath", SetLastError = true)]
+    private static extern nint RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, [Out] byte[] resolved);
+
     [DllImport("libc", EntryPoint = "setfsuid")]
     private static extern uint SetFileUser(uint user);
 
@@ -87,6 +125,9 @@ internal static class FileOwner
     [StructLayout(LayoutKind.Explicit, Size = 256)]
     private struct Status
     {
+        [FieldOffset(0)]
+        public uint Fields;
+
         [FieldOffset(20)]
         public uint User;
 
@@ -95,5 +136,14 @@ internal static class FileOwner
 
         [FieldOffset(28)]
         public ushort Mode;
+
+        [FieldOffset(32)]
+        public ulong Inode;
+
+        [FieldOffset(80)]
+        public long BirthSeconds;
+
+        [FieldOffset(88)]
+        public uint BirthNanoseconds;
     }
 }

@@ -10,6 +10,9 @@ internal static class PageCache
 {
     private const int NoEntry = 2, NoDevice = 6, NoDirectory = 20, Invalid = 22, ReadOnlyFileSystem = 30;
 
+    /// <summary>DRBD's answer on a Secondary, which holds no writes: it cannot be demoted while anything has it open for writing.</summary>
+    private const int WrongMediumType = 124;
+
     /// <summary>Flushes each file or disk; null when all are flushed, else what went wrong. Files that are gone need none; one that only cannot be reached is not gone.</summary>
     internal static string? Flush(IEnumerable<string> images)
     {
@@ -23,7 +26,7 @@ internal static class PageCache
                 _ = Native.Close(fd);
             }
 
-            if (error is not (0 or NoEntry or NoDevice or NoDirectory or Invalid or ReadOnlyFileSystem))
+            if (error is not (0 or NoEntry or NoDevice or NoDirectory or Invalid or ReadOnlyFileSystem or WrongMediumType))
                 return $"{image} could not be flushed: {Marshal.GetPInvokeErrorMessage(error)}";
         }
 

@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Storage;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
@@ -112,7 +114,7 @@ internal sealed class QemuBackend : IHypervisorBackend
     {
         try
         {
-            var (needs, plan) = (new HostNeeds(), PlanOf(vm, default));
+            var (needs, plan) = (new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart }, PlanOf(vm, default));
             if (_binary is null || !File.Exists(_binary)) needs.Lack($"the program {_options.Binary}");
             new QemuNeeds(needs, plan.Directory).Check(CommandLine.Build(plan, definition));
             return needs.ToString();
@@ -122,6 +124,10 @@ internal sealed class QemuBackend : IHypervisorBackend
             return e.Message;
         }
     }
+
+    /// <inheritdoc/>
+    public VmStorageParts StorageOf(VmName vm, string definition) => VmStorageParts.Of(
+        VmDisks.Of(vm, Driver, definition), () => RbdImage.InArguments(CommandLine.Build(PlanOf(vm, default), definition)));
 
     /// <inheritdoc/>
     public void KeepHouse(VmProcess process) => VmLog.Shorten(PlanOf(process.Vm, default).Log, _options.LogLimit);

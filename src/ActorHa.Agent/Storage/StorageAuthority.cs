@@ -1,0 +1,44 @@
+using ActorHa.Agent.Quorum;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Storage;
+
+/// <summary>Answers the storage drivers, and DRBD's <c>fence-peer</c> handler, from the journal.</summary>
+/// <param name="readModel">The cluster's state.</param>
+/// <param name="decide">Has the decision loop decide a command.</param>
+/// <param name="now">This member's clock.</param>
+public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, Task<AnswerCommand>> decide, Func<Instant> now)
+    : IStorageAuthority
+{
+    /// <inheritdoc/>
+    public long Index => readModel.Now?.State.Index ?? 0;
+
+    /// <inheritdoc/>
+    public Policies Policies => readModel.Now?.State.Config.Policies ?? new();
+
+    /// <summary>Nothing is allowed on a view that a stall has left behind.</summary>
+    public IReadOnlyList<StorageClient> Evictable(VmName vm) =>
+        readModel.Now is { ReadOnly: null } known && now() - known.View.Now < View.TooLate
+            ? Evictions.Allowed(known.State, known.View, vm)
+            : [];
+
+    /// <inheritdoc/>
+    public Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts) => decide(new ClaimDisks(vm, facts, "actorha"));
+
+    /// <summary>Accepted when this host may write to a DRBD resource without the other copy. It is never forwarded.</summary>
+    public async Task<CommandResult> AnswerAsync(IUsesStorage? storage, FencePeerCommand request)
+    {
+        try
+        {
+            if (storage is null || await storage.LookAtReplicaAsync(request.Resource, CancellationToken.None) is not { } copy)
+                return new(false, $"this member has no DRBD resource {PlainText.Short(request.Resource)}");
+            return CommandGateway.ResultOf(await decide(new ClaimReplica(copy, "drbd")));
+        }
+        catch (IOException e)
+        {
+            return new(false, e.Message);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Ports;
+
+namespace ActorHa.Agent.Storage;
+
+/// <summary>Looks at the disks of all VMs that may run on this host, and tells the decision loop what it finds.</summary>
+/// <param name="self">This host.</param>
+/// <param name="storage">Its driver.</param>
+/// <param name="readModel">The cluster's state.</param>
+/// <param name="tell">Hears the findings.</param>
+/// <param name="time">The clock.</param>
+public sealed class StorageMonitor(
+    MemberName self, IUsesStorage storage, ClusterReadModel readModel, Action<StorageSaid> tell, TimeProvider time)
+{
+    private const int MostAtOnce = 4;
+
+    /// <summary>The pause also lets the starts of a failover finish first.</summary>
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(2);
+
+    /// <summary>A VM is unprotected from the end of a resynchronisation until that has been seen.</summary>
+    private static readonly TimeSpan ReplicasEvery = TimeSpan.FromSeconds(5), OthersEvery = TimeSpan.FromSeconds(60);
+
+    private readonly Dictionary<VmName, Look> _looks = [];
+    private ImmutableSortedDictionary<VmName, DiskFacts> _facts = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
+
+    /// <summary>Looks again and again, until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => LookAsync(cancel), cancel, atOnce: false);
+
+    /// <summary>Begins the looks that are due, and reports those that have ended. One that hangs holds up no other.</summary>
+    public async Task LookAsync(CancellationToken cancel)
+    {
+        if (readModel.Now is not { State: var s }) return;
+        var before = _facts;
+        foreach (var gone in _looks.Keys.Where(vm => s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(self) != true && !s.Owns(self, vm))
+            .ToList())
+            _facts = _looks.Remove(gone) ? _facts.Remove(gone) : _facts;
+        List<Task> open = [];
+        foreach (var (vm, config) in s.Config.Vms.Where(vm => vm.Value.MayRunOn(self) || s.Owns(self, vm.Key)))
+        {
+            var subject = (new VmDefinition(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies);
+            if (_looks.GetValueOrDefault(vm) is { } last && (!last.Facts.IsCompleted || (last.Subject == subject && !IsOld(vm, last))))
+                continue;
+            open.Add((_looks[vm] = new(subject, time.GetTimestamp(), storage.LookAtDisksAsync(vm, subject.Item1, cancel))).Facts);
+            if (open.Count == MostAtOnce) await AwaitAsync(open, cancel);
+        }
+        await AwaitAsync(open, cancel);
+        // What could not be found out leaves the last findings standing.
+        foreach (var (vm, look) in _looks.Where(look => look.Value.Facts.IsCompletedSuccessfully))
+            if (!ReferenceEquals(_facts.GetValueOrDefault(vm), await look.Facts)) _facts = _facts.SetItem(vm, await look.Facts);
+        if (_facts != before) tell(new(_facts));
+    }
+
+    private bool IsOld(VmName vm, Look last) => time.GetElapsedTime(last.At)
+        >= (last.Facts.Exception is null && _facts.GetValueOrDefault(vm)?.Replicas.IsEmpty != false ? OthersEvery : ReplicasEvery);
+
+    private async Task AwaitAsync(List<Task> open, CancellationToken cancel)
+    {
+        await Task.WhenAll(open).WaitAsync(Round, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        open.Clear();
+    }
+
+    private sealed record Look((VmDefinition, long, Policies) Subject, long At, Task<DiskFacts> Facts);
+}

@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a host has found out about a VM's disks, by looking alone.</summary>
+public sealed record DiskFacts
+{
+    /// <summary>Disks of which there is nothing to know.</summary>
+    public static readonly DiskFacts None = new();
+
+    /// <summary>The newest entry that the host had read before it looked.</summary>
+    public long AsOf { get; init; }
+
+    /// <summary>What the disks are, whatever the definition calls them.</summary>
+    public ImmutableArray<DiskIdentity> Identities { get; init; } = [];
+
+    /// <summary>This host's copies of the disks that are replicated.</summary>
+    public ImmutableArray<ReplicaCopy> Replicas { get; init; } = [];
+
+    /// <summary>This host's clients that the storage would wait for if the host died.</summary>
+    public ImmutableArray<StorageClient> Clients { get; init; } = [];
+
+    /// <summary>Null unless a failover from or to this host would have to wait for the storage.</summary>
+    public StorageDelay? Delay { get; init; }
+}
+
+/// <summary>What a disk is.</summary>
+/// <param name="Name">The disk in the definition.</param>
+/// <param name="Id">The same under any name, such as a LUN's WWID.</param>
+/// <param name="IsExact">It is also the same on every host that has this disk, so a different ID means a different disk.</param>
+public sealed record DiskIdentity(string Name, string Id, bool IsExact);
+
+/// <summary>A host's copy of a DRBD resource.</summary>
+/// <param name="Resource">Its name.</param>
+public sealed record ReplicaCopy(string Resource)
+{
+    /// <summary>This host may write to it.</summary>
+    public bool IsPrimary { get; init; }
+
+    /// <summary>It is complete, and DRBD does not know of newer data.</summary>
+    public bool IsUsable { get; init; }
+
+    /// <summary>It has also been attached without interruption since it was last in sync.</summary>
+    public bool IsUpToDate { get; init; }
+
+    /// <summary>Every other copy is connected and up to date.</summary>
+    public bool IsPeerUpToDate { get; init; }
+
+    /// <summary>Another host was Primary when it was last heard.</summary>
+    public bool IsPeerPrimary { get; init; }
+
+    /// <summary>A write completes only on both copies, and without the link it waits for ActorHa's <c>fence-peer</c> handler.</summary>
+    public bool IsGuarded { get; init; }
+
+    /// <summary>Its state in DRBD's words.</summary>
+    public string Detail { get; init; } = "";
+
+    /// <summary>Whether all copies have the same data.</summary>
+    public bool IsInSync => IsUpToDate && IsPeerUpToDate;
+}
+
+/// <summary>A client for which a storage server keeps locks.</summary>
+/// <param name="Kind">The storage driver that can evict it.</param>
+/// <param name="Place">The server or the image.</param>
+/// <param name="Id">What the server calls it.</param>
+public sealed record StorageClient(string Kind, string Place, string Id)
+{
+    /// <summary>The host's next boot has the same ID, so it may be evicted only while the host is known to be off.</summary>
+    public bool IsOfAnyBoot { get; init; }
+}
+
+/// <summary>How long the storage keeps a dead host's locks, and why ActorHa cannot shorten that.</summary>
+public sealed record StorageDelay(TimeSpan Length, string Reason, string Remedy);
+
+/// <summary>This host's newest facts about the VMs' disks.</summary>
+public sealed record StorageSaid(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage;

@@ -1,0 +1,25 @@
+namespace ActorHa.Core;
+
+/// <summary>Rule 26: whose locks a host may take away from a storage server.</summary>
+public static class Evictions
+{
+    /// <summary>No server boots and mounts its storage so soon after it was proven off.</summary>
+    private static readonly TimeSpan StillOffFor = TimeSpan.FromSeconds(10);
+
+    /// <summary>The clients that this host may evict at this moment, before it starts a VM.</summary>
+    public static IReadOnlyList<StorageClient> Allowed(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm).Clients is not { Owner: var (host, boot) } held || !s.Owns(v.Self, vm) || !v.Quorate) return [];
+        var (h, peer) = (s.Host(host), v.Peer(host));
+        if (h.Over < boot || h.Joined != boot) return [];
+        var wasPoweredOn = h.PowerOn is not null || (h.LastFenced > held.Index && h.SwitchedOff is null);
+        if (wasPoweredOn || peer.IsHeard || peer.Verdict is Verdict.AgentSilent or Verdict.Contradiction) return [];
+        var isJustProven = v.OwnEntries.Contains(h.LastFenced) && v.SinceLearned(h.LastFenced) < StillOffFor;
+        var isOff = h.SwitchedOff is not null && !v.IsLate(s.Config.Timers) && (isJustProven || peer.Verdict == Verdict.PoweredOff);
+        return [.. held.Clients.Where(client => isOff || !client.IsOfAnyBoot)];
+    }
+
+    /// <summary>How long the storage would hold a VM up that fails over between these hosts; null = not at all.</summary>
+    public static StorageDelay? DelayOf(VmState vm, MemberName from, MemberName to) =>
+        new[] { vm.Delays.GetValueOrDefault(from), vm.Delays.GetValueOrDefault(to) }.MaxBy(delay => delay?.Length);
+}

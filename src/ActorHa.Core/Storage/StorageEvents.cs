@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a VM's disks were on the host that used them last.</summary>
+/// <param name="Host">That host.</param>
+/// <param name="Identities">Those that can be identified.</param>
+/// <param name="Replicas">The DRBD resources among them.</param>
+public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Identities, DiskSet Replicas)
+{
+    /// <summary>The record that follows from a host's facts; null if there is nothing to know.</summary>
+    internal static VmStorage? Of(MemberName host, DiskFacts facts) => facts.Identities.IsEmpty && facts.Replicas.IsEmpty
+        ? null
+        : new(host, facts.Identities, new(facts.Replicas.Select(copy => copy.Resource)));
+
+    /// <summary>Whether two records name the same disks.</summary>
+    internal static bool AreAlike(VmStorage? a, VmStorage? b) =>
+        a is null || b is null ? a == b : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas);
+}
+
+/// <summary>The storage clients of the boot in which a VM ran last, until that boot released it.</summary>
+/// <param name="Owner">The boot.</param>
+/// <param name="Clients">Its clients.</param>
+/// <param name="Index">The entry that recorded them.</param>
+public sealed record VmClients(Owner Owner, ImmutableArray<StorageClient> Clients, long Index);
+
+/// <summary>What is known of a DRBD resource. Read it with <see cref="Replicas.Of"/>.</summary>
+/// <param name="Writer">The host that was last allowed to write.</param>
+/// <param name="Peer">The state of the other copy.</param>
+/// <param name="Index">The entry that recorded it.</param>
+public sealed record ReplicaState(MemberName Writer, PeerCopy Peer, long Index);
+
+/// <summary>The state of the copy that the writer does not have.</summary>
+public enum PeerCopy
+{
+    /// <summary>It may lack writes.</summary>
+    Outdated,
+
+    /// <summary>It was in sync, but nothing keeps the writer from going on alone.</summary>
+    Unguarded,
+
+    /// <summary>It has every completed write, until another entry says otherwise.</summary>
+    Current,
+
+    /// <summary>It alone has every completed write, because the writer's disk has failed.</summary>
+    Newer,
+}
+
+/// <summary>See <see cref="VmState.Storage"/>.</summary>
+[Since("0.4.0")]
+public sealed record VmStorageRecorded(VmName Vm, VmStorage? Storage) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.Vms.ContainsKey(Vm) ? s.With(Vm, v => v with { Storage = Storage }) : s;
+}
+
+/// <summary>The owner's storage clients for a running VM.</summary>
+[Since("0.4.0")]
+public sealed record VmClientsRecorded(VmName Vm, ImmutableArray<StorageClient> Clients) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Vm(Vm).Owner is { } owner
+        ? s.With(Vm, v => v with { Clients = Clients.IsEmpty ? null : new(owner, Clients, index) })
+        : s;
+}
+
+/// <summary>See <see cref="VmState.Delays"/>.</summary>
+[Since("0.4.0")]
+public sealed record VmDelayRecorded(VmName Vm, MemberName Host, StorageDelay? Delay) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Vms.ContainsKey(Vm)
+        ? s.With(Vm, v => v with { Delays = Delay is null ? v.Delays.Remove(Host) : v.Delays.SetItem(Host, Delay) })
+        : s;
+}
+
+/// <summary>See <see cref="ReplicaState"/>.</summary>
+[Since("0.4.0")]
+public sealed record ReplicaRecorded(string Resource, MemberName Writer, PeerCopy Peer) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s with { Replicas = s.Replicas.SetItem(Resource, new(Writer, Peer, index)) };
+
+    /// <summary>For an entry's explanation.</summary>
+    internal string Sentence => $"{Writer} writes to the DRBD resource {Resource}, " + Peer switch
+    {
+        PeerCopy.Current => "whose other copy is up to date",
+        PeerCopy.Unguarded => "whose other copy could fall behind unnoticed",
+        PeerCopy.Newer => "but only to the other copy: its own disk has failed",
+        _ => "whose other copy is outdated",
+    };
+}

@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using ActorHa.Core;
+using ActorHa.Drivers.Storage;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+// The VMs' storage, around their starts and stops.
+public sealed partial class HostHypervisor : IUsesStorage
+{
+    /// <summary>The definition with which each VM was last prepared or seen running. It may have left the configuration since.</summary>
+    private readonly ConcurrentDictionary<VmName, VmDefinition> _used = new();
+
+    /// <summary>VMs whose starting process was waiting in the kernel when it was killed.</summary>
+    private readonly ConcurrentDictionary<VmName, bool> _killedInKernel = new();
+
+    /// <inheritdoc/>
+    public void Use(IStorageAuthority authority) => _storage.Authority = authority;
+
+    /// <inheritdoc/>
+    public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+    {
+        var pid = Alive(vm).FirstOrDefault()?.Process.Pid ?? 0;
+        if (pid > 0) _used.TryAdd(vm, definition);
+        return _storage.LookAsync(vm, () => PartsOf(vm, definition) with { Pid = pid }, cancel);
+    }
+
+    /// <inheritdoc/>
+    public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
+        HostStorage.OnThread(() => _storage.Drbd.CopyOf(resource)).WaitAsync(cancel);
+
+    private async Task<StartAnswer> PrepareAndStartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
+    {
+        var (vm, definition) = (order.Vm, new VmDefinition(order.Driver, order.Definition));
+        if (await PrepareAsync(vm, definition, mayGoOn) is { } obstacle)
+            return No(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
+        _killedInKernel.TryRemove(vm, out _);
+        var answer = await backend.StartAsync(order, mayGoOn);
+        if (answer.Started || answer.IsBlocked || mayGoOn.IsCancellationRequested || !_killedInKernel.TryRemove(vm, out var wasInKernel))
+            return answer;
+        return wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(mayGoOn)
+            ? answer with { IsBlocked = true, Detail = $"{HostStorage.Silent}, or still waits for a dead host" }
+            : answer;
+    }
+
+    private Task<StorageObstacle?> PrepareAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+    {
+        _used[vm] = definition;
+        return _storage.PrepareAsync(vm, () => PartsOf(vm, definition), cancel);
+    }
+
+    private async Task<string?> ReleaseStorageAsync(VmName vm, CancellationToken cancel)
+    {
+        if ((_used.GetValueOrDefault(vm) ?? _managed.GetValueOrDefault(vm)) is not { } definition) return null;
+        var trouble = await _storage.ReleaseAsync(vm, () => PartsOf(vm, definition), cancel);
+        if (trouble is null) _used.TryRemove(vm, out _);
+        return trouble;
+    }
+
+    /// <summary>What the storage has against a step of a live migration; null = nothing.</summary>
+    private async Task<MigrationAnswer?> PrepareMigrationAsync(VmName vm, MigrationOrder order, CancellationToken cancel)
+    {
+        var definition = new VmDefinition(order.Driver, order.Definition);
+        if (order.Step == MigrationStep.Receive)
+            return await PrepareAsync(vm, definition, cancel) is { } obstacle ? new(MigrationOutcome.Failed, obstacle.Why) : null;
+        return await _storage.WhyNotLiveAsync(() => PartsOf(vm, definition)) is { } why ? new(MigrationOutcome.Impossible, why) : null;
+    }
+
+    private VmStorageParts PartsOf(VmName vm, VmDefinition definition)
+    {
+        try
+        {
+            return Of(definition.Driver)?.StorageOf(vm, definition.Text) ?? VmStorageParts.None;
+        }
+        catch (FormatException)
+        {
+            // The start says what is wrong with the definition.
+            return VmStorageParts.None;
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Drivers.Storage;
+
+namespace ActorHa.Drivers.Hypervisors.Libvirt;
+
+// What the storage drivers need of a domain.
+internal sealed partial class LibvirtBackend
+{
+    /// <inheritdoc/>
+    public VmStorageParts StorageOf(VmName vm, string definition)
+    {
+        var disks = VmDisks.Of(vm, Driver, definition);
+        return VmStorageParts.Of(disks, () => RbdImage.InDomain(DomainText.Read(definition, vm, _host, Epoch.None))) with { KeyOf = KeyOf };
+    }
+
+    private string? KeyOf(RbdImage image)
+    {
+        if (image.Secret is not { } secret) return null;
+        using var connection = LibvirtConnection.Open(_options.Uri);
+        return connection.CephKey((string?)secret.Attribute("uuid"), (string?)secret.Attribute("usage") ?? "");
+    }
+}

@@ -1,0 +1,45 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Storage.Drbd;
+
+/// <summary>A resource as <c>drbdsetup events2 --now</c> shows it, in DRBD 8.4 and 9.</summary>
+/// <param name="Copy">Its state; whether it is guarded is not known from this.</param>
+/// <param name="Devices">Its volumes, such as <c>drbd0</c>.</param>
+/// <param name="CanHaveQuorum">It is DRBD 9.</param>
+internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Devices, bool CanHaveQuorum)
+{
+    /// <summary>Reads all resources.</summary>
+    public static List<DrbdStatus> Parse(string text) =>
+        [.. text.Split('\n').Select(line => line.Split(' ', StringSplitOptions.TrimEntries))
+        .Where(words => words is ["exists", _, _, ..]).Select(Line.Of).GroupBy(line => line["name"]).Select(Of)];
+
+    private static DrbdStatus Of(IGrouping<string, Line> lines)
+    {
+        var all = lines.ToLookup(line => line.Kind);
+        var role = all["resource"].FirstOrDefault()?["role"];
+        var (disks, links) = (States("device", "disk"), States("connection", "connection"));
+        // A client has no copy that could fall behind.
+        var peers = all["peer-device"].Where(peer => peer["peer-client"] != "yes").ToList();
+        var copy = new ReplicaCopy(PlainText.Short(lines.Key))
+        {
+            IsPrimary = role == "Primary",
+            IsUsable = disks.Count > 0 && disks.TrueForAll(disk => disk is "UpToDate" or "Consistent"),
+            IsUpToDate = disks is ["UpToDate"],
+            IsPeerUpToDate = links is ["Connected"] && peers.Count > 0 && peers.TrueForAll(peer => peer["peer-disk"] == "UpToDate"),
+            IsPeerPrimary = States("connection", "role").Contains("Primary"),
+            Detail = PlainText.Short($"{string.Join('/', disks)}, {role} and {(links is ["Connected"] ? "connected" : "not connected")}"),
+        };
+        return new(
+            copy, [.. States("device", "minor").Select(minor => $"drbd{minor}")], all["device"].Any(device => device["quorum"] != ""));
+
+        List<string> States(string kind, string key) => [.. all[kind].Select(line => line[key]).Distinct()];
+    }
+
+    private sealed record Line(string Kind, ILookup<string, string> Values)
+    {
+        public string this[string key] => Values[key].FirstOrDefault() ?? "";
+
+        public static Line Of(string[] words) =>
+            new(words[1], words[2..].Select(word => word.Split(':', 2)).ToLookup(p => p[0], p => p[^1]));
+    }
+}

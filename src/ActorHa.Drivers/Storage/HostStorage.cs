@@ -1,0 +1,164 @@
+using System.Collections.Concurrent;
+using ActorHa.Core;
+using ActorHa.Drivers.Storage.Ceph;
+using ActorHa.Drivers.Storage.Drbd;
+using ActorHa.Drivers.Storage.Lvm;
+using ActorHa.Drivers.Storage.Nfs;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Storage;
+
+/// <summary>Why a VM's storage is not ready for its start.</summary>
+/// <param name="Why">In the same words for as long as it lasts.</param>
+/// <param name="IsTemporary">It is a reason to wait, and no failure.</param>
+internal sealed record StorageObstacle(string Why, bool IsTemporary);
+
+/// <summary>Calls the kinds of storage in their order, on threads that may hang, and asks the cluster in between.</summary>
+internal sealed class HostStorage
+{
+    public const string Silent = "its storage does not answer";
+
+    /// <summary>Longer than any program that a kind runs.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
+
+    private readonly IStorageKind[] _kinds;
+    private readonly Action<string> _say;
+    private readonly AnswerCache<bool> _evicted;
+
+    /// <summary>For each VM, the newest step of a start or a stop, and the newest look.</summary>
+    private readonly ConcurrentDictionary<VmName, Task> _steps = new();
+    private readonly ConcurrentDictionary<VmName, Task<DiskFacts>> _looks = new();
+
+    public HostStorage(StorageSystem system, Action<string> say)
+    {
+        (_say, _evicted) = (say, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
+        (Lvm, Drbd) = (new(system, say), new(system));
+        // A new kind of storage is a folder, and an entry here.
+        _kinds = [new DiskIdentities(system), Lvm, Drbd, new NfsStorage(system), new CephStorage(system)];
+    }
+
+    public LvmStorage Lvm { get; }
+
+    public DrbdStorage Drbd { get; }
+
+    /// <summary>Null = nothing is prepared, evicted or released.</summary>
+    public IStorageAuthority? Authority { get; set; }
+
+    /// <summary>See <see cref="IUsesStorage.LookAtDisksAsync"/>. While an earlier look hangs, no other begins.</summary>
+    public async Task<DiskFacts> LookAsync(VmName vm, Func<VmStorageParts> disks, CancellationToken cancel)
+    {
+        if (_looks.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(Silent);
+        return await WithinAsync(_looks[vm] = OnThread(Look), cancel);
+
+        DiskFacts Look()
+        {
+            var (parts, policies) = (disks(), Authority?.Policies ?? new());
+            return _kinds.Aggregate(Check(parts), (facts, kind) => kind.CheckLocks(parts, facts, policies));
+        }
+    }
+
+    /// <summary>Makes a VM's disks ready for a new process; null when they are.</summary>
+    public async Task<StorageObstacle?> PrepareAsync(VmName vm, Func<VmStorageParts> disks, CancellationToken cancel)
+    {
+        if (Authority is not { } authority) return null;
+        var isAllowed = false;
+        try
+        {
+            var (parts, facts) = await StepAsync(vm, () => Prepare(vm, disks(), authority), cancel);
+            if (parts.IsEmpty) return null;
+            if (await authority.ClaimAsync(vm, facts).WaitAsync(cancel) is { Accepted: false } refusal)
+            {
+                await ReleaseAsync(vm, () => parts, cancel);
+                return new(refusal.Because, refusal.IsTemporary || refusal.Elsewhere);
+            }
+
+            isAllowed = true;
+            if (facts.Replicas.Any(copy => !copy.IsPrimary)) await StepAsync(vm, () => Each(kind => kind.Open(parts)), cancel);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or TimeoutException)
+        {
+            return new(e.Message, isAllowed || e is StorageTimeoutException or TimeoutException);
+        }
+    }
+
+    /// <summary>Lets another host use the disks of a VM that has no process here; null when it can.</summary>
+    public async Task<string?> ReleaseAsync(VmName vm, Func<VmStorageParts> disks, CancellationToken cancel)
+    {
+        try
+        {
+            if (Authority is not null) await StepAsync(vm, () => Each(kind => kind.Release(disks())), cancel);
+            return null;
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>Whether the storage is why a start has timed out.</summary>
+    public Task<bool> IsSilentAsync(Func<VmStorageParts> disks) => OnThread(() => _kinds.Any(kind => kind.IsSilent(disks())));
+
+    /// <summary>See <see cref="IStorageKind.WhyNotLive"/>.</summary>
+    public Task<string?> WhyNotLiveAsync(Func<VmStorageParts> disks) =>
+        OnThread(() => _kinds.Select(kind => kind.WhyNotLive(disks())).FirstOrDefault(why => why is not null));
+
+    internal static Task<T> OnThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static async Task<T> WithinAsync<T>(Task<T> work, CancellationToken cancel)
+    {
+        try
+        {
+            return await work.WaitAsync(Timeout, cancel);
+        }
+        catch (TimeoutException)
+        {
+            throw new StorageTimeoutException(Silent);
+        }
+    }
+
+    /// <summary>A step that hangs may still take effect, so no later one passes it.</summary>
+    private Task<T> StepAsync<T>(VmName vm, Func<T> step, CancellationToken cancel)
+    {
+        if (_steps.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(Silent);
+        var work = OnThread(step);
+        _steps[vm] = work;
+        return WithinAsync(work, cancel);
+    }
+
+    /// <summary>The eviction comes first, because a dead client's delegation can hold up any access to its file.</summary>
+    private (VmStorageParts, DiskFacts) Prepare(VmName vm, VmStorageParts parts, IStorageAuthority authority)
+    {
+        foreach (var client in authority.Evictable(vm))
+        {
+            try
+            {
+                _evicted.Get(client, () => Evict(client));
+            }
+            catch (IOException e)
+            {
+                _say($"{client.Id} could not be evicted from {client.Place}, so {vm} may have to wait: {e.Message}");
+            }
+        }
+
+        Each(kind => kind.Prepare(parts));
+        return (parts, Check(parts));
+
+        bool Evict(StorageClient client)
+        {
+            var isDone = _kinds.Any(kind => kind.Evict(client, parts, authority.Policies, () => authority.Evictable(vm).Contains(client)));
+            if (isDone) _say($"{client.Id}, a client of a host that is proven off, was evicted from {client.Place}");
+            return isDone;
+        }
+    }
+
+    private DiskFacts Check(VmStorageParts parts) =>
+        _kinds.Aggregate(new DiskFacts { AsOf = Authority?.Index ?? 0 }, (facts, kind) => kind.Check(parts, facts));
+
+    private bool Each(Action<IStorageKind> act)
+    {
+        Array.ForEach(_kinds, act);
+        return true;
+    }
+}

@@ -1,0 +1,75 @@
+using ActorHa.Configuration;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Storage;
+
+/// <summary>
+/// One kind of storage, with its four duties: check, prepare, evict and release. Each call has a thread of its own and may block. A kind
+/// ignores the disks that are not its own.
+/// </summary>
+internal interface IStorageKind
+{
+    /// <summary>Adds what a start must know: identities and replicas.</summary>
+    /// <exception cref="IOException">That is not known.</exception>
+    DiskFacts Check(VmStorageParts vm, DiskFacts facts) => facts;
+
+    /// <summary>Adds what a failover would meet: clients and delays. It may ask a server, and keeps the answer for a while.</summary>
+    DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies) => facts;
+
+    /// <summary>Does what is safe before the cluster has allowed the start.</summary>
+    /// <exception cref="IOException">The VM cannot start here.</exception>
+    void Prepare(VmStorageParts vm)
+    {
+    }
+
+    /// <summary>Makes the disks writable, after the cluster has allowed the start.</summary>
+    /// <exception cref="IOException">Not yet.</exception>
+    void Open(VmStorageParts vm)
+    {
+    }
+
+    /// <summary>Takes away the locks of a dead client.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="vm">The VM that is to start.</param>
+    /// <param name="policies">Those in force.</param>
+    /// <param name="isAllowed">Whether that is still allowed.</param>
+    /// <returns>Whether it has done so.</returns>
+    /// <exception cref="IOException">It has failed.</exception>
+    bool Evict(StorageClient client, VmStorageParts vm, Policies policies, Func<bool> isAllowed) => false;
+
+    /// <summary>Undoes <see cref="Open"/>, after the VM's process has ended and its disks are flushed.</summary>
+    /// <exception cref="IOException">Another host could not use the disks yet.</exception>
+    void Release(VmStorageParts vm)
+    {
+    }
+
+    /// <summary>Whether a server that no path leads to is silent. Asked after a start has timed out.</summary>
+    bool IsSilent(VmStorageParts vm) => false;
+
+    /// <summary>Why a running VM cannot be migrated; null = its storage is no reason.</summary>
+    /// <exception cref="IOException">That is not known.</exception>
+    string? WhyNotLive(VmStorageParts vm) => null;
+}
+
+/// <summary>The disks that a VM writes to, as far as its hypervisor leaves them to ActorHa.</summary>
+/// <param name="Paths">Files and block devices.</param>
+/// <param name="Images">Ceph images.</param>
+internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList<RbdImage> Images)
+{
+    public static readonly VmStorageParts None = new([], []);
+
+    /// <summary>Its process on this host; 0 = none.</summary>
+    public int Pid { get; init; }
+
+    /// <summary>The key of an image that only the hypervisor has; null = none.</summary>
+    public Func<RbdImage, string?> KeyOf { get; init; } = _ => null;
+
+    /// <summary>The disks of a definition that names them itself.</summary>
+    /// <param name="disks">Their names.</param>
+    /// <param name="images">Reads its Ceph images, if it has any.</param>
+    public static VmStorageParts Of(DiskSet disks, Func<IEnumerable<RbdImage>> images) => new(
+        [.. disks.Names.Where(name => name.StartsWith('/') && !name.Contains('{'))],
+        disks.Names.Any(name => name.StartsWith("rbd:", StringComparison.Ordinal)) ? [.. images()] : []);
+
+    public bool IsEmpty => Paths.Count + Images.Count == 0;
+}

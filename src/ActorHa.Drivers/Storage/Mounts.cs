@@ -1,0 +1,34 @@
+using System.Text.RegularExpressions;
+
+namespace ActorHa.Drivers.Storage;
+
+/// <summary>A mounted file system.</summary>
+/// <param name="Place">Where it is mounted.</param>
+/// <param name="Type">Such as <c>nfs4</c>.</param>
+/// <param name="Source">The device or the export, with the folder of it that is mounted.</param>
+/// <param name="Options">Those of the file system.</param>
+internal sealed partial record Mount(string Place, string Type, string Source, string[] Options)
+{
+    /// <summary>The mount that holds a path without symbolic links.</summary>
+    public static Mount? Of(StorageSystem system, string path) =>
+        All(system).Where(mount => mount.Place == "/" || $"{path}/".StartsWith($"{mount.Place}/", StringComparison.Ordinal))
+            .Reverse().MaxBy(mount => mount.Place.Length);
+
+    /// <summary>The value of an option; null if it has none.</summary>
+    public string? this[string option] =>
+        Options.LastOrDefault(one => one.StartsWith($"{option}=", StringComparison.Ordinal))?[(option.Length + 1)..];
+
+    /// <summary>The kernel writes a blank as <c>\040</c>.</summary>
+    public static string Unescape(string text) => Octal().Replace(text, code => $"{(char)Convert.ToInt32(code.Value[1..], 8)}");
+
+    private static IEnumerable<Mount> All(StorageSystem system)
+    {
+        foreach (var line in (system.Read("/proc/self/mountinfo") ?? "").Split('\n'))
+            if (line.Split(" - ", 2) is [var left, var right]
+                && left.Split(' ') is [_, _, _, var root, var place, ..] && right.Split(' ') is [var type, var source, var options])
+                yield return new(Unescape(place), type, Unescape(source.TrimEnd('/') + root.TrimEnd('/')), options.Split(','));
+    }
+
+    [GeneratedRegex(@"\\[0-3][0-7]{2}")]
+    private static partial Regex Octal();
+}

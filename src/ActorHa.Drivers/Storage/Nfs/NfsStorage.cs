@@ -1,0 +1,81 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Storage.Nfs;
+
+/// <summary>Image files on NFSv4. A server keeps a dead client's locks and delegations for a whole lease, unless it is told.</summary>
+internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
+{
+    private const string ByCommand = "nfs-command", ByRestart = "nfs";
+
+    /// <summary>A blocked start is tried every three seconds.</summary>
+    private static readonly TimeSpan UntilNextTry = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    private readonly AnswerCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
+
+    public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
+    {
+        foreach (var mount in vm.Paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct())
+        {
+            try
+            {
+                var clients = _clients.Get((mount, policies.NfsCommand, policies.NfsEviction), () => OwnClients(mount, policies));
+                facts = facts with { Clients = [.. facts.Clients.Union(clients)] };
+            }
+            catch (IOException e) when (e is not StorageTimeoutException)
+            {
+                var delay = new StorageDelay(
+                    mount.Lease + UntilNextTry,
+                    $"the NFS server {mount.Server.Address} keeps a dead host's locks for {Spans.Of(mount.Lease)}",
+                    $"{PlainText.Short(e.Message, 200)}; or shorten the server's lease time");
+                facts = facts with { Delay = facts.Delay?.Length > delay.Length ? facts.Delay : delay };
+            }
+        }
+        return facts;
+    }
+
+    public bool Evict(StorageClient client, VmStorageParts vm, Policies policies, Func<bool> isAllowed)
+    {
+        if (!policies.NfsEviction || !IPEndPoint.TryParse(client.Place, out var server)) return false;
+        if (client.Kind == ByRestart) return !IsOwnName(client.Id) && NfsClientRestart.Announce(server, client.Id, isAllowed);
+        if (client.Kind != ByCommand || policies.NfsCommand is not { } command || !ClientId().IsMatch(client.Id) || !isAllowed())
+            return false;
+        Run(command, server, "expire", client.Id);
+        return true;
+    }
+
+    /// <exception cref="IOException">They could not be evicted; the message says what would help.</exception>
+    private List<StorageClient> OwnClients(NfsMount mount, Policies policies)
+    {
+        if (!policies.NfsEviction) throw new IOException("turn policies.nfs-eviction on");
+        if (policies.NfsCommand is { } command)
+        {
+            var ids = Run(command, mount.Server, "list")
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            if (ids.Length is 0 or > 16 || !ids.All(ClientId().IsMatch))
+                throw new IOException("policies.nfs-command must list this host's client");
+            return [.. ids.Order(StringComparer.Ordinal).Select(id => new StorageClient(ByCommand, $"{mount.Server}", id))];
+        }
+
+        var name = mount.OwnerName(system) ?? throw new IOException("mount it with vers=4.1 or later, or set policies.nfs-command");
+        return NfsClientRestart.IsPossible(mount.Server, name)
+            ? [new(ByRestart, $"{mount.Server}", name) { IsOfAnyBoot = true }]
+            : throw new IOException("set policies.nfs-command, because the server lets no host speak for another");
+    }
+
+    private bool IsOwnName(string name) => name.Split(' ', '/')[^1] == system.Read("/proc/sys/kernel/hostname");
+
+    private string Run(string command, IPEndPoint server, params string[] more)
+    {
+        var words = JsonSerializer.Deserialize<string[]>(command)!;
+        return system.Ask(Timeout, [.. words.Select(word => word.Replace("{server}", $"{server.Address}")), .. more]);
+    }
+
+    /// <summary>SSH hands it to a shell.</summary>
+    [GeneratedRegex(@"^[0-9A-Za-z][0-9A-Za-z:._-]{0,99}\z")]
+    private static partial Regex ClientId();
+}

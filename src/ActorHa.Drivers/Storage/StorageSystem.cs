@@ -1,0 +1,95 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Storage;
+
+/// <summary>How a program has ended.</summary>
+internal sealed record ProgramResult(int ExitCode, string Output, string Errors);
+
+/// <summary>This host's programs and kernel files, as the storage drivers use them. All calls block.</summary>
+internal class StorageSystem
+{
+    private const int MostOutput = 4 << 20;
+
+    public virtual TimeProvider Time => TimeProvider.System;
+
+    /// <summary>The text of a file under /proc or /sys; null if there is none.</summary>
+    public virtual string? Read(string path) => ProcessTable.ReadFile(path) is { } bytes ? Encoding.UTF8.GetString(bytes).Trim() : null;
+
+    /// <summary>The names in a folder; none if it is missing.</summary>
+    public virtual IEnumerable<string> List(string folder) =>
+        Directory.Exists(folder)
+            ? Directory.GetFileSystemEntries(folder).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)
+            : [];
+
+    /// <summary>A path without symbolic links; null if there is no such file.</summary>
+    public virtual string? Resolve(string path) => FileOwner.Resolve(path);
+
+    /// <summary>The name of the block device at a path, as in /sys/class/block; null if it is none.</summary>
+    public string? DeviceOf(string path) =>
+        Resolve(path) is { } real && real.StartsWith("/dev/", StringComparison.Ordinal) ? KernelName(real) : null;
+
+    /// <summary>Runs a program, and returns its output.</summary>
+    /// <exception cref="IOException">It has failed, is not installed, or has not ended in time.</exception>
+    public string Ask(TimeSpan timeout, params string[] words) => Checked(words[0], Run(timeout, words));
+
+    /// <summary>Its output, if it has succeeded.</summary>
+    public static string Checked(string program, ProgramResult result) => result.ExitCode == 0
+        ? result.Output
+        : throw new IOException(
+            PlainText.Short($"{Path.GetFileName(program)} exited with code {result.ExitCode}: {result.Errors.Trim()}", 300));
+
+    /// <summary>Runs a program without a shell, and without the agent's variables, which may hold passwords.</summary>
+    /// <exception cref="IOException">It is not installed, or has not ended in time.</exception>
+    public virtual ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
+    {
+        var program = Programs.OnPath(words[0]) ?? throw new IOException($"{words[0]} is not installed");
+        var start = new ProcessStartInfo(program, words[1..])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment.Clear();
+        start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+        foreach (var (name, value) in variables) start.Environment[name] = value;
+        try
+        {
+            using var process = Process.Start(start)!;
+            process.StandardInput.Close();
+            var (output, errors) = (ReadAsync(process.StandardOutput), ReadAsync(process.StandardError));
+            if (Task.WhenAll(output, errors, process.WaitForExitAsync()).Wait(timeout))
+                return new(process.ExitCode, output.Result, errors.Result);
+            process.Kill(entireProcessTree: true);
+            throw new StorageTimeoutException($"{Path.GetFileName(program)} has not ended within {Spans.Of(timeout)}");
+        }
+        catch (Win32Exception e)
+        {
+            throw new IOException($"{program} cannot be started: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Without udev, /dev/mapper holds device nodes and no links.</summary>
+    private string? KernelName(string device)
+    {
+        var name = Path.GetFileName(device);
+        if (Read($"/sys/class/block/{name}/dev") is not null) return name;
+        if (Path.GetDirectoryName(device) != "/dev/mapper") return null;
+        return List("/sys/class/block").FirstOrDefault(other => Read($"/sys/class/block/{other}/dm/name") == name);
+    }
+
+    private static async Task<string> ReadAsync(StreamReader stream)
+    {
+        var (text, buffer) = (new StringBuilder(), new char[4096]);
+        while (await stream.ReadAsync(buffer) is > 0 and var count)
+            if (text.Length < MostOutput) text.Append(buffer, 0, count);
+        return text.ToString();
+    }
+}
+
+/// <summary>The storage, or a program that asks it, has not answered in time.</summary>
+internal sealed class StorageTimeoutException(string message) : IOException(message);
