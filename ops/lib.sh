@@ -169,3 +169,11 @@ collect() {
   mkdir -p "$artifacts"
   cp -R --remove-destination "$(folder_of "$1")/bin/Release/net10.0/." "$artifacts"
 }
+
+# on_storage OPTION…: with --storage KIND among them, this process becomes the storage lab's bench.
+on_storage() {
+  local word others=()
+  [[ " $* " == *" --storage "* ]] || return 0
+  for word in "$@"; do [ "$word" = --storage ] || others+=("$word"); done
+  exec "$repository/ops/storage-lab" bench "${others[@]}"
+}

@@ -148,8 +148,14 @@ power_off() {
   rm -f "$file" "$lab/$1/ssh"
 }
 
-# signal NAME MACHINE: to its kernel.
-signal() { kill "-$1" "$(first_child "$(first_child "$(cat "$lab/$2/power.pid")")")"; }
+cut_off() {
+  [ "$1" = drbd ] || { in_lab ip link set "$1" nomaster; return; }
+  in_lab nft 'table bridge drbd { chain forward { type filter hook forward priority 0; tcp dport 7788 drop; tcp sport 7788 drop; }; }'
+}
+mend() { if [ "$1" = drbd ]; then in_lab nft delete table bridge drbd; else in_lab ip link set "$1" master br0; fi; }
+
+# signal NAME MACHINE: to its kernel, if it has power.
+signal() { ! is_running "$lab/$2/power.pid" || kill "-$1" "$(first_child "$(first_child "$(cat "$lab/$2/power.pid")")")"; }
 
 run_on() {
   in_lab ssh -F none -i "$image/key" -o LogLevel=error -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o BatchMode=yes \

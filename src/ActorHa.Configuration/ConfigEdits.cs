@@ -52,6 +52,9 @@ public static class ConfigEdits
     /// <summary>With another value, written in HOCON, for a VM's key such as <c>health.restarts</c>; null = the default.</summary>
     public static string SetVmKey(string text, string vm, string key, string? value) => Set(text, ["vms", vm, .. key.Split('.')], value);
 
+    /// <summary>The same for any key below <c>cluster</c>.</summary>
+    public static string SetKey(string text, string key, string? value) => Set(text, key.Split('.'), value);
+
     /// <summary>With these entries in <c>cluster.ignored</c>.</summary>
     public static string SetIgnored(string text, IEnumerable<string> entries) =>
         SetList(text, ["ignored"], [.. entries.Distinct().Order(StringComparer.Ordinal)]);

@@ -83,6 +83,7 @@ public static class ClusterDecider
         (MemberRules.EndMaintenance, Modes.Maintenance | Modes.Stopped),
         (ClusterStopRules.End, Modes.Stopped | Modes.Maintenance),
         (MemberRules.Forget, Modes.Protected),
+        (SilenceRules.Record, Modes.All),
         (MemberRules.Tolerance, Modes.All),
         (VmRules.WarnOfStuck, Modes.Normal | Modes.Stopped),
         (FailureWarnings.Say, Modes.Protected),

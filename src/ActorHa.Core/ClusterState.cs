@@ -284,6 +284,10 @@ public sealed record HostState
     [Since("0.4.0")]
     public HostInventory? Inventory { get; init; }
 
+    /// <summary>How long it has been silent without having failed; null = no day has been measured yet.</summary>
+    [Since("0.4.0")]
+    public HostSilences? Silences { get; init; }
+
     /// <summary>See <see cref="HostsNotJoined"/>.</summary>
     [Since("0.4.0")]
     public bool WasNotJoined { get; init; }

@@ -130,7 +130,7 @@ public sealed record View
     /// <summary>Members whose name another machine also uses, and when that was last noticed.</summary>
     public ImmutableSortedDictionary<MemberName, Instant> Namesakes { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;
 
-    /// <summary>The hosts' silences, measured in observe mode only.</summary>
+    /// <summary>The hosts' silences, as this process has measured them.</summary>
     public Silences Silences { get; init; } = Silences.None;
 
     /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>

@@ -1,3 +1,5 @@
 using ActorHa.Lab;
 
-return await LabCli.RunAsync(args, Console.Out, Console.Error);
+return args is ["storage", .. var rest]
+    ? await StorageCli.RunAsync(rest, Console.Out, Console.Error)
+    : await LabCli.RunAsync(args, Console.Out, Console.Error);

@@ -83,6 +83,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         world.Chassis.Swapped = false;
         world.Journal.Heal();
         world.BusyGuests.Clear();
+        StorageFaults.Mend(world);
         foreach (var m in world.Members)
         {
             (m.Watchdog.Refuses, m.Watchdog.Broken, m.Watchdog.Looked) = (false, false, null);
@@ -196,6 +197,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
                 .Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
                 Admin.Command(new MoveVm(vm, null, Caretaker));
             if (Says($"then actorha vm start {vm})") || HasAlarm("vm-outside", vm)) Admin.Command(new WantVm(vm, true, Caretaker));
+            // With both hosts back, DRBD brings the copies together.
+            if (Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && HasUsableCopy(_core, vm))
+                Admin.Command(new UseCopy(vm, _core.Name, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
                 Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
         }
@@ -204,10 +208,10 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// <summary>A VM whose definition has a disk that this one writes to gets a disk of its own.</summary>
     private bool CorrectsASharedDisk(ClusterState s, VmName writer)
     {
-        var disks = world.Storage.DisksOf(s.Config.Vms[writer].Definition);
+        IEnumerable<string> RealNames(VmConfig vm) => world.Storage.DisksOf(vm.Definition).Names.Select(SimStorage.RealName);
         foreach (var (vm, config) in s.Config.Vms)
         {
-            if (vm == writer || s.Vm(vm).Active || !world.Storage.DisksOf(config.Definition).Names.Any(disks.Has)) continue;
+            if (vm == writer || s.Vm(vm).Active || !RealNames(config).Intersect(RealNames(s.Config.Vms[writer])).Any()) continue;
             var vms = s.Config.Vms.SetItem(vm, config with { Definition = SimStorage.Definition([$"own{s.ConfigNumber}"]) });
             Admin.Command(new ApplyConfig("text", "corrected", s.Config with { Vms = vms }, null, Caretaker) { AllowOldDisks = [vm] });
             return true;
@@ -216,6 +220,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
     }
     /// <summary>What the hosts say that are healed whatever the fate is.</summary>
     private IEnumerable<Refusal> Told => world.Hosts.Except(_others).SelectMany(m => m.Mind?.Refusals ?? []);
+
+    private bool HasUsableCopy(SimMember host, VmName vm) =>
+        host.Storage.FactsOf(world.Storage.Configured(vm)!).Replicas.All(copy => copy.IsUsable);
 
     private bool HasAlarm(string name, VmName vm) => Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
 
@@ -271,6 +278,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (stays && !v.Wanted) continue;
             if (s.OperationOf(vm) is { } operation && !stays) return $"{vm} is in {operation}";
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
+            // Its only complete copy is on a lost host.
+            if (Lost.Length > 0 && !HasUsableCopy(_core, vm)) continue;
             var allowed = HostCapacity.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;

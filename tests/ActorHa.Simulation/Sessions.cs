@@ -32,6 +32,12 @@ public static class Sessions
         Give(_ => new Unprotect(Who)),
         // A start that fails after its hook has asked.
         Give(s => s.Member.IsHost ? new RequestStart(s.Vm, new(OperationKind.Start, "ann", $"start{s.Fault.Salt}")) : null),
+        Give(s => new UseCopy(s.Vm, AnyHost(s), Who)),
+        // A start that ends after its claim, and a handler that an operator has called.
+        Give(s => s.World.Storage is { HasDrivers: true } storage && s.Member.IsHost && storage.Configured(s.Vm) is { } disks
+            ? new ClaimDisks(s.Vm, s.Member.Storage.FactsOf(disks), Who)
+            : null),
+        Give(s => s.World.Storage.Replicas.FirstOrDefault()?.CopyOn(s.Member) is { } copy ? new ClaimReplica(copy, Who) : null),
         KeyValuePair.Create(typeof(AnnounceStop), Script.Kind("agent restarted in order", Class, RestartAgent)),
         KeyValuePair.Create(typeof(LeaveHost), Script.Kind("member rebooted in order", Class, Reboot)),
     }.ToImmutableDictionary();

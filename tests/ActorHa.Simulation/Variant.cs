@@ -49,6 +49,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
+    /// <summary>What its hosts have storage drivers for.</summary>
+    public StorageKind Storage { get; init; }
+
     /// <summary>Its VMs have placement rules, a start order and failback: the number of their dice; null = none.</summary>
     public int? Rules { get; init; }
 
@@ -117,6 +120,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         world.Chassis.Swapped = Protected == Protected.Swapped;
         world.Operations = Operations is not null;
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);
+        StorageFaults.Prepare(world, Storage);
         Watchdogs?.Prepare(world);
         if (Copies is { } dice) world.Copies = new Random(dice);
         if (People is { } people) world.Time.After(BeforeTheCluster, () => PeopleFaults.StartSome(world, new Random(people), Vms));

@@ -47,6 +47,8 @@ public sealed partial class Audit
                 foreach (var other in m.Machine.Processes.Where(p => p.Guest != process.Guest && !p.ByHand && IsWriter(p.Guest)))
                     if (world.Storage.DisksOf(other).Names.FirstOrDefault(disks.Has) is { } both)
                         Breach("I1", $"{process.Vm} on {machine.Name} and {other.Vm} on {m.Name} both write to {both}");
+                    else if (IsUnderTwoNames(process, other))
+                        Breach("I1", $"{process.Vm} on {machine.Name} and {other.Vm} on {m.Name} write to one disk under two names");
             if (_replacements.Find(r => disks.Has(r.Old) && (r.IsKnown || r.WasAnnounced)) is { } old)
                 Breach("I8", $"{process.Vm} starts on {old.Old}, though {old.Vm} has written to {old.New} since");
             if (world.Storage.Local.TryGetValue(process.Vm, out var home) && home != machine.Name)
@@ -55,6 +57,13 @@ public sealed partial class Audit
         // The host was lost before its agent could record the change, or a person went back: that disk is the VM's again.
         _replacements.RemoveAll(r => disks.Has(r.Old));
     }
+
+    /// <summary>Only ActorHa's own start asks what a disk is.</summary>
+    private bool IsUnderTwoNames(SimProcess one, SimProcess other) => one.Definition.Length > 0 && other.Definition.Length > 0
+        && world.Storage.DisksOf(one.Definition).Names.Select(SimStorage.RealName)
+            .Intersect(world.Storage.DisksOf(other.Definition).Names.Where(world.Storage.DisksOf(other).Has).Select(SimStorage.RealName))
+                .Any()
+        && !other.Guest.CameByMigration && !one.Guest.CameByMigration;
 
     /// <summary>What an entry means for the checks above.</summary>
     private void LookAtDisks(ClusterState s, SimMember sender, JournalEntry entry, Event e)
@@ -86,6 +95,9 @@ public sealed partial class Audit
             case HostReported reported:
                 foreach (var process in world.Member(reported.Host).Machine.Processes.Where(p => reported.Running.Any(r => r.Pid == p.Pid)))
                     process.Guest.Disks ??= world.Storage.Configured(process.Vm);
+                break;
+            case ReplicaRecorded r when entry.Command == "use copy":
+                world.Storage.Replicas.Find(replica => replica.Name == r.Resource)?.Excuse();
                 break;
             case VmDisksChanged c:
                 foreach (var r in _replacements.Where(r => c.Disks.Has(r.New))) r.IsKnown = true;

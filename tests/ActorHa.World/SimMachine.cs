@@ -123,7 +123,7 @@ public sealed class SimMachine(WorldModel world, MemberName name, int slot)
         if (!Powered) return;
         (Powered, Frozen, CutByFence, Booted, DarkAt) = (false, false, fence, false, world.Time.Now);
         foreach (var process in Processes.Where(p => p.Guest.IsExecuting)) world.Outages.Gone(process.Vm, withHost: true);
-        Processes.ForEach(world.Storage.Abandon);
+        foreach (var process in Processes) world.Storage.Abandon(this, process);
         Processes.Clear();
         _onWake.Clear();
         world.Member(name).Hypervisor.PowerLost();

@@ -31,6 +31,7 @@ public sealed class SimMember : ILetterBox
         Supervisors = new SimSupervisors(world, this);
         Health = new SimHealthJob(world, this);
         Hypervisor = new SimHypervisor(world, this);
+        Storage = new SimStorageDriver(world, this);
         Watchdog = new SimWatchdog(world, this);
         Copy = new SimCopy(world, this);
     }
@@ -64,6 +65,9 @@ public sealed class SimMember : ILetterBox
 
     /// <summary>Its hypervisor's tasks and hook.</summary>
     public SimHypervisor Hypervisor { get; }
+
+    /// <summary>Its storage drivers.</summary>
+    public SimStorageDriver Storage { get; }
 
     /// <summary>Its watchdog; it does nothing where none is configured.</summary>
     public SimWatchdog Watchdog { get; }
@@ -190,6 +194,7 @@ public sealed class SimMember : ILetterBox
         else (_turn = Reminder(this, Tick)).Set(TimeSpan.Zero);
         Every(() => cadence.Beat + _world.UpTo(BeatLag), Heart.Beat);
         Supervisors.Begin();
+        Storage.Begin();
         Health.Begin();
         Fencers.Begin();
         Copy.Offer();

@@ -76,9 +76,10 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
     {
         if (host.Hypervisor.IsRestarting) return Failed("its hypervisor does not answer");
         if (Process is { Guest.BlockJob: { Length: > 0 } job }) return Failed(job);
-        if (!world.HostDevices.Contains(vm)) return MigrationAnswer.Done;
+        var isReplicated = Process is { } process && world.Storage.Replicas.Exists(one => world.Storage.DisksOf(process).Has(one.Name));
+        if (!world.HostDevices.Contains(vm) && !isReplicated) return MigrationAnswer.Done;
         world.Audit.CannotMigrate(vm);
-        return new(MigrationOutcome.Impossible, "it uses a host device");
+        return new(MigrationOutcome.Impossible, isReplicated ? "its DRBD resource is Primary on one host only" : "it uses a host device");
     }
 
     private MigrationAnswer Receive(MigrationOrder order, long startNumber)

@@ -9,13 +9,25 @@ namespace ActorHa.World;
 public sealed class SimStorage(WorldModel world)
 {
     private readonly Dictionary<string, DiskSet> _parsed = [];
-    private readonly Dictionary<string, Instant> _lockedUntil = [];
+    private readonly Dictionary<string, (Instant Until, StorageClient By)> _locks = [];
 
     /// <summary>How long the file server keeps the image locks of a host that has lost its power; zero = it has none.</summary>
     public TimeSpan Lease { get; set; }
 
     /// <summary>VMs with a disk that only this host has; the others have an older replica of it.</summary>
     public Dictionary<VmName, MemberName> Local { get; } = [];
+
+    /// <summary>Whether the hosts have storage drivers.</summary>
+    public bool HasDrivers { get; set; }
+
+    /// <summary>Whether the server tells a host's boots apart, as Ceph does. An NFS client has the same name in each.</summary>
+    public bool NamesBoots { get; set; }
+
+    /// <summary>The disks that are DRBD resources.</summary>
+    public List<SimReplica> Replicas { get; } = [];
+
+    /// <summary>A disk's first name: <c>one~2</c> is another name of <c>one</c>.</summary>
+    public static string RealName(string disk) => disk.Split('~')[0];
 
     /// <summary>The definition that names these disks.</summary>
     public static string Definition(IEnumerable<string> disks) => string.Concat(disks.Select(disk => $"@{disk}"));
@@ -36,7 +48,7 @@ public sealed class SimStorage(WorldModel world)
 
     /// <summary>The first disk of a definition that a dead host's lock is still on; null = none.</summary>
     public string? Locked(string definition) =>
-        DisksOf(definition).Names.FirstOrDefault(disk => _lockedUntil.TryGetValue(disk, out var until) && world.Time.Now < until);
+        DisksOf(definition).Names.FirstOrDefault(disk => _locks.TryGetValue(disk, out var held) && world.Time.Now < held.Until);
 
     /// <summary>
     /// The running VM's first disk is replaced: by an external snapshot, or at the end of a block job. Returns the disk that it has left;
@@ -63,11 +75,19 @@ public sealed class SimStorage(WorldModel world)
     }
 
     /// <summary>A host has lost its power while this process ran.</summary>
-    internal void Abandon(SimProcess process)
+    internal void Abandon(SimMachine machine, SimProcess process)
     {
         if (Lease == TimeSpan.Zero) return;
-        foreach (var disk in DisksOf(process).Names) _lockedUntil[disk] = world.Time.Now + Lease;
+        foreach (var disk in DisksOf(process).Names) _locks[disk] = (world.Time.Now + Lease, ClientOf(machine));
     }
+
+    /// <summary>What the server calls a host's present boot.</summary>
+    internal StorageClient ClientOf(SimMachine machine) =>
+        new("server", machine.Name.Value, NamesBoots ? machine.Boot.Value : "") { IsOfAnyBoot = !NamesBoots };
+
+    /// <summary>Drops a client's locks; false if it had none.</summary>
+    internal bool Unlock(StorageClient client) =>
+        _locks.Where(held => held.Value.By == client).ToList().Count(held => _locks.Remove(held.Key)) > 0;
 
     /// <summary>Only a libvirt domain's disks can be changed, and not in the middle of a migration.</summary>
     private SimProcess? Running(SimMember host, VmName vm)

@@ -66,7 +66,24 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         var number = NextStart();
         var life = member.Life;
         world.Audit.StartOrdered(member, vm, start.Epoch, _order);
-        world.Step(member, StepKind.Start, vm.Value, () => Start(start, number, life));
+        world.Step(member, StepKind.Start, vm.Value, () => Prepare(start, number, life));
+    }
+
+    private void Prepare(StartVm start, long number, int life)
+    {
+        if (!world.Storage.HasDrivers) Start(start, number, life);
+        else member.Storage.Prepare(vm, world.Storage.DisksOf(start.Definition), refusal =>
+        {
+            if (refusal is null)
+            {
+                Start(start, number, life);
+                return;
+            }
+            var isBlocked = refusal.IsTemporary || refusal.Elsewhere;
+            if (isBlocked) world.Audit.Blocked(vm);
+            else world.Audit.Failed(vm);
+            Answer(life, new VmStarted(start.Epoch, false, 0, refusal.Because) { IsBlocked = isBlocked });
+        });
     }
 
     private void Start(StartVm start, long number, int life)
@@ -95,7 +112,9 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             if (_machine.StorageStalls)
             {
-                Later(SimSupervisors.Patience, () => Answer(life, new VmStarted(epoch, false, 0, "storage does not answer")));
+                Later(
+                    SimSupervisors.Patience, () =>
+                        Answer(life, new VmStarted(epoch, false, 0, "storage does not answer") { IsBlocked = true }));
                 return;
             }
             if (Blocked(start) is { } blocked)
@@ -146,6 +165,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 world.Audit.Touches(member, other, "stops");
             var moved = (_machine.Processes.Find(p => p.Vm == vm) ?? _newest)?.Guest.HasMoved == true;
             _machine.End(vm);
+            member.Storage.Release(vm);
             Answer(life, new VmStopped(true, "stopped") { MayHaveMoved = moved, WasMigrated = member.Hypervisor.WasMigrated(vm) });
         });
     }

@@ -62,6 +62,7 @@ public sealed class StatusPage(
         {
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
+            ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
     }

@@ -50,7 +50,10 @@ internal static class ConfigCommands
         });
         act(editCommand, (call, parsed) => ConfigEditCommand.RunAsync(call, parsed.GetValue(sure)));
         act(showCommand, (call, _) => ShowAsync(call));
-        return new("config", "Manage the cluster configuration") { editCommand, checkCommand, diffCommand, applyCommand, showCommand };
+        return new("config", "Manage the cluster configuration")
+        {
+            editCommand, Guests.KeySettings.Make(act), checkCommand, diffCommand, applyCommand, showCommand,
+        };
     }
 
     public static int Check(Call call, string file)

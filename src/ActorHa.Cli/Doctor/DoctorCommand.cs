@@ -98,6 +98,13 @@ internal static class DoctorCommand
         }
 
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");
+        if (cluster is { Status.ProposedSuspectAfterMs: { } ms, Config.Timers: var timers })
+        {
+            var mind = timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";
+            output.WriteLine($"Note: for a week no host has been silent for half of {ms} ms. To notice a hung one after that time:");
+            output.WriteLine($"  actorha config set timers.suspect-after={ms}ms{mind}");
+        }
+
         if (cluster is { Status.Observing: true }) output.WriteLine("The cluster only observes: actorha protect turns protection on.");
     }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
-using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Guests;
@@ -95,29 +94,6 @@ internal static class GuestCommands
         var current = await CurrentConfig.GetAsync(call);
         var guest = GuestList.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
         if (!guest.Managed) return await call.RefuseAsync(new(false, $"{guest.Name} is not managed: run actorha vm add first"));
-        var text = current.Text;
-        foreach (var setting in settings)
-        {
-            if (setting.Split('=', 2, StringSplitOptions.TrimEntries) is not [[_, ..] key, var value])
-                throw new BadRequestException(Terminal.Plain($"found {setting}, expected KEY=VALUE"));
-            try
-            {
-                text = ConfigEdits.SetVmKey(text, guest.Name, key, ValueOf(key, value));
-            }
-            catch (HoconException e)
-            {
-                throw new BadRequestException(Terminal.Plain($"{key}: found {e.Errors[0].Found}, expected {e.Errors[0].Expected}"));
-            }
-        }
-        return await current.ReplaceAsync(text);
-    }
-
-    /// <summary>A value in brackets, braces or quotes is HOCON. Any other is taken as it is.</summary>
-    private static string? ValueOf(string key, string value)
-    {
-        if (value.Length == 0) return null;
-        if (value[0] is '[' or '{' or '"') return value;
-        var items = value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return key == "hosts" || ConfigEdits.KeysWithVms.Contains(key) ? ConfigEdits.List(items) : ConfigEdits.Scalar(value);
+        return await KeySettings.ApplyAsync(current, settings, (text, key, value) => ConfigEdits.SetVmKey(text, guest.Name, key, value));
     }
 }

@@ -10,7 +10,7 @@ namespace ActorHa.Core;
 /// <param name="IsExcused">No timer would have run out: the host had announced it, or this member was stalled or heard nobody.</param>
 public sealed record Silence(MemberName Host, Instant End, TimeSpan Away, TimeSpan Unanswered, bool IsExcused);
 
-/// <summary>Measures the hosts' silences in observe mode, from what the failure detector says.</summary>
+/// <summary>Measures the hosts' silences, from what the failure detector says.</summary>
 /// <param name="Open">Those that last.</param>
 /// <param name="Ended">The newest that have ended.</param>
 public sealed record Silences(ImmutableSortedDictionary<MemberName, Silence> Open, ImmutableArray<Silence> Ended)
@@ -19,6 +19,9 @@ public sealed record Silences(ImmutableSortedDictionary<MemberName, Silence> Ope
 
     /// <summary>None was seen.</summary>
     public static readonly Silences None = new(ImmutableSortedDictionary<MemberName, Silence>.Empty, []);
+
+    /// <summary>For each host, the longest <see cref="Silence.Unanswered"/> that is not excused.</summary>
+    public ImmutableSortedDictionary<MemberName, TimeSpan> Longest { get; init; } = ImmutableSortedDictionary<MemberName, TimeSpan>.Empty;
 
     /// <summary>Processes the next verdict about a host. <paramref name="v"/> still has the one before.</summary>
     public Silences Note(ClusterState s, View v, MemberName host, PeerView now)
@@ -33,7 +36,11 @@ public sealed record Silences(ImmutableSortedDictionary<MemberName, Silence> Ope
         if (now.HeardAt is not { } end || end <= began) return this with { Open = Open.SetItem(host, open) };
         var hasListened = v.HearsSince <= began && !(v.LateAt > began);
         var ended = new Silence(host, end, Whole(end - began), Whole(open.Unanswered), open.IsExcused || !hasListened);
-        return new(Open.Remove(host), [.. Ended.TakeLast(Kept - 1), ended]);
+        var isLongest = !ended.IsExcused && ended.Unanswered > Longest.GetValueOrDefault(host);
+        return new(Open.Remove(host), [.. Ended.TakeLast(Kept - 1), ended])
+        {
+            Longest = isLongest ? Longest.SetItem(host, ended.Unanswered) : Longest,
+        };
     }
 
     private static TimeSpan Whole(TimeSpan time) => TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds));

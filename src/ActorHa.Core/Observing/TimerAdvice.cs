@@ -21,5 +21,6 @@ public sealed record TimerAdvice(TimeSpan SuspectAfter, TimeSpan? AgentGrace)
         return new(suspect, away.Select(length => Above(length + timers.Beat)).Append(suspect).Max());
     }
 
-    private static TimeSpan Above(TimeSpan time) => TimeSpan.FromTicks(((time.Ticks / Step.Ticks) + 1) * Step.Ticks);
+    /// <summary>The next tenth of a second.</summary>
+    internal static TimeSpan Above(TimeSpan time) => TimeSpan.FromTicks(((time.Ticks / Step.Ticks) + 1) * Step.Ticks);
 }

@@ -136,8 +136,9 @@ public sealed partial class DecisionEngine
             // A failure detector that has not learned of the newest join yet reports on the previous boot.
             case PeerSaid { View.Life: { } life } old when life != BootKeys.Of(_state.Host(old.Peer).Boot): break;
             case PeerSaid p:
-                if (_state.IsObserving && _state.Config.Hosts.ContainsKey(p.Peer))
-                    _view = _view with { Silences = _view.Silences.Note(_state, _view, p.Peer, p.View) };
+                if (_state.Config.Hosts.ContainsKey(p.Peer) && _view.Silences.Note(_state, _view, p.Peer, p.View) is var silences
+                    && !ReferenceEquals(silences, _view.Silences))
+                    _view = _view with { Silences = silences };
                 _view = HostRecovery.Hear(_view, p.Peer, p.View.Verdict, now);
                 Know(_view.Peers.SetItem(p.Peer, p.View), now);
                 if (p.View.IsHeard) ToldOf(JournalHead.LineOf(p.View.JournalPosition), now);

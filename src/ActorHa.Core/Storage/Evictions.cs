@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>Rule 26: whose locks a host may take away from a storage server.</summary>
+/// <summary>Rule 24: whose locks a host may take away from a storage server.</summary>
 public static class Evictions
 {
     /// <summary>No server boots and mounts its storage so soon after it was proven off.</summary>

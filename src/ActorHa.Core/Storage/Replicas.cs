@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>Rule 25: which host has the newest data of a DRBD resource. A copy that has lost its link cannot know that by itself.</summary>
+/// <summary>Rule 23: which host has the newest data of a DRBD resource. A copy that has lost its link cannot know that by itself.</summary>
 public static class Replicas
 {
     /// <summary>What the journal knows; null = nothing. A restored journal may lack the entry that outdated a copy.</summary>

@@ -100,6 +100,10 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private static readonly TimeSpan TellAgain = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan HintAgain = TimeSpan.FromSeconds(1);
+
+    /// <summary>A heartbeat that is merely late must not keep a slow fence device busy.</summary>
+    private static readonly TimeSpan ReadEarlyAgain = TimeSpan.FromSeconds(10);
+
     // A response counts until three further probes have gone unanswered.
     private static TimeSpan AnswerHolds => AskAgain * 3;
 
@@ -121,6 +125,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private Instant? _askedProbe;
     private Instant? _askedByHint;
     private Instant? _askedEarly;
+    private Instant? _readEarly;
     private (Instant Asked, PowerReading Reading)? _power;
     private (Instant Asked, bool Answers)? _probe;
     private Instant? _answered;
@@ -144,6 +149,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         Sooner(_direct + _timers.SuspectAfter);
         Sooner(_firstHeard + _timers.SuspectAfter);
         Sooner(_askedPower + AskAgain);
+        Sooner(_readEarly + AskAgain);
         Sooner(_askedProbe + AskAgain);
         Sooner(_answered + AnswerHolds);
         return next;
@@ -216,7 +222,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         if (known.Boot == _boot || !_isHost) return;
         // What was heard before is about another boot.
         (_boot, _sequence, _lifeLearned) = (known.Boot, 0, now);
-        (_heard, _firstHeard, _hearsUs, _reached) = (null, null, null, null);
+        (_heard, _firstHeard, _hearsUs, _reached, _readEarly) = (null, null, null, null, null);
     }
 
     /// <summary>Whether the decision loop should know. Every heartbeat changes the times, but the loop need not run for each.</summary>
@@ -258,18 +264,25 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private Instant? EarlyProbeAt =>
         _isHost ? _heard + TimeSpan.FromTicks(Math.Max((_timers.LookAfter - ProbeTimeout).Ticks, _timers.Beat.Ticks * 3 / 2)) : null;
 
+    /// <summary>The power is read then too: an "off" is the first of the two readings, so <c>settle</c> runs beside look-after.</summary>
     private WatchAsk AskEarly(Instant now)
     {
         if (EarlyProbeAt is not { } at || now < at || _askedEarly > LastSign) return WatchAsk.None;
         _askedEarly = now;
-        return WatchAsk.Probe;
+        if (now - _readEarly < ReadEarlyAgain) return WatchAsk.Probe;
+        _readEarly = now;
+        return WatchAsk.Probe | WatchAsk.Power;
     }
+
+    /// <summary>Whether the early reading is on its way or has said "off". After any other answer the power may have gone since.</summary>
+    private bool IsReadEarly(Instant now) => _readEarly > LastSign && now - _readEarly < AskAgain
+        && (_power is not { } read || read.Asked < _readEarly || read.Reading.Power == Power.Off);
 
     private WatchAsk Ask(Instant now)
     {
         if (now - LastSign < _timers.LookAfter) return AskEarly(now);
         var ask = WatchAsk.None;
-        if (_isHost && Due(_askedPower, now)) (ask, _askedPower) = (ask | WatchAsk.Power, now);
+        if (_isHost && Due(_askedPower, now) && !IsReadEarly(now)) (ask, _askedPower) = (ask | WatchAsk.Power, now);
         if (Due(_askedProbe, now)) (ask, _askedProbe) = (ask | WatchAsk.Probe, now);
         return ask;
     }

@@ -46,6 +46,9 @@ public sealed record StatusDto(
     /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
     public IReadOnlyList<string>? GivingBack { get; init; }
 
+    /// <summary>A shorter <c>suspect-after</c> that a week of this site's heartbeats would allow, ms; null = none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ProposedSuspectAfterMs { get; init; }
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public StatusDto(
         string Cluster, string Member, string Role, bool Quorate, string QuorateDetail, long Lineage, long Index, long ConfigNumber,

@@ -23,6 +23,7 @@ public static class Catalogue
         .. SiteFaults.All,
         .. HealthFaults.All,
         .. ClusterStopFaults.All,
+        .. StorageFaults.All,
         .. Themes.Kinds,
         .. Sessions.Kinds,
     ];
@@ -31,7 +32,7 @@ public static class Catalogue
     /// Those that the enumeration lets begin at steps: its sites have no watchdogs or probes, and may lose a host for good.
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
-        [.. All.Where(k => k.Class is not ("watchdog" or "health")).Except(ObserveFaults.All)
+        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage")).Except(ObserveFaults.All)
             .Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);

@@ -73,7 +73,7 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     [GeneratedRegex(@"^\s*([a-z-]+)\s+([^\s;]+);", RegexOptions.Multiline)]
     private static partial Regex Option();
 
-    [GeneratedRegex(@"^/\S*/drbd-fence-peer\s*\z")]
+    [GeneratedRegex(@"\A/bin/sh -c /\S*/drbd-fence-peer\s*\z")]
     private static partial Regex Handler();
 
     private sealed record Settings(bool IsGuarded, bool HasQuorum, bool AllowsTwoPrimaries);

@@ -1,0 +1,119 @@
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Lab;
+
+/// <summary>What a site must survive on each kind of storage. After each trial the disks are judged.</summary>
+internal sealed class StorageTrials(StorageLab lab)
+{
+    /// <summary>For all VMs together.</summary>
+    public async Task RunAsync()
+    {
+        await lab.AwaitProtectionAsync();
+        await TrialAsync("a move", MoveAsync);
+        await TrialAsync("a pull, and the old host's return", async host =>
+        {
+            await lab.PullAsync(host);
+            await lab.JudgeAsync();
+            await lab.BringBackAsync(host);
+        });
+        await TrialAsync("a host that is frozen for a second, and then for longer", FreezeAsync);
+        await TrialAsync("the server away for a minute", ServerAwayAsync);
+        await TrialAsync("a disk that each host has for itself", LocalDiskAsync);
+    }
+
+    /// <summary>
+    /// DRBD notices a cut link after about 11 s. Before that the other copy has every completed write; afterwards it has not.
+    /// </summary>
+    public async Task CutAndPullAsync()
+    {
+        await lab.AwaitProtectionAsync();
+        foreach (var seconds in (int[])[0, 4, 7, 10, 18])
+            await TrialAsync($"a cut replication link, and a pull {seconds} s later", async host =>
+            {
+                await lab.RunAsync("cut", "drbd");
+                await Task.Delay(TimeSpan.FromSeconds(seconds));
+                await lab.RunAsync("off", host);
+                var (pulled, waits) = (DateTimeOffset.UtcNow, false);
+                await lab.AwaitAsync("a failover or an alarm", async () =>
+                    lab.Referee.HasWrittenSince("drbd", pulled) || (waits = await HasAlarmAsync("--use-copy-on")));
+                lab.Say(waits ? "the VM waits for the newest copy" : "the VM has failed over");
+                if (!waits) await lab.JudgeAsync();
+                await lab.RunAsync("mend", "drbd");
+                await lab.BringBackAsync(host);
+            });
+    }
+
+    private async Task TrialAsync(string name, Func<string, Task> trial)
+    {
+        lab.Say(name);
+        await trial(await lab.HostOfAsync(lab.Vms[0]));
+        await lab.JudgeAsync();
+        lab.Say("no completed write is lost");
+    }
+
+    /// <summary>The logical volume is active on both hosts, and grows on one.</summary>
+    private async Task MoveAsync(string from)
+    {
+        var (to, hasLvm) = (StorageLab.Other(from), lab.Vms.Contains("lvm"));
+        if (hasLvm) await lab.OnAsync(to, "lvchange -ay vms/lvm");
+        if (hasLvm) await lab.OnAsync(from, "lvextend -qq -L 8M vms/lvm");
+        foreach (var vm in lab.Vms) await lab.ActorHaAsync($"vm move --wait {(vm == "lvm" ? "--offline " : "")}{vm} {to}");
+        await lab.AwaitProtectionAsync();
+        if (hasLvm)
+            Expect(await lab.OnAsync(to, "blockdev --getsize64 /dev/vms/lvm") == $"{8 << 20}\n", $"{to} has not seen the volume grow");
+        // The next start there must activate it again.
+        if (hasLvm) await lab.OnAsync(from, "lvchange -an vms/lvm");
+    }
+
+    private async Task FreezeAsync(string host)
+    {
+        await lab.RunAsync("freeze", host);
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        await lab.RunAsync("thaw", host);
+        await lab.AwaitProtectionAsync();
+        Expect(await lab.HostOfAsync(lab.Vms[0]) == host, $"{host} was fenced for a second of silence");
+        await lab.RunAsync("freeze", host);
+        await lab.AwaitWritesAsync();
+        await lab.RunAsync("thaw", host);
+        await lab.JudgeAsync();
+        await lab.BringBackAsync(host);
+    }
+
+    private async Task ServerAwayAsync(string host)
+    {
+        var before = (await lab.HistoryAsync())[^1].Index;
+        await lab.RunAsync("cut", "storage");
+        await Task.Delay(TimeSpan.FromMinutes(1));
+        var mended = (await lab.HistoryAsync()).Where(entry => entry.Index > before).ToList();
+        await lab.RunAsync("mend", "storage");
+        Expect(
+            !mended.Exists(entry => entry.Because.Contains("works again", StringComparison.Ordinal)), "a guest works without its storage");
+        await lab.AwaitProtectionAsync();
+        foreach (var vm in lab.Vms) Expect(await lab.HostOfAsync(vm) == host, $"{vm} has left {host}");
+    }
+
+    private async Task LocalDiskAsync(string host)
+    {
+        const string vm = """
+            cluster.vms.local { memory = 64M, stop-grace = 1s, max-restarts = 0, definition = [
+              "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-drive", "file=/root/local.img,format=raw" ] }
+            """;
+        foreach (var each in new[] { host, StorageLab.Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");
+        await lab.OnAsync("witness", $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
+        await lab.AwaitAsync("the alarm", () => HasAlarmAsync("another disk of the same name"));
+        var home = await lab.HostOfAsync("local");
+        await lab.ActorHaAsync("vm move --offline local");
+        await lab.AwaitAsync(
+            "its refusal", async () => (await lab.HistoryAsync()).Exists(entry => entry.Because.Contains("--use-copy-on")));
+        await lab.AwaitAsync("its return", async () =>
+            (await lab.AskAsync<StatusDto>("status")).Vms.Any(one => one is { Name: "local", State: VmState.Active } && one.Host == home));
+    }
+
+    private async Task<bool> HasAlarmAsync(string words) =>
+        (await lab.AskAsync<StatusDto>("status")).Alarms.Any(alarm => alarm.Because.Contains(words, StringComparison.Ordinal));
+
+    private static void Expect(bool isSo, string otherwise)
+    {
+        if (!isSo) throw new LabException(otherwise);
+    }
+}
