@@ -20,7 +20,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
     public const int DefaultTimeoutSeconds = 10;
 
     /// <summary>Quotation marks as two characters, not six: what a configuration may have has room in a request.</summary>
-    private static readonly JsonSerializerOptions Short = new(ApiContract.Json) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private JsonSerializerOptions Short => field ??= new(Json) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private static readonly Uri Agent = new("http://agent"); // the name is not looked up: the socket decides
 
@@ -41,7 +41,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
     public Task<CommandResult> PostAsync<T>(string path, T command, CancellationToken cancel)
     {
         const string doubt = "; the command may still have been accepted: see actorha history";
-        return AskAsync<CommandResult>("POST", path, JsonSerializer.SerializeToUtf8Bytes(command, Short), doubt, cancel);
+        return AskAsync<CommandResult>("POST", path, JsonSerializer.SerializeToUtf8Bytes(command, Short.For<T>()), doubt, cancel);
     }
 
     private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string doubt, CancellationToken cancel)

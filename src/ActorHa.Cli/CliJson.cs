@@ -31,4 +31,6 @@ public static class CliJson
 [JsonSerializable(typeof(StatusDto))]
 [JsonSerializable(typeof(SiteDto))]
 [JsonSerializable(typeof(ApiProblem))]
+[JsonSerializable(typeof(FencePeerCommand))]
+[JsonSerializable(typeof(CommandResult))]
 internal sealed partial class StatusJsonContext : JsonSerializerContext;

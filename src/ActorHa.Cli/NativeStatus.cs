@@ -1,12 +1,13 @@
 using System.Runtime.InteropServices;
 using ActorHa.Cli.Commands;
+using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli;
 
 /// <summary>
 /// The package's <c>/usr/bin/actorha</c> on amd64, compiled to native code. It runs <c>status</c>, which monitoring systems call all day,
-/// without starting a runtime. For any other command line it replaces itself with the full program, because reading a configuration
-/// needs reflection.
+/// without starting a runtime; and <c>hook fence-peer</c>, for which a guest's writes wait. For any other command line it replaces itself
+/// with the full program, because reading a configuration needs reflection.
 /// </summary>
 /// <param name="Json">The option <c>--json</c>.</param>
 /// <param name="Socket">The option <c>--socket</c>, or null.</param>
@@ -14,11 +15,15 @@ public sealed record NativeStatus(bool Json, string? Socket)
 {
     private const string FullProgram = "../lib/actorha/actorha";
 
+    /// <summary>The DRBD resource, for <c>hook fence-peer</c>.</summary>
+    public string? Resource { get; init; }
+
     /// <summary>Null for every command line that the full program must handle, including all mistakes.</summary>
     public static NativeStatus? Parse(string[] args) => args switch
     {
         ["status"] => new(false, null),
         ["status", "--json"] => new(true, null),
+        ["hook", "fence-peer", [not '-', ..] resource] => new(false, null) { Resource = resource },
         ["--socket", ['/', ..] path, .. var rest] => WithSocket(rest, path),
         [.. var rest, "--socket", ['/', ..] path] => WithSocket(rest, path),
         _ => null,
@@ -31,7 +36,10 @@ public sealed record NativeStatus(bool Json, string? Socket)
         var agent = new AgentClient(Socket ?? terminal.DefaultSocket, timeout) { Json = CliJson.Generated };
         try
         {
-            return await StatusCommand.RunAsync(new Call(terminal, agent, CancellationToken.None), Json, watch: false);
+            var call = new Call(terminal, agent, CancellationToken.None);
+            return await (Resource is null
+                ? StatusCommand.RunAsync(call, Json, watch: false)
+                : call.SendAsync(ApiContract.FencePeer, new FencePeerCommand(Resource)));
         }
         catch (Exception e)
         {

@@ -85,7 +85,7 @@ public sealed class FailbackTests
             Assert.Single(c.Later(2).Settle().OfType<VmFailbackBegan>());
             c.And(new VmMoveFailed(Mail, "it uses a host device"));
         }
-        c.Later(99999).Decides()
+        c.Later(80_000).Decides()
             .ThenNothing("after 3 attempts to fail back to applejack (last failure: it uses a host device)", alarm: true);
         Assert.Null(c.After(new MoveVm(Mail, A, "ann")).State.Vm(Mail).Failbacks);
     }

@@ -51,6 +51,11 @@ public sealed class JournalLeaves
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),
         new GuestChecksPaused(Mail, Sec(60), "ann"),
+        new VmStorageRecorded(Mail, new(A, [new("/dev/vms/mail", "LVM-1", true)], new(["r0"]))),
+        new VmClientsRecorded(Mail, [new("nfs", "192.0.2.14:2049", "Linux NFSv4.2 applejack") { IsOfAnyBoot = true }]),
+        new VmDelayRecorded(Mail, A, new(TimeSpan.FromSeconds(92), "the lease", "the remedy")),
+        new ReplicaRecorded("r0", A, PeerCopy.Current),
+        new HostSilencesRecorded(A, TimeSpan.FromMilliseconds(500), 1),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

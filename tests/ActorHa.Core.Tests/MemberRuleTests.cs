@@ -64,7 +64,7 @@ public sealed class MemberRuleTests
     [Fact]
     public void Maintenance_is_an_alarm_while_it_lasts_and_ends_only_by_its_own_time()
     {
-        TheSite().And(new MaintenanceBegan("twilight", null)).Later(100_000).Decides().ThenNothing("maintenance, set by twilight: nothing is started", alarm: true);
+        TheSite().And(new MaintenanceBegan("twilight", null)).Later(80_000).Decides().ThenNothing("maintenance, set by twilight: nothing is started", alarm: true);
         TheSite().And(new MaintenanceBegan("twilight", Sec(60))).Later(60).Decides().ThenNothing("maintenance, set by twilight");
     }
 

@@ -22,11 +22,11 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void A_host_is_probed_so_early_that_the_verdict_waits_only_for_the_power_state()
+    public void A_host_is_probed_and_read_so_early_that_the_verdict_comes_with_look_after()
     {
         var watch = new WatchBench().Beat();
         Assert.Equal(WatchAsk.None, watch.Later(0.149).Hear(new WatchTick()).Ask);
-        Assert.Equal(WatchAsk.Probe, watch.Later(0.001).Hear(new WatchTick()).Ask);
+        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.001).Hear(new WatchTick()).Ask);
         Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
         Assert.Equal(Verdict.Alive, watch.Probe(false).Power(Power.Off).Verdict);
         Assert.Equal(Verdict.PoweredOff, watch.Later(0.1).Hear(new WatchTick()).Verdict);
@@ -163,10 +163,19 @@ public sealed class PeerFailureDetectorTests
     public void A_gap_asks_at_once_and_not_too_often()
     {
         var watch = new WatchBench().Beat().Later(0.2).Hear(new WatchTick());
-        Assert.Equal(WatchAsk.Probe, watch.Ask);
-        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.2).Hear(new WatchTick()).Ask);
+        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Ask);
+        Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Power(Power.On).Later(0.2).Hear(new WatchTick()).Ask);
         Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
         Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Later(0.4).Hear(new WatchTick()).Ask);
+    }
+
+    [Fact]
+    public void A_heartbeat_that_is_only_late_costs_the_fence_device_one_reading_in_ten_seconds()
+    {
+        var (watch, readings) = (new WatchBench(), 0);
+        for (var beat = 0; beat < 75; beat++)
+            if (watch.Beat().Later(0.2).Hear(new WatchTick()).Ask.HasFlag(WatchAsk.Power)) readings++;
+        Assert.Equal(2, readings);
     }
 
     [Fact]

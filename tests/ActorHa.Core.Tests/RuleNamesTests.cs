@@ -14,10 +14,10 @@ public sealed class RuleNamesTests
     public static TheoryData<string> Rows => [.. Lines()];
 
     [Fact]
-    public void The_table_names_the_eleven_rules_of_the_kernel_and_those_of_time_restore_searches_disks_and_migration()
+    public void The_table_names_the_eleven_rules_of_the_kernel_and_those_of_time_restore_searches_disks_migration_and_storage()
     {
         if (Root is null) { Assert.False(Directory.Exists("tests/model")); return; }
-        Assert.Equal(Enumerable.Range(1, 22).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
+        Assert.Equal(Enumerable.Range(1, 24).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
     }
 
     [Theory]

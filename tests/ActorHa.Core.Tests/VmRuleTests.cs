@@ -162,7 +162,7 @@ public sealed class VmRuleTests
 
     [Theory]
     [InlineData(39, "mail is being stopped on applejack", false)]
-    [InlineData(41, "mail was killed on applejack, but its process is still there or its images are not flushed", true)]
+    [InlineData(41, "mail was killed on applejack, but its process is still there or its disks are not released", true)]
     public void A_killed_process_that_stays_is_an_alarm_ten_seconds_after_its_grace(int seconds, string says, bool alarm)
     {
         var c = TheSite().As(A).And(new VmWanted(Mail, false, "operator")).AndMine(new VmStopping(Mail, E(1), RunOf(A), "operator"));

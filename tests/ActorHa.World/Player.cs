@@ -127,6 +127,10 @@ public sealed class Player
             case "snapshot": _world.Storage.Replace(w.Member, new VmName(w[2]), w[3]); break;
             case "block-copy": _world.Storage.BeginCopy(w.Member, new VmName(w[2]), w[3]); break;
             case "locks": _world.Storage.Lease = w.Seconds(1); break;
+            case "storage-drivers": _world.Storage.HasDrivers = true; break;
+            case "drbd": _world.Storage.Replicas.Add(new(_world, w[1], w.Is(2, "guarded", "plain"))); break;
+            case "replication": _world.Storage.Replicas.ForEach(replica => replica.IsCut = w.Is(1, "cut", "mended")); break;
+            case "use-copy": _world.Admin.Command(new UseCopy(new(w[2]), w.Member.Name, "operator")); break;
             case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
             case "two-votes": _world.TwoVotes = true; break;
             case "cannot-start": w.Member.Machine.CannotStart.Add(new VmName(w[2])); break;

@@ -72,6 +72,12 @@
 #ifndef ONE_WRITER_FOR_EACH_DISK
 #define ONE_WRITER_FOR_EACH_DISK 1      /* 21: a process keeps the disks that it was started with, whatever the file says since */
 #endif
+#ifndef ONLY_THE_NEWEST_COPY
+#define ONLY_THE_NEWEST_COPY 1          /* 23: a replica is written alone only if the journal knows that it has every completed write */
+#endif
+#ifndef EVICT_ONLY_WHILE_OFF
+#define EVICT_ONLY_WHILE_OFF 1          /* 24: a host's storage clients are evicted only after its proof, and before it may have power again */
+#endif
 #ifndef HAND_OVER_BEFORE_RESUME
 #define HAND_OVER_BEFORE_RESUME 1       /* 22: the target of a migration resumes the guest only after it has committed the hand-over */
 #endif

@@ -36,8 +36,8 @@ internal static class DiskFactRules
             var delay = facts.Delay is { } d ? $"would wait {Spans.Of(d.Length)}: {d.Reason}" : "would no longer wait for its storage";
             yield return ($"a failover of {vm} from or to {self} {delay}", new VmDelayRecorded(vm, self, facts.Delay));
         }
-        // The VM has had another process since.
-        if (facts.AsOf < state.Since) yield break;
+        // The VM has had another process since, or its process has other disks than the definition that was looked at.
+        if (facts.AsOf < state.Since || state.Writes is not null) yield break;
         var runs = Trial.Of(s) is var trial && trial.Owns(self, vm) && trial.Vm(vm).Active;
         var (storage, isLastUser) = (VmStorage.Of(self, facts), state.Storage?.Host == self && !trial.IsOwned(vm));
         // A disk that is missing, or a DRBD resource that is down, is not one that the VM no longer has.

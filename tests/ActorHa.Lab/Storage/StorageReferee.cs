@@ -5,7 +5,7 @@ using System.Text;
 namespace ActorHa.Lab;
 
 /// <summary>
-/// Hears the serial lines of the storage lab's guests, and judges their disks by them. A guest writes each even line to the block of its
+/// Hears the serial lines of the storage lab's guests, and judges their disks by them. A guest writes each odd line to the block of its
 /// epoch, and prints the next line only when that write has completed (ops/guest-small.s).
 /// </summary>
 public sealed class StorageReferee : IDisposable
@@ -35,7 +35,7 @@ public sealed class StorageReferee : IDisposable
             // A line that has lost characters on its way does not follow the one before.
             var follows = counter == run.Heard + 1;
             run.Heard = counter;
-            if (!follows || counter % 2 == 0 || counter < 3) return;
+            if (!follows || counter % 2 == 1) return;
             (run.Completed, run.FirstWrite, run.WriteBegan, run.WriteEnded) = (counter - 1, run.FirstWrite ?? at, run.WriteEnded, at);
             if (_runs.Any(other => other.Key.Vm == vm && other.Key.Epoch > epoch && other.Value.FirstWrite is not null))
                 _faults.Add($"{vm} has completed a write in epoch {epoch} after its successor had begun to write");

@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>Rules 23 and 24: replicas, and a dead host's storage clients.</summary>
+public sealed partial class KernelRules
+{
+    private static readonly ReplicaCopy Alone = new("r0") { IsUsable = true, IsUpToDate = true, IsGuarded = true, Detail = "not connected" };
+    private static readonly ReplicaCopy InSync = Alone with { IsPeerUpToDate = true };
+    private static readonly StorageClient OfOneBoot = new("ceph", "rbd/mail", "client.1 2");
+    private static readonly StorageClient OfAnyBoot = new("nfs", "server", "applejack") { IsOfAnyBoot = true };
+
+    private static Case OnDrbd(PeerCopy peer) =>
+        Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [], new(["r0"]))), new ReplicaRecorded("r0", A, peer));
+
+    private static Case LostApplejack(Case c) => c.And(Asks(A, B), Switches(A, B))
+        .AndMine(Fenced(A) with { Proof = new(Proof.Device, []) }, new VmAssigned(Mail, B, I(1), E(6)))
+        .Sees(A, Verdict.Silent);
+
+    private static Case Looks(Case c, ReplicaCopy copy, long asOf) => c.Sees(v => v with
+    {
+        Storage = ImmutableSortedDictionary<VmName, DiskFacts>.Empty.Add(Mail, new() { AsOf = asOf, Replicas = [copy] }),
+    });
+
+    private static ClaimDisks Claims(Case c, ReplicaCopy copy) => new(Mail, new() { AsOf = c.Index, Replicas = [copy] }, "actorha");
+
+    private static Case WithClients() => Case.TheSite().And(new VmClientsRecorded(Mail, [OfOneBoot, OfAnyBoot]));
+
+    private static IReadOnlyList<StorageClient> Evictable(Case c) => Evictions.Allowed(c.State, c.View, Mail);
+
+    [Fact]
+    public void Rule_23_a_current_copy_is_promoted_and_the_other_is_outdated_from_then_on()
+    {
+        var c = LostApplejack(OnDrbd(PeerCopy.Current));
+        c.Commands(Claims(c, Alone)).ThenRecords<ReplicaRecorded>(r => r == new ReplicaRecorded("r0", B, PeerCopy.Outdated));
+    }
+
+    [Theory]
+    [InlineData(PeerCopy.Outdated)]
+    [InlineData(PeerCopy.Unguarded)]
+    public void Rule_23_a_copy_that_may_be_older_is_not_promoted_whatever_it_says_of_itself(PeerCopy peer)
+    {
+        var c = LostApplejack(OnDrbd(peer));
+        Assert.True(CommandDecider.Decide(c.State, c.View, Claims(c, InSync with { IsPrimary = true })) is { Acts: false, IsTemporary: true });
+        Assert.True(CommandDecider.Decide(c.State, c.View, new ClaimReplica(Alone, "drbd")) is { Acts: false, IsAlreadySo: false });
+    }
+
+    [Fact]
+    public void Rule_23_a_copy_that_was_detached_may_have_missed_writes_before_the_journal_knew()
+    {
+        var c = LostApplejack(OnDrbd(PeerCopy.Current));
+        Assert.False(CommandDecider.Decide(c.State, c.View, Claims(c, Alone with { IsUpToDate = false })).Acts);
+    }
+
+    [Fact]
+    public void Rule_23_after_a_restore_a_copy_is_unknown_until_drbd_has_promoted_it_in_sync()
+    {
+        var c = LostApplejack(OnDrbd(PeerCopy.Current)).With(s => s with { Restored = s.Index });
+        Assert.Contains("not known to have the newest data", CommandDecider.Decide(c.State, c.View, Claims(c, Alone)).Because);
+        c.Commands(Claims(c, InSync with { IsPrimary = true })).ThenRecords<ReplicaRecorded>(r => r.Peer == PeerCopy.Current);
+    }
+
+    [Fact]
+    public void Rule_23_a_look_from_before_the_handlers_entry_does_not_undo_it()
+    {
+        var c = OnDrbd(PeerCopy.Outdated).As(A);
+        var before = c.Index;
+        c.After(new ClaimReplica(Alone with { IsPrimary = true }, "drbd"));
+        Assert.DoesNotContain(Looks(c, InSync with { IsPrimary = true }, before).Settle(), e => e is ReplicaRecorded);
+        Assert.Contains(new ReplicaRecorded("r0", A, PeerCopy.Current), Looks(c, InSync with { IsPrimary = true }, c.Index).Settle());
+    }
+
+    [Fact]
+    public void Rule_23_without_the_handler_a_copy_is_never_current_and_an_alarm_says_so()
+    {
+        var c = OnDrbd(PeerCopy.Current).As(A);
+        Looks(c, InSync with { IsPrimary = true, IsGuarded = false }, c.Index).Settle();
+        c.As(W).Decides().ThenSays("mail could not fail over from applejack: its DRBD resource r0 needs", alarm: true);
+    }
+
+    [Fact]
+    public void Rule_23_the_host_that_runs_the_vm_keeps_writing_when_both_ask()
+    {
+        var c = OnDrbd(PeerCopy.Current);
+        Assert.Contains("while mail is on applejack", CommandDecider.Decide(c.State, c.View, new ClaimReplica(Alone, "drbd")).Because);
+    }
+
+    [Fact]
+    public void Rule_23_a_writer_whose_disk_has_failed_does_not_use_it_again_before_it_is_in_sync()
+    {
+        var c = OnDrbd(PeerCopy.Current).As(A);
+        Looks(c, new("r0") { IsPrimary = true, IsPeerUpToDate = true }, c.Index).Settle();
+        Assert.Contains("has missed writes", CommandDecider.Decide(c.State, c.View, Claims(c, Alone)).Because);
+    }
+
+    [Fact]
+    public void Rule_24_clients_are_evicted_after_the_proof() => Assert.Equal([OfOneBoot, OfAnyBoot], Evictable(LostApplejack(WithClients())));
+
+    [Fact]
+    public void Rule_24_none_is_evicted_after_a_release_or_a_reboot()
+    {
+        var taken = new VmAssigned(Mail, B, I(1), E(6));
+        Assert.Empty(Evictable(LostApplejack(WithClients().And(new VmReleased(Mail, E(1), false)))));
+        Assert.Empty(Evictable(WithClients().And(Joins(A, life: 2), taken).Sees(A, Verdict.Silent)));
+    }
+
+    [Fact]
+    public void Rule_24_none_is_evicted_once_the_power_may_be_back()
+    {
+        var c = LostApplejack(WithClients()).And(new PowerOnOrdered(A, B, RunOf(B), "policy"));
+        Assert.Empty(Evictable(c));
+        Assert.Empty(Evictable(c.And(new PowerOnEnded(A, true, "on"))));
+        Assert.Empty(Evictable(LostApplejack(WithClients()).Sees(A, Verdict.AgentSilent)));
+    }
+
+    [Fact]
+    public void Rule_24_a_name_that_the_next_boot_has_too_needs_a_recent_reading()
+    {
+        var c = LostApplejack(WithClients()).Later(11);
+        Assert.Equal([OfOneBoot], Evictable(c));
+        Assert.Equal([OfOneBoot, OfAnyBoot], Evictable(c.Sees(A, Verdict.PoweredOff)));
+    }
+}

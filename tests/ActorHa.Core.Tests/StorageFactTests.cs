@@ -1,0 +1,70 @@
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>What a disk is, how long its storage holds a failover up, and what people are told of that.</summary>
+public sealed class StorageFactTests
+{
+    private static Case Used(string id) => Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [new("/a.img", id, true)], DiskSet.Empty)));
+
+    private static Decision Claim(Case c, VmName vm, DiskIdentity disk) =>
+        CommandDecider.Decide(c.State, c.View, new ClaimDisks(vm, new() { Identities = [disk] }, "actorha"));
+
+    [Fact]
+    public void A_file_that_only_has_the_same_name_is_refused_until_an_operator_accepts_it()
+    {
+        var c = Used("inode 1").And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, B, I(1), E(5)));
+        Assert.True(Claim(c, Mail, new("/a.img", "inode 2", true)) is { Acts: false, IsAlreadySo: false, IsTemporary: false });
+        Assert.True(Claim(c, Mail, new("/a.img", "inode 1", true)).IsAlreadySo);
+        Assert.True(Claim(c, Mail, new("/a.img", "server:/a.img", false)).Acts);
+        Assert.True(Claim(c.After(new UseCopy(Mail, B, "ann")), Mail, new("/a.img", "inode 2", true)).Acts);
+    }
+
+    [Fact]
+    public void A_disk_that_runs_under_another_name_is_waited_for()
+    {
+        var c = SiteOf("qemu", (Mail, "@/a.img")).And(new VmStorageRecorded(Mail, new(A, [new("/a.img", "naa.1", true)], DiskSet.Empty)));
+        var decision = Claim(c.As(A), Lists, new("/link.img", "naa.1", true));
+        Assert.True(decision.IsTemporary);
+        Assert.Contains("mail may write to it", decision.Because);
+    }
+
+    [Fact]
+    public void The_forecast_counts_the_lease_and_names_the_remedy()
+    {
+        var c = Case.TheSite().And(new VmDelayRecorded(Mail, B, new(Sec(92), "the lease", "the remedy")));
+        var forecast = Forecast.Of(c.State, c.View, A, new([A, B, W]));
+        var times = new FailoverTimes(c.State.Config, []).Of(forecast);
+        Assert.Equal("the lease (the remedy)", forecast.Vms.Single(vm => vm.Vm == Mail).Reason);
+        Assert.InRange(times[Mail].TotalSeconds, 92, 93);
+        Assert.InRange(times[Lists].TotalSeconds, 0, 1);
+    }
+
+    [Fact]
+    public void Every_member_names_a_release_that_is_stuck() => Case.TheSite().As(W)
+        .And(new VmStopping(Mail, E(1), RunOf(A), "it moves")).Later(41).Decides().ThenSays("mail was killed on applejack", alarm: true);
+
+    [Fact]
+    public void A_move_to_the_host_that_has_the_vm_cancels_a_move_away() => Case.TheSite().And(new VmMoveOrdered(Mail, B, "ann"))
+        .Commands(new MoveVm(Mail, A, "ann")).ThenRecords<VmMoveFailed>();
+
+    [Theory]
+    [InlineData(6, 0, null)]
+    [InlineData(7, 0, 800)]
+    [InlineData(7, 610, 1300)]
+    [InlineData(7, 1000, null)]
+    public void After_a_week_twice_the_longest_silence_is_proposed(int days, int longestMs, int? proposedMs)
+    {
+        var c = Case.TheSite().And(new HostSilencesRecorded(A, Sec(longestMs / 1000.0), days), new HostSilencesRecorded(B, Sec(0), 7));
+        Assert.Equal(proposedMs, (int?)SilenceRules.Proposal(c.State)?.TotalMilliseconds);
+    }
+
+    [Fact]
+    public void A_protected_cluster_counts_each_day_once_and_keeps_its_longest_silence()
+    {
+        var c = Case.TheSite().Sees(v => v with { Silences = v.Silences with { Longest = v.Silences.Longest.Add(A, Sec(0.6)) } });
+        Assert.DoesNotContain(c.Settle(), e => e is HostSilencesRecorded);
+        c.Later(86_401).Sees(A, Verdict.Alive);
+        Assert.Equal([new(A, Sec(0.6), 1)], c.Settle().OfType<HostSilencesRecorded>());
+    }
+}
