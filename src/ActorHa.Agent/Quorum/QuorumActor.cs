@@ -20,6 +20,7 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
 
     private bool _begins = true;
     private bool _isCurrent;
+    private bool _hasStored;
     private int _old;
 
     /// <inheritdoc/>
@@ -34,6 +35,15 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
             After(engine.NextTurn.Value - now, message);
             return;
         }
+        // After a search every VM reports. One run for each report would make the work grow with the square of their number.
+        if (message is VmStatusReported report)
+        {
+            engine.Store(report, now);
+            if (!_hasStored) Self.Tell(new ReportsStored());
+            _hasStored = true;
+            return;
+        }
+        _hasStored = false;
         var effects = engine.Receive(message, now, parts.Wall(), Waited);
         if (message is MindTick) After(engine.NextTurn!.Value - now, message);
         parts.Gate.Follow(engine.View.Self, engine.HasRead ? engine.State : null);
@@ -134,6 +144,9 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
     }
 
     private static TailRead Read(JournalTail tail) => new(tail.Head, [.. tail.Entries.Select(e => new RawEntry(e.Index, e.Bytes))]);
+
+    /// <summary>Comes after the reports that were waiting in the mailbox.</summary>
+    private sealed record ReportsStored : QuorumMessage;
 }
 
 /// <summary>What Quorum works with.</summary>

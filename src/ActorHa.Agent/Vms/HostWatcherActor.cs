@@ -113,9 +113,10 @@ public sealed class HostWatcherActor(
                 DescribeArrivals(f);
                 // What could not be killed at first is tried again with each search, for ever.
                 if (_killAll is not null) Kill(f.Vms.Select(v => v.Vm).Where(_supervisors.ContainsKey));
+                var processes = f.Vms.ToLookup(v => v.Vm);
                 foreach (var (vm, supervisor) in _supervisors)
                 {
-                    var found = f.Vms.FirstOrDefault(v => v.Vm == vm);
+                    var found = processes[vm].FirstOrDefault();
                     var activity = f.Activities.GetValueOrDefault(vm, VmActivity.None);
                     supervisor.Tell(new VmLooked(found?.Pid, found?.Epoch, f.Asked) { Activity = activity });
                 }

@@ -32,6 +32,8 @@ internal sealed class DiskUsers
     private readonly Dictionary<VmName, DiskSet> _needs = [];
     private readonly Dictionary<string, List<VmName>> _users = [];
     private readonly ILookup<string, DiskConflict> _unmanaged;
+    private readonly KeyValuePair<VmName, VmState>[] _unsettled;
+
     /// <summary>Computes them for one state and one reading of the hypervisors' configurations.</summary>
     public DiskUsers(ClusterState s, View v)
     {
@@ -53,6 +55,7 @@ internal sealed class DiskUsers
             where guest.IsRunning
             from disk in guest.Disks.Union(guest.SharedDisks).Names
             select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
+        _unsettled = [.. s.Derived.Vms.Where(vm => vm.Value.Unsettled is not null)];
         Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
     }
 
@@ -90,7 +93,7 @@ internal sealed class DiskUsers
             if (NeededBy(vm).Has(old.Name))
                 return $"waits for a person: {old.Vm} has left the disk {old.Name} for a newer one "
                     + $"(correct the file, or apply it with --allow-old-disks {vm})";
-        foreach (var (other, state) in _state.Derived.Vms)
+        foreach (var (other, state) in _unsettled)
             if (other != vm && MayHaveLeft(other, state, NeededBy(vm)) is { } disk)
                 return $"waits for a person: {other} may have left the disk {disk} for a newer one just before it ended "
                     + $"(check which image is the newest, then actorha vm start {other})";

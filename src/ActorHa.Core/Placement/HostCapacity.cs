@@ -10,7 +10,7 @@ public static class HostCapacity
 
     /// <summary>Whether a host has room for a VM beside those that it has.</summary>
     public static bool HasRoom(ClusterState s, MemberName host, VmConfig vm) =>
-        s.Config.Hosts[host].MemoryMb - MemoryUsed(s, host) >= vm.MemoryMb;
+        s.Derived.FreeMemory[host] >= vm.MemoryMb;
 
     /// <summary>Hosts a VM may run on, best first.</summary>
     public static IEnumerable<MemberName> Allowed(ClusterState s, VmConfig vm, VmState state)

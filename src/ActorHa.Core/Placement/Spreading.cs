@@ -20,7 +20,7 @@ internal static class Spreading
 
     /// <summary>The same, by the memory that is free now.</summary>
     public static IEnumerable<MemberName> Rank(ClusterState s, VmConfig vm, IEnumerable<MemberName> hosts) =>
-        Rank(s, vm, hosts, host => s.Config.Hosts[host].MemoryMb - HostCapacity.MemoryUsed(s, host));
+        Rank(s, vm, hosts, host => s.Derived.FreeMemory[host]);
 
     /// <summary>Whether hosts of a new cluster are still expected. The first one to join would otherwise take all VMs.</summary>
     public static bool AwaitsHosts(ClusterState s, View v) =>

@@ -72,7 +72,7 @@ internal static class Takeover
         var first = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).FirstOrDefault();
         return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, Standby: null }
             && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
-            && HostCapacity.MemoryUsed(s, first) + s.Config.Vms[vm].MemoryMb <= s.Config.Hosts[first].MemoryMb
+            && HostCapacity.HasRoom(s, first, s.Config.Vms[vm])
             && v.Now - v.Started < s.Config.Timers.StartupGrace;
     }
 

@@ -126,6 +126,9 @@ public sealed partial class DecisionEngine
         return todo;
     }
 
+    /// <summary>Stores a VM's report for the next run of the loop, so that many reports can share one run.</summary>
+    public void Store(VmStatusReported report, Instant now) => Hear(InputSanitizer.Plain(report), now, []);
+
     private Instant NotQuorateSince(Instant now) =>
         _view.NotQuorateSince is { } noticed ? _majority.MissingSince(noticed, _state.Config.Timers) : now;
 

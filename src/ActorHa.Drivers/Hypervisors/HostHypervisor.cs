@@ -124,7 +124,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         // An identity may have been told during the scan.
         ForgetOtherGuests();
         List<VmProcess> watched = [.. _watched.Values.Where(w => !w.Ended.IsCompleted).Select(w => w.Process)];
-        return [.. watched, .. found.Where(f => !watched.Exists(w => w.Pid == f.Pid && f.Is(w.Vm)) && !IsOtherGuest(f))];
+        var byPid = watched.ToLookup(w => w.Pid);
+        return [.. watched, .. found.Where(f => !byPid[f.Pid].Any(w => f.Is(w.Vm)) && !IsOtherGuest(f))];
     }
 
     private bool IsWatched(int pid) => _watched.TryGetValue(pid, out var known) && !known.Ended.IsCompleted;

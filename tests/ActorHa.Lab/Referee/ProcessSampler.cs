@@ -12,11 +12,12 @@ namespace ActorHa.Lab.Referee;
 /// <remarks>
 /// A process that has been something else for a second is looked at again only every tenth scan: a QEMU is executed
 /// within milliseconds of its fork, and reading every process 40 times a second would cost the machine that is measured.
+/// For the same reason, the guests of a large site take turns.
 /// </remarks>
 public sealed partial class ProcessSampler : IAsyncDisposable
 {
     private const double YoungMs = 1000, TickMs = 10;
-    private const int SeldomScans = 10;
+    private const int SeldomScans = 10, GuestsPerScan = 50;
     private readonly TimeSpan _interval;
     private readonly string _table;
     private readonly CancellationTokenSource _stop = new();
@@ -67,12 +68,13 @@ public sealed partial class ProcessSampler : IAsyncDisposable
     {
         var begun = LabClock.Now;
         var seldom = ++_scans % SeldomScans == 0;
-        var present = new HashSet<int>();
+        var (present, turns) = (new HashSet<int>(), 1 + (_alive.Count / GuestsPerScan));
         foreach (var path in Directory.EnumerateDirectories(_table))
         {
             if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid)) continue;
             present.Add(pid);
             if (!seldom && _others.TryGetValue(pid, out var since) && begun - since > YoungMs) continue;
+            if (turns > 1 && (pid + _scans) % turns != 0 && _alive.ContainsKey(pid)) continue;
             Look(pid);
         }
 
