@@ -57,6 +57,15 @@ public sealed class GuestCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Config_set_changes_timers_and_policies_and_nothing_else()
+    {
+        Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "config", "set", "vms.mail.definition=103")).Code);
+        var (code, _, _) = await Run.Plain(agent, "config", "set", "timers.suspect-after=800ms", "timers.mind-timeout=800ms");
+        Assert.Equal((ExitCodes.Ok, 800), (code, AppliedConfig.Timers.SuspectAfter.TotalMilliseconds));
+        Assert.Contains("# needs the mail server", Applied.Text);
+    }
+
+    [Fact]
     public async Task Guests_are_added_by_name_or_id_and_a_stopped_one_stays_stopped()
     {
         Vm("105", "Web");

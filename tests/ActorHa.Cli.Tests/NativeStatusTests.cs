@@ -38,6 +38,19 @@ public sealed class NativeStatusTests
         Assert.Contains("too old", full.Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task It_answers_DRBD_with_success_only_if_the_cluster_has_accepted(bool isAccepted)
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers[$"POST {ApiContract.FencePeer}"] = new CommandResult(isAccepted, "");
+        var command = NativeStatus.Parse(["hook", "fence-peer", "mail"])! with { Socket = agent.Socket };
+        var code = await command.RunAsync(new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null });
+        Assert.Equal(isAccepted, code == ExitCodes.Ok);
+        Assert.Contains("\"mail\"", Assert.Single(agent.Heard).Body);
+    }
+
     /// <summary>Generated code ignores the initial value of an init property, which an older agent's answer depends on.</summary>
     [Fact]
     public void Generated_code_gives_missing_fields_the_same_values_as_reflection()

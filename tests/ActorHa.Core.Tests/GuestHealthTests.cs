@@ -177,6 +177,23 @@ public sealed class GuestHealthTests
         Assert.Equal(fails, c.Settle().Any(e => e is GuestFailed { Cause: FailureCause.Storage }));
     }
 
+    [Fact]
+    public void Only_a_successful_read_ends_a_storage_failure()
+    {
+        var c = Answering(ProbeKind.Tcp);
+        _disks = new(ProbeOutcome.Fails, "I/O error");
+        Run(c, 60, _ => ProbeAnswer.Ok);
+        Assert.Contains(c.Settle(), e => e is GuestFailed { Cause: FailureCause.Storage });
+        _disks = new(ProbeOutcome.Unknown, "this agent was late");
+        Run(c, 60, _ => ProbeAnswer.Ok);
+        c.Settle();
+        Assert.NotNull(c.State.Vm(Mail).Health!.Failure);
+        _disks = ProbeAnswer.Ok;
+        Run(c, 60, _ => ProbeAnswer.Ok);
+        c.Settle();
+        Assert.Null(c.State.Vm(Mail).Health?.Failure);
+    }
+
     [Theory]
     [InlineData(true, true, 1)]
     [InlineData(false, true, 0)]

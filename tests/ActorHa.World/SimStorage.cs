@@ -86,8 +86,12 @@ public sealed class SimStorage(WorldModel world)
         new("server", machine.Name.Value, NamesBoots ? machine.Boot.Value : "") { IsOfAnyBoot = !NamesBoots };
 
     /// <summary>Drops a client's locks; false if it had none.</summary>
-    internal bool Unlock(StorageClient client) =>
-        _locks.Where(held => held.Value.By == client).ToList().Count(held => _locks.Remove(held.Key)) > 0;
+    internal bool Unlock(StorageClient client)
+    {
+        var disks = _locks.Where(held => held.Value.By == client).Select(held => held.Key).ToList();
+        disks.ForEach(disk => _locks.Remove(disk));
+        return disks.Count > 0;
+    }
 
     /// <summary>Only a libvirt domain's disks can be changed, and not in the middle of a migration.</summary>
     private SimProcess? Running(SimMember host, VmName vm)

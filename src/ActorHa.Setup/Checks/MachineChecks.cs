@@ -106,7 +106,7 @@ public static class MachineChecks
             if (users.Count > 0 && options.Contains("vers=3") && !options.Contains("nolock") && !options.Contains("local_lock=all"))
                 yield return machine.Serious(
                     "storage-locks",
-                    $"{place} is NFSv3 with locks: a dead host's locks would keep {users[0].Key} from failing over",
+                    $"{place} is NFSv3 with locks: they may keep {users[0].Key} from failing over, and may also protect nothing",
                     $"mount {place} with nolock, or with vers=4");
         }
     }

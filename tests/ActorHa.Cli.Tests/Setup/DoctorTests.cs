@@ -149,6 +149,18 @@ public sealed class DoctorTests : IDisposable
         Assert.True(Assert.Single(ClusterChecks.Run(cluster with { Status = silent })).IsSerious);
     }
 
+    [Fact]
+    public async Task Shorter_timers_are_a_note_with_one_command_and_no_finding()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /site"] = Site(Healthy);
+        agent.Answers["GET /config"] = new ConfigDto(7, "", Config);
+        agent.Answers["GET /status"] = Drilled with { ProposedSuspectAfterMs = 800 };
+        var (code, printed, _) = await Run.Plain(agent, "doctor");
+        Assert.Equal(ExitCodes.Ok, code);
+        Assert.Contains("  actorha config set timers.suspect-after=800ms timers.mind-timeout=800ms", printed);
+    }
+
     private static SiteDto Site(OwnWordDto? second) =>
         new(true, "", [new("applejack", "0.3.0", "", Healthy), new("rainbowdash", "0.3.0", "", second)], []);
 

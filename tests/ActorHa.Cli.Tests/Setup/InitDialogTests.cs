@@ -66,6 +66,15 @@ public sealed class InitDialogTests : IDisposable
         Assert.Equal((Password, 0), (choices.Passwords["ipmi-password"], choices.DeviceFaults.Count));
     }
 
+    [NeedsFact("chmod")]
+    public void A_folder_that_etcd_could_not_enter_is_named_at_once()
+    {
+        var folder = Directory.CreateDirectory(Path.GetDirectoryName(_machine.Files.Member)!).FullName;
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Assert.Contains("chmod 755", Assert.Throws<SetupException>(() => _machine.Found()).Message);
+    }
+
     [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task A_script_is_told_of_a_wrong_password_and_goes_on_without_a_question()
     {

@@ -213,6 +213,23 @@ public class QemuTests
         Assert.Equal((false, "no answer by QMP within 0.3 s: killed"), (answer.Started, answer.Detail));
     }
 
+    /// <summary>A process that spawns another sleeps as it does on NFS, until its child has opened a pipe that nobody writes to.</summary>
+    [NeedsFact("python3")]
+    public async Task A_start_that_hangs_in_the_kernel_is_blocked_and_has_not_failed()
+    {
+        await using var bench = new Bench();
+        var program = bench.Mute();
+        await File.WriteAllTextAsync(program, $"""
+            #!/usr/bin/python3 -S
+            import os
+            os.mkfifo("{bench.Dir}/pipe")
+            os.posix_spawn("/bin/true", ["true"], dict(), file_actions=[(os.POSIX_SPAWN_OPEN, 0, "{bench.Dir}/pipe", os.O_RDONLY, 0)])
+            """);
+        var answer = await bench.Driver(program, patience: 5).StartAsync(bench.Order(), None);
+        await File.Open($"{bench.Dir}/pipe", FileMode.Open, FileAccess.ReadWrite).DisposeAsync();
+        Assert.True(answer is { Started: false, IsBlocked: true }, answer.Detail);
+    }
+
     [NeedsFact("qemu-system-x86_64")]
     public async Task The_death_of_the_agent_leaves_the_vm_running()
     {

@@ -1,0 +1,98 @@
+using ActorHa.Drivers.Storage.Drbd;
+
+namespace ActorHa.Drivers.Tests.Storage;
+
+/// <summary>DRBD 9 is known only from its output, in the format of drbd-utils' drbdsetup_events2.c.</summary>
+public sealed class DrbdTests
+{
+    private const string Disk = "/dev/drbd/by-res/mail/0", Handler = "/bin/sh -c /usr/lib/actorha/drbd-fence-peer\n";
+    private const string Guarded = "  protocol C; # default\n  fencing resource-and-stonith;\n";
+
+    private readonly ScriptedHost _host = new();
+
+    [Theory]
+    [InlineData("Connected", "UpToDate", "UpToDate", true, true)]
+    [InlineData("Connected", "UpToDate", "Inconsistent", true, false)]
+    [InlineData("Connecting", "UpToDate", "DUnknown", true, false)]
+    [InlineData("Connecting", "UpToDate", "UpToDate", true, false)]
+    [InlineData("Connecting", "Consistent", "DUnknown", true, false)]
+    [InlineData("Connecting", "Outdated", "DUnknown", false, false)]
+    [InlineData("Connected", "Diskless", "UpToDate", false, false)]
+    public void Only_two_connected_and_complete_copies_are_in_sync(string link, string disk, string peer, bool isUsable, bool isInSync)
+    {
+        foreach (var isNine in new[] { false, true })
+        {
+            var copy = Assert.Single(DrbdStatus.Parse(Status("Secondary", link, disk, peer, isNine))).Copy;
+            Assert.Equal(("mail", isUsable, isInSync), (copy.Resource, copy.IsUsable, copy.IsInSync));
+        }
+    }
+
+    [Fact]
+    public void Damaged_output_never_makes_an_outdated_copy_usable()
+    {
+        var (random, text) = (new Random(1), Status("Secondary", "Connected", "Outdated", "UpToDate", isNine: true));
+        for (var i = 0; i < 2000; i++)
+        {
+            var at = random.Next(text.Length);
+            var damaged = text.Remove(at, random.Next(Math.Min(4, text.Length - at))).Insert(at, $"{" :\nx"[random.Next(4)]}");
+            Assert.DoesNotContain(DrbdStatus.Parse(damaged), status => status.Copy.IsUsable);
+        }
+    }
+
+    [Theory]
+    [InlineData(Guarded, Handler, true)]
+    [InlineData("  protocol A;\n  fencing resource-and-stonith;\n", Handler, false)]
+    [InlineData("  protocol C;\n  fencing resource-only;\n", Handler, false)]
+    [InlineData(Guarded, "/bin/sh -c /usr/lib/drbd/crm-fence-peer.sh\n", false)]
+    public async Task A_resource_is_guarded_only_with_all_three_settings(string options, string handler, bool isGuarded)
+    {
+        Has(Status("Primary", "Connected", "UpToDate", "UpToDate"), options, handler);
+        Assert.Equal(isGuarded, Assert.Single((await _host.LookAsync(Disk)).Replicas).IsGuarded);
+    }
+
+    [Theory]
+    [InlineData(true, "claim, drbdadm primary mail")]
+    [InlineData(false, "claim")]
+    public async Task A_copy_without_its_peer_is_promoted_only_after_the_cluster_has_allowed_it(bool isAllowed, string steps)
+    {
+        Has(Status("Secondary", "Connecting", "UpToDate", "DUnknown"));
+        _host.AllowsStart = isAllowed;
+        Assert.Equal(isAllowed, await _host.PrepareAsync(Disk) is null);
+        Assert.Equal(steps, string.Join(", ", _host.Steps.Where(step => !step.StartsWith("drbdsetup", StringComparison.Ordinal))));
+    }
+
+    [Theory]
+    [InlineData("Primary", false)]
+    [InlineData("Secondary", true)]
+    public async Task A_vm_is_released_only_from_a_copy_that_is_no_longer_primary(string role, bool isReleased)
+    {
+        Has(Status(role, "Connected", "UpToDate", "UpToDate"));
+        _host.Outputs["drbdadm secondary"] = null;
+        Assert.Equal(isReleased, await _host.Storage.ReleaseAsync(ScriptedHost.Vm, () => new([Disk], []), CancellationToken.None) is null);
+    }
+
+    [Theory]
+    [InlineData("majority", 0)]
+    [InlineData("off", 1)]
+    public async Task A_resource_with_a_quorum_of_its_own_is_left_to_DRBD(string quorum, int replicas)
+    {
+        Has(Status("Secondary", "Connected", "UpToDate", "UpToDate", isNine: true), $"  quorum {quorum};\n{Guarded}");
+        Assert.Equal(replicas, (await _host.LookAsync(Disk)).Replicas.Length);
+    }
+
+    private static string Status(string role, string link, string disk, string peer, bool isNine = false) => $"""
+        exists resource name:mail role:{role} suspended:no
+        exists connection name:mail conn-name:peer connection:{link} role:Secondary
+        exists device name:mail volume:0 minor:3 disk:{disk}{(isNine ? " client:no quorum:yes" : "")}
+        exists peer-device name:mail conn-name:peer volume:0 peer-disk:{peer}{(isNine ? " peer-client:no" : "")} resync-suspended:no
+        exists -
+        """;
+
+    private void Has(string status, string options = Guarded, string handler = Handler)
+    {
+        _host.HasDevice(Disk, "drbd3");
+        _host.Outputs["drbdsetup events2"] = status;
+        _host.Outputs["drbdsetup show"] = options;
+        _host.Outputs["drbdadm --dry-run"] = handler;
+    }
+}

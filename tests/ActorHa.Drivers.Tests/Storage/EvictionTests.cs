@@ -1,0 +1,117 @@
+using System.Diagnostics;
+using System.Net;
+using System.Xml.Linq;
+using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Drivers.Storage.Ceph;
+using ActorHa.Drivers.Storage.Nfs;
+using ActorHa.Testing;
+
+namespace ActorHa.Drivers.Tests.Storage;
+
+/// <summary>The clients of NFS and Ceph servers: how they are found, and that only allowed ones are evicted.</summary>
+public sealed class EvictionTests
+{
+    private const string Image = "/srv/vms/mail.img";
+
+    private readonly ScriptedHost _host = new() { Policies = new() { NfsCommand = """["ssh", "root@{server}"]""" } };
+
+    public EvictionTests()
+    {
+        _host.Paths[Image] = Image;
+        _host.Files["/proc/self/mountinfo"] = "2 1 0:9 / /srv/vms rw - nfs4 nas:/vms rw,vers=4.0,addr=192.0.2.9";
+        _host.Files["/proc/self/mountstats"] = "device nas:/vms mounted on /srv/vms with fstype nfs4\n\tnfsv4: lease_time=20";
+    }
+
+    [Theory]
+    [InlineData("0x1a\n", "0x1a", null)]
+    [InlineData("", null, 22)]
+    [InlineData("0x1a; reboot\n", null, 22)]
+    [InlineData(null, null, 22)]
+    public async Task A_host_that_could_not_be_evicted_states_the_lease(string? listed, string? id, int? seconds)
+    {
+        _host.Outputs["ssh root@192.0.2.9 list"] = listed;
+        var facts = await _host.LookAsync(Image);
+        Assert.Equal((id, seconds), (facts.Clients.SingleOrDefault()?.Id, (int?)facts.Delay?.Length.TotalSeconds));
+    }
+
+    [Theory]
+    [InlineData(2, "0x1a", "ssh root@192.0.2.9 expire 0x1a, claim")]
+    [InlineData(1, "0x1a", "claim")]
+    [InlineData(2, "0x1a; reboot", "claim")]
+    public async Task The_cluster_is_asked_again_just_before_the_eviction(int allowedAnswers, string id, string steps)
+    {
+        _host.Dead = () => allowedAnswers-- > 0 ? [new("nfs-command", "192.0.2.9:2049", id)] : [];
+        Assert.Null(await _host.PrepareAsync(Image));
+        Assert.Equal(steps, string.Join(", ", _host.Steps));
+    }
+
+    [Fact]
+    public void A_random_NFS_reply_is_read_or_refused()
+    {
+        var (random, refused) = (new Random(1), 0);
+        var good = NfsConnection.Numbers([5, 1, 0, 0, 0, 0, 0, 0, 1, 42, 0, 99]);
+        Assert.Equal(NfsConnection.Numbers([99]), NfsConnection.Parse(good, 5).Bytes(4));
+        for (var i = 0; i < 2000; i++)
+        {
+            var reply = good[..random.Next(1, good.Length + 1)];
+            reply[random.Next(reply.Length)] = (byte)random.Next(256);
+            if (Record.Exception(() => NfsConnection.Parse(reply, 5)) is not { } error) continue;
+            Assert.IsType<IOException>(error);
+            refused++;
+        }
+        Assert.InRange(refused, 1, 1999);
+    }
+
+    [NeedsFact("sh")]
+    public void The_servers_script_touches_only_the_named_client_of_a_listed_host()
+    {
+        var clients = Directory.CreateTempSubdirectory("nfsd").FullName;
+        foreach (var n in new[] { 1, 2, 3 })
+            File.WriteAllText(
+                $"{Directory.CreateDirectory($"{clients}/{n}")}/info", $"clientid: 0x{n}\naddress: \"192.0.2.{n}:700\"\nname: \"x\"\n");
+        Assert.Equal((0, "0x1\n"), Ask("list"));
+        Assert.Equal((1, ""), Ask("id"));
+        foreach (var request in new[] { "expire 0x3", "expire 0x*", "expire 0x1; id", "expire 0x2" }) Assert.Equal((0, ""), Ask(request));
+        Assert.Equal([$"{clients}/2/ctl"], Directory.GetFiles(clients, "ctl", SearchOption.AllDirectories));
+        Directory.Delete(clients, recursive: true);
+
+        (int, string) Ask(string request)
+        {
+            using var script = Process.Start(
+                new ProcessStartInfo("sh", [Journal.Programs.InRepository("ops/nfs-clients"), "192.0.2.1", "192.0.2.2"])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+                Environment = { ["NFSD_CLIENTS"] = clients, ["SSH_ORIGINAL_COMMAND"] = request, ["SSH_CONNECTION"] = "192.0.2.1 9" },
+            })!;
+            var output = script.StandardOutput.ReadToEnd();
+            script.WaitForExit();
+            return (script.ExitCode, output);
+        }
+    }
+
+    [Theory]
+    [InlineData("-drive", @"file=rbd:vms/mail:id=vm:mon_host=a\:6789\;b,format=raw")]
+    [InlineData("-blockdev", "driver=rbd,node-name=d,pool=vms,image=mail,user=vm,server.0.host=a,server.0.port=6789,server.1.host=b")]
+    public void A_Ceph_image_is_read_from_each_form_of_QEMUs_arguments(string option, string value)
+    {
+        var image = Assert.Single(RbdImage.InArguments([option, value]));
+        Assert.Equal(("vms/mail", "vm", "a:6789,b"), (image.Spec, image.Options["id"], image.Options["mon_host"]));
+    }
+
+    [Fact]
+    public async Task A_dead_hosts_Ceph_lock_is_removed_with_a_key_that_is_no_argument()
+    {
+        const string status = """
+            {"watchers":[{"address":"192.0.2.1:0/7","client":41,"cookie":9},{"address":"192.0.2.2:0/8","client":42,"cookie":10}]}
+            """;
+        var domain = XElement.Parse(
+            "<domain><devices><disk><auth username='vm'/><source protocol='rbd' name='vms/mail'/></disk></devices></domain>");
+        _host.Dead = () => CephStorage.Watchers(status, "vms/mail", IPAddress.Parse("192.0.2.1").Equals);
+        await _host.Storage.PrepareAsync(
+            ScriptedHost.Vm, () => new([], [.. RbdImage.InDomain(domain)]) { KeyOf = _ => "secret" }, CancellationToken.None);
+        Assert.Equal(["rbd lock remove -- vms/mail auto 9 client.41", "claim"], _host.Steps);
+        Assert.Equal("CEPH_ARGS=--id=vm --key=secret", _host.Variables);
+    }
+}

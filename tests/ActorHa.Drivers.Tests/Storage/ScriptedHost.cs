@@ -1,0 +1,73 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Storage;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Tests.Storage;
+
+/// <summary>
+/// A host's kernel files and programs as texts, and a cluster that answers as the test says. ops/storage-lab has the real ones.
+/// </summary>
+internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
+{
+    public static readonly VmName Vm = new("mail");
+
+    public ScriptedHost() => Storage = new(this, _ => { }) { Authority = this };
+
+    public HostStorage Storage { get; }
+
+    public Dictionary<string, string> Files { get; } = [];
+
+    /// <summary>Each path that exists, and where it leads.</summary>
+    public Dictionary<string, string> Paths { get; } = [];
+
+    /// <summary>By the beginning of the command line; null = it fails. Any other command succeeds in silence.</summary>
+    public Dictionary<string, string?> Outputs { get; } = [];
+
+    /// <summary>The command lines and the claims, in their order.</summary>
+    public List<string> Steps { get; } = [];
+
+    public string Variables { get; private set; } = "";
+
+    public bool AllowsStart { get; set; } = true;
+
+    public Func<IReadOnlyList<StorageClient>> Dead { get; set; } = () => [];
+
+    public long Index => 7;
+
+    public Policies Policies { get; set; } = new();
+
+    public override string? Read(string path) => Files.GetValueOrDefault(path);
+
+    public override string? Resolve(string path) => Paths.GetValueOrDefault(path);
+
+    public override IEnumerable<string> List(string folder) => Files.Keys
+        .Where(file => file.StartsWith($"{folder}/", StringComparison.Ordinal)).Select(file => file[(folder.Length + 1)..].Split('/')[0]);
+
+    public override ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
+    {
+        var line = string.Join(' ', words);
+        Steps.Add(line);
+        Variables = string.Join(' ', variables.Select(variable => $"{variable.Name}={variable.Value}"));
+        var output = Outputs.Where(one => line.StartsWith(one.Key, StringComparison.Ordinal)).Select(one => one.Value).FirstOrDefault("");
+        return output is null ? new(1, "", "refused") : new(0, output, "");
+    }
+
+    public IReadOnlyList<StorageClient> Evictable(VmName vm) => Dead();
+
+    public Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts)
+    {
+        Steps.Add("claim");
+        return Task.FromResult(new AnswerCommand(0, AllowsStart, "", Index));
+    }
+
+    public void HasDevice(string path, string name, params (string File, string Text)[] files)
+    {
+        Paths[path] = $"/dev/{name}";
+        foreach (var (file, text) in files.Append(("dev", "1:1"))) Files[$"/sys/class/block/{name}/{file}"] = text;
+    }
+
+    public Task<DiskFacts> LookAsync(params string[] paths) => Storage.LookAsync(Vm, () => new(paths, []), CancellationToken.None);
+
+    public Task<StorageObstacle?> PrepareAsync(params string[] paths) =>
+        Storage.PrepareAsync(Vm, () => new(paths, []), CancellationToken.None);
+}
