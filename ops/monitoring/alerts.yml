@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No member has quorum, so nothing can fail over
-          description: Run actorha alarm no-quorum.
+          description: Run actorha alarm not-quorate.
 
       - alert: ActorHaVmDown
         expr: min by (job, vm) ((actorha_vm_running < actorha_vm_wanted) and on (job, instance) actorha_quorate == 1)

@@ -231,7 +231,11 @@ public sealed class CommandLine
             if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
             return await FenceDrillCommands.RunAsync(call, name, parsed.GetValue(watchdog), parsed.GetValue(force));
         });
-        return new("fence", "Test fencing, or confirm a power-off manually") { confirm, drill };
+        var probed = new Argument<string>("HOST") { Description = "Host name" };
+        var record = new Option<string>("--record") { Description = "Save the whole answers, without passwords", HelpName = "FILE" };
+        var probe = new Command("probe", "Show what a host's fence devices answer this member; nothing is switched") { probed, record };
+        Act(probe, (call, parsed) => FenceProbeCommand.RunAsync(call, parsed.GetRequiredValue(probed), parsed.GetValue(record)));
+        return new("fence", "Test fencing, or confirm a power-off manually") { confirm, drill, probe };
     }
 
     private Command Notify()

@@ -14,7 +14,7 @@ internal static class DeviceReader
         ["fence-agent"] = FenceAgentReader.Read,
         ["modular-server"] = ModularServer,
         ["redfish"] = HttpDeviceReader.Redfish,
-        ["shelly"] = HttpDeviceReader.SmartPlug,
+        ["shelly"] = HttpDeviceReader.Shelly,
         ["tasmota"] = HttpDeviceReader.SmartPlug,
     };
 

@@ -18,10 +18,18 @@ internal static class HttpDeviceReader
         var user = section.Parsed("user", "a user name without a colon", t => t.Length > 0 && !t.Contains(':') ? t : null);
         yield return ("user", user ?? "");
         yield return ("timeout-ms", section.Parsed("timeout", "a duration of 1s to 30s", Milliseconds) ?? "");
-        var (isPinned, hasCa) = (section.Value("fingerprint") is not null, section.Value("ca-file") is not null);
-        if (isPinned && hasCa) section.Violate("ca-file", "fingerprint as well", "only one of them", "a pinned certificate needs no CA");
-        if (isPinned) yield return ("fingerprint", Hex(section, "fingerprint", FingerprintDigits, "a certificate's SHA-256 fingerprint"));
-        if (hasCa) yield return ("ca-file", section.Parsed("ca-file", "an absolute path", t => t.StartsWith('/') ? t : null) ?? "");
+        foreach (var option in Trust(section)) yield return option;
+        if (section.Boolean("old-ciphers")) yield return ("old-ciphers", "yes");
+    }
+
+    /// <summary>With HTTPS, the port is 443 unless one is given.</summary>
+    public static IEnumerable<(string, string)> Shelly(Section section)
+    {
+        var (options, trust) = (SmartPlug(section).ToList(), Trust(section).ToList());
+        if (section.Boolean("https"))
+            return [.. options.Select(o => o.Item1 == "port" && !section.Sets("port") ? ("port", "443") : o), ("https", "yes"), .. trust];
+        foreach (var (key, _) in trust) section.Violate(key, "https = no", "https = yes", "only HTTPS has a certificate");
+        return options;
     }
 
     public static IEnumerable<(string, string)> SmartPlug(Section section)
@@ -41,6 +49,14 @@ internal static class HttpDeviceReader
         var isRelay =
             int.TryParse(plug, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && $"{n}" == plug && n >= first && n <= 32;
         return isRelay ? null : $"the number of a relay, of which the first is {first}";
+    }
+
+    private static IEnumerable<(string, string)> Trust(Section section)
+    {
+        var (isPinned, hasCa) = (section.Value("fingerprint") is not null, section.Value("ca-file") is not null);
+        if (isPinned && hasCa) section.Violate("ca-file", "fingerprint as well", "only one of them", "a pinned certificate needs no CA");
+        if (isPinned) yield return ("fingerprint", Hex(section, "fingerprint", FingerprintDigits, "a certificate's SHA-256 fingerprint"));
+        if (hasCa) yield return ("ca-file", section.Parsed("ca-file", "an absolute path", t => t.StartsWith('/') ? t : null) ?? "");
     }
 
     private static void RefusePasswords(Section section)

@@ -81,7 +81,7 @@ public sealed record FencePlug(string Device, string Plug);
 /// <param name="Options">The driver's own options (address, port, user, auth, level).</param>
 public sealed record DeviceConfig(
     [property: Since("0.3.0", Word = "redfish"), Since("0.3.0", Word = "shelly"), Since("0.3.0", Word = "tasmota")] string Driver,
-    ImmutableSortedDictionary<string, string> Options)
+    [property: Since("0.4.0", Word = "https"), Since("0.4.0", Word = "old-ciphers")] ImmutableSortedDictionary<string, string> Options)
 {
     /// <summary>Whether it is a smart plug.</summary>
     public bool IsSmartPlug() => Driver is "shelly" or "tasmota";

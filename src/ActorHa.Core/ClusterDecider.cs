@@ -29,6 +29,7 @@ public static class ClusterDecider
         (MemberRules.NotJoined, Modes.Protected),
         (TrialRules.Step, Modes.Observing),
         (FenceRules.Switch, Modes.Protected),
+        (FenceRules.Progress, Modes.Protected),
         (FenceRules.Stall, Modes.Normal),
         (FenceRules.Request, Modes.Normal | Modes.Maintenance),
         (PowerRules.End, Modes.Protected),

@@ -337,6 +337,9 @@ public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome,
 {
     /// <summary>How long after the proof an answered command may still cut the power, because a slow device got several.</summary>
     public TimeSpan StrikesFor { get; init; }
+
+    /// <summary>While it is working with a slow device: by when the next step is due.</summary>
+    public Instant? NextStepBy { get; init; }
 }
 
 /// <summary>The result of this member's check of a host's fencing.</summary>
@@ -349,6 +352,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
 {
     /// <summary>How long the power reading took.</summary>
     public TimeSpan? RoundTrip { get; init; }
+
+    /// <summary>Settings of its devices that should be changed although fencing works, each with its remedy.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
 
     /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }

@@ -86,4 +86,10 @@ public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTr
     /// the device itself showed it (by network addresses), or where the check did not come so far.
     /// </summary>
     public Power? Shown { get; init; }
+
+    /// <summary>A setting that should be changed although fencing works, with its remedy; null = none.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>Because of the <see cref="Warning"/>, fencing is not armed. If it is armed already, it stays so.</summary>
+    public bool PreventsArming { get; init; }
 }

@@ -22,6 +22,9 @@ public interface IWatchdogDevice : IDisposable
     /// <exception cref="WatchdogException">The device refuses.</exception>
     void SetTimeout(TimeSpan timeout);
 
+    /// <summary>Clears its <see cref="WatchdogFacts.Pretimeout"/>; false if it keeps one. <b>May restart the timer.</b></summary>
+    bool ClearPretimeout() => false;
+
     /// <summary><b>Restarts the timer.</b></summary>
     /// <exception cref="WatchdogException">The device no longer takes it.</exception>
     void Feed();
@@ -41,6 +44,12 @@ public sealed record WatchdogFacts(string Identity, bool Nowayout, bool? MagicCl
     /// The kernel switches it off at a reboot, whatever <paramref name="Nowayout"/> says: a host that hangs there stays hung.
     /// </summary>
     public bool StopsAtReboot { get; init; }
+
+    /// <summary>So long before its timeout it interrupts the kernel, which may then panic.</summary>
+    public TimeSpan Pretimeout { get; init; }
+
+    /// <summary>It raises an alarm, and resets nothing.</summary>
+    public bool IsAlarmOnly { get; init; }
 }
 
 /// <summary>The device is missing, refuses or fails.</summary>

@@ -17,6 +17,13 @@ public sealed class HttpDeviceTests
     }
 
     [Theory]
+    [InlineData("https = yes", "443")]
+    [InlineData("https = yes, port = 8443", "8443")]
+    public void A_Shelly_with_HTTPS_has_its_port(string keys, string port) =>
+        Assert.Equal(port, Read($"{Shelly}, {keys}", "{ device = d, plug = 0 }").Whole().Devices["d"].Options["port"]);
+
+    [Theory]
+    [InlineData($"{Shelly}, ca-file = /etc/ca.crt", "{ device = d, plug = 0 }", "https = yes")]
     [InlineData($"{Shelly}, mac = plug", "{ device = d, plug = 0 }", "the plug's MAC address")]
     [InlineData($"{Shelly}, driver = tasmota", "{ device = d, plug = 0 }", "the first is 1")]
     [InlineData($"{Shelly}, password = x", "{ device = d, plug = 0 }", "member.secrets")]

@@ -52,6 +52,17 @@ public sealed class HardwareTests
         Assert.Equal(itFails, Arming.WhyNot(s, A).Contains("only after a drill"));
     }
 
+    [Theory]
+    [InlineData("tasmota", null)]
+    [InlineData("redfish", 20.0)]
+    public void A_meter_that_lags_is_no_reason_for_a_longer_settle(string driver, double? settle)
+    {
+        var s = State(driver);
+        var host = s.Config.Hosts[A];
+        s = s with { Config = s.Config with { Hosts = s.Config.Hosts.SetItem(A, host with { Fencing = host.Fencing.RemoveAt(0) }) } };
+        Assert.Equal(settle, DrillRules.Advice(s, A, Sec(10)).Settle?.TotalSeconds);
+    }
+
     /// <summary>applejack has the chassis, and a device with this driver as its second level.</summary>
     private static ClusterState State(string driver)
     {

@@ -67,6 +67,9 @@ public sealed class SimChassis(WorldModel world)
     /// <summary>Longest delay of each way of a question and its answer.</summary>
     public TimeSpan Delay { get; set; }
 
+    /// <summary>It is reached through a fence agent that ends so much later than the chassis has answered.</summary>
+    public TimeSpan SlowAgent { get; set; }
+
     /// <summary>A blade that was forced off switches itself on again after this.</summary>
     public TimeSpan? OnAgain { get; set; }
 
@@ -99,7 +102,7 @@ public sealed class SimChassis(WorldModel world)
     public void Heal()
     {
         (Silent, Ignores, Mute, Glitch, _once, Stranger, Odd, OnAgain, HoldsFor) = (false, false, false, false, false, false, null, null, null);
-        (OffLatency, Delay, LateAnswers) = (TimeSpan.FromMilliseconds(20), TimeSpan.Zero, TimeSpan.Zero);
+        (OffLatency, Delay, LateAnswers, SlowAgent) = (TimeSpan.FromMilliseconds(20), TimeSpan.Zero, TimeSpan.Zero, TimeSpan.Zero);
         ReleaseHeld();
     }
 
@@ -134,7 +137,7 @@ public sealed class SimChassis(WorldModel world)
             else _lied.Remove((by, target));
             read = new PowerReading(power, "chassis", $"presence 1, power LED {(power == Power.Off ? 0 : power == Power.On ? 2 : 1)}");
         });
-        Later(by, there + back <= Patience ? there + back : Patience, () =>
+        Later(by, there + back <= Patience ? there + back + SlowAgent : Patience, () =>
         {
             if (read is not null) Heard(by);
             told(read ?? PowerReading.Unknown("no answer"));
@@ -170,7 +173,7 @@ public sealed class SimChassis(WorldModel world)
             Effect();
         });
         var answered = !Mute && there + back <= Patience;
-        Later(by, answered ? there + back : Patience, () =>
+        Later(by, answered ? there + back + SlowAgent : Patience, () =>
         {
             if (answered) Heard(by);
             told(new(answered, answered && !took, !answered ? "no answer" : took ? "accepted" : "outside the time window"));

@@ -63,6 +63,7 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
         {
             if (!member.IsHost && !world.WitnessFences) continue;
             var print = Arming.Fingerprint(_state, host);
+            if (_fencers.TryGetValue(host, out var box)) box.Measured(world.Chassis.SlowAgent);
             if (_state.Host(host).Macs is [var mac, ..]) world.Chassis.Check(member, world.Member(host).Machine, mac, (ready, wrong, detail) =>
                 // A moment after it learned what it looks for, as all that is sent from one actor to another.
                 member.Tell(new ProtectionSaid(host, new Protection(ready, wrong, print, detail, member.Machine.Now + new TimeSpan(1)))));
@@ -75,6 +76,7 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
 {
     private static readonly FenceTick Tick = new();
     private FenceOrder? _order;
+    private TimeSpan _measured;
 
     public void Take(object message)
     {
@@ -103,9 +105,16 @@ internal sealed class FenceBox(WorldModel world, SimMember member, SimMember tar
         }
     }
 
+    /// <summary>A check has taken so long.</summary>
+    public void Measured(TimeSpan roundTrip)
+    {
+        if (roundTrip != _measured) member.Post(this, new DeviceMeasured(_measured = roundTrip));
+    }
+
     /// <summary>Asks the chassis for the host's power.</summary>
     public void Read(WatchBox? watcher)
     {
+        if (watcher is not null && walk.NeedsDeviceAlone) return;
         // Stamped before the question is sent: an answer is evidence about a time after this.
         var asked = member.Machine.Now;
         world.Step(member, StepKind.Reading, target.Name.Value, () => world.Chassis.Read(member, target.Machine, r => Answer(StepKind.Reading, new Reading(new PowerRead(asked, r), watcher))));

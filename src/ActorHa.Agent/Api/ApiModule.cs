@@ -45,6 +45,7 @@ public sealed class ApiModule : IAsyncDisposable
         guests.Map(_server, page);
         ConfigRoutes.Map(_server, model, history.Queries);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
+        Fencing.FenceProbeRoute.Map(_server, agent);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
         var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
         {

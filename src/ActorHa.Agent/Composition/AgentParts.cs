@@ -30,6 +30,9 @@ public sealed record AgentParts(
     /// <summary>The passwords that <see cref="MakeDevice"/> uses; null = those of the member's settings.</summary>
     public SecretStore? Secrets { get; init; }
 
+    /// <summary>Asks a host's fence devices what the drivers would, and keeps the answers; null = these drivers cannot.</summary>
+    public Func<ClusterState, MemberName, Task<Ports.Api.FenceProbeDto>>? ProbeFencing { get; init; }
+
     /// <summary>Asks how many voting members the journal's store has; null = it does not say.</summary>
     public Func<CancellationToken, Task<int?>> CountVoters { get; init; } = _ => Task.FromResult<int?>(null);
 

@@ -59,6 +59,7 @@ public static class RealParts
             settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
         {
             Secrets = secrets,
+            ProbeFencing = (state, host) => FenceProbe.RunAsync(state, host, secrets, CancellationToken.None),
             CountVoters = new EtcdVoters(members).CountAsync,
             WhyExcluded = () => membership?.WhyExcluded,
             IsMembershipKnown = () => membership?.IsKnown ?? true,

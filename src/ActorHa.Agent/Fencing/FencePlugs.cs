@@ -131,9 +131,13 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         var ready = checks.FindAll(level => level.All(c => c.Ready));
         var wrong = checks.Exists(level => level.Any(c => c.Wrong));
         var detail = string.Join(" | ", checks.Select(level => string.Join("; ", level.Select(c => c.Detail))));
-        return !wrong && ready.Count >= (armed ? 1 : checks.Count)
-            ? new Protection(true, false, fingerprint, detail, now) { RoundTrip = ready[0].Max(c => c.RoundTrip) }
-            : new Protection(false, wrong, fingerprint, detail, now);
+        if (wrong || ready.Count < (armed ? 1 : checks.Count)) return new Protection(false, wrong, fingerprint, detail, now);
+        ImmutableArray<string> warnings = [.. checks.SelectMany(level => level).Select(c => c.Warning).OfType<string>()];
+        return new Protection(true, false, fingerprint, string.Join("; warning: ", [detail, .. warnings]), now)
+        {
+            RoundTrip = ready[0].Max(c => c.RoundTrip),
+            Warnings = warnings,
+        };
     }
 
     /// <inheritdoc/>
@@ -182,8 +186,9 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     /// Where only the power itself can show that a plug is the host's: it must have read on once while the host was heard.
     /// A plug that reads off is what it is after a fence; off while the host is heard protects nobody.
     /// </summary>
-    internal static ProtectionCheck Weigh(ProtectionCheck check, bool alive, bool armed) => check switch
+    public static ProtectionCheck Weigh(ProtectionCheck check, bool alive, bool armed) => check switch
     {
+        { Ready: true, PreventsArming: true } when !armed => check with { Ready = false, Detail = check.Warning!, Warning = null },
         { Ready: true, Shown: Power.On } when !alive && !armed => check with
         {
             Ready = false,

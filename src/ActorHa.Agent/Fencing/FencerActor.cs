@@ -84,7 +84,7 @@ public sealed class FencerActor(
                 Stand(_stands);
                 break;
             // One at a time: a slow device answers them one after the other, and the SET would wait behind them all.
-            case PowerWanted when _looking:
+            case PowerWanted when _looking || walk.NeedsDeviceAlone:
                 break;
             case PowerWanted p:
                 _looking = true;
@@ -96,12 +96,16 @@ public sealed class FencerActor(
                 // Watchers ask the first level. While another one is at work that has failed: it is dark, or it was caught lying.
                 if (r.Watcher is null || _level == 0) Step(new PowerRead(r.Asked, r.Reading));
                 break;
+            case CheckProtection when walk.NeedsDeviceAlone:
+                _nextCheck = After(_timers.RetryMost, message);
+                break;
             case CheckProtection:
                 Check();
                 break;
             case ProtectionCame p:
                 (_checking, _ready) = (false, p.Protection.Ready);
                 quorum.Tell(new ProtectionSaid(host, p.Protection));
+                if (p.Protection.RoundTrip is { } roundTrip) Step(new DeviceMeasured(roundTrip));
                 // One next check, however many were asked for out of turn.
                 _nextCheck?.Cancel();
                 var pause = p.Protection.Ready ? _timers.ProtectionCheck : _timers.RetryMost;

@@ -154,6 +154,17 @@ public sealed class WatchdogController(
     /// <summary>The time-out is set, and read back: others wait by it.</summary>
     private void Set(IWatchdogDevice device, WatchdogOrder o)
     {
+        // HPE's comes 9 s before the timeout, and panics the host: one missed second would be enough.
+        if (_facts!.Pretimeout > TimeSpan.Zero)
+        {
+            if (!order().MayFeed(now())) return;
+            if (!device.ClearPretimeout())
+            {
+                Fault($"{_path} ({_facts.Identity}) keeps its pretimeout, which can crash the host: load its driver with pretimeout=0");
+                return;
+            }
+            _facts = _facts with { Pretimeout = TimeSpan.Zero };
+        }
         var time = DeviceTime(o);
         if (device.ReadTimeout() != time)
         {
@@ -185,6 +196,8 @@ public sealed class WatchdogController(
         { Identity: WatchdogProtection.SoftwareIdentity } when !config.ForceSoftdog =>
             $"{config.Device} is the kernel's software timer, which dies with the kernel that it should reset: "
             + "load a hardware driver, or force-softdog = yes",
+        { IsAlarmOnly: true } =>
+            $"{config.Device} ({facts.Identity}) only raises an alarm, and cannot reset the host: run actorha watchdog setup",
         { Nowayout: false } when config.NeedsNowayout =>
             $"{config.Device} ({facts.Identity}) can be disabled by any process: load its driver with nowayout=1, or nowayout = no",
         { Nowayout: false, MagicClose: false } => $"{config.Device} ({facts.Identity}) stops when its device is closed: an agent that dies would disarm it; load its driver with nowayout=1",

@@ -45,7 +45,7 @@ public static class DoctorModule
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
-            findings = [.. waiting, .. Delays(state, self), .. MachineChecks.Run(machine)];
+            findings = [.. waiting, .. Delays(state, self), .. DeviceWarnings(view), .. MachineChecks.Run(machine)];
         }
     }
 
@@ -59,6 +59,11 @@ public static class DoctorModule
             IsSerious: false,
             $"{UnprotectedGuests.List([.. vms])} would fail over late: {vms.Key.Reason}",
             $"{vms.Key.Remedy} (docs/storage.md)");
+
+    private static IEnumerable<FindingDto> DeviceWarnings(View v) =>
+        from check in v.Protections
+        from warning in check.Value.Warnings
+        select new FindingDto("fence-device", check.Key.Value, IsSerious: false, warning, "change that on the device; no restart is needed");
 
     private static FindingDto WouldWait(VmName vm, MemberName host, string why) => new(
         "failover",

@@ -21,14 +21,18 @@ internal sealed class WatchdogCommands(Call call, Machine machine)
         if (_setup.Proxmox.StartsAtBoot)
             machine.Say("It also masks watchdog-mux, pve-ha-lrm and pve-ha-crm, so Proxmox VE's HA no longer works on this host.");
         if (!yes && !call.Terminal.Confirm("Set the watchdog up?")) return ExitCodes.Bad;
-        if (_setup.Apply(driver) is not { } device)
+        var device = _setup.Apply(driver);
+        if (_setup.StopsAtReboot)
+            machine.Say("Add watchdog.stop_on_reboot=0 to the kernel's command line, or a host that hangs in a reboot is not reset.");
+        if (device is null)
         {
             machine.Say("The watchdog is set up, but not usable yet: its timer or driver cannot be released while this host runs.");
-            machine.Say("Reboot this host, then run actorha doctor.");
+            machine.Say($"Reboot this host, then run actorha doctor. The device to configure is then {KernelWatchdog.First}, the default.");
             return ExitCodes.NotWell;
         }
 
         machine.Say($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
+        if (device.Path != KernelWatchdog.First) machine.Say($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
         machine.Say("Once it is configured and protection is on, test it: actorha fence drill HOST --watchdog");
         return ExitCodes.Ok;
     }

@@ -160,25 +160,30 @@ internal static class DrillRules
     {
         string After(long index) => $"{(v.Learned.Of(index, v.Now) - v.Learned.Of(d.Index, v.Now)).TotalSeconds:0.00} s";
         var proven = v.Learned.Of(d.Off, v.Now) - v.Learned.Of(d.Index, v.Now);
-        var settle = Proposal(d.Visible);
-        var device = d.Visible is not { } visible
-            ? ""
-            : $"; it was seen off {visible.TotalMilliseconds:0} ms after the power-off command: "
-                + $"settle = {s.Config.Timers.Settle.TotalMilliseconds:0}ms "
-            + (settle > s.Config.Timers.Settle ? $"is too short, set it to {settle.Value.TotalMilliseconds:0}ms" : "is enough");
-        // By then a second command may be in flight, and a booting host would be admitted too early.
-        if (d.Visible > s.Config.Timers.DevicePatience)
-            device += $"; its device cuts the power {d.Visible.Value.TotalSeconds:0.0} s after it has answered: "
-                + $"set device-patience higher than that; each failover takes that much longer";
+        var (device, settle) = d.Visible is { } visible ? Advice(s, host, visible) : ("", null);
         return End(host, proven <= GoodWithin ? DrillGrade.Good : DrillGrade.Slow,
             $"proven off after {After(d.Off)}, powered on at {After(d.On)}, joined at {After(d.Joined)}, "
             + $"admitted at {After(d.Admitted)}{device}", settle);
     }
 
-    /// <summary>Twice what the device needed, in steps of 50 ms, at least the default: two readings must not come from one refresh.</summary>
-    private static TimeSpan? Proposal(TimeSpan? visible) => visible is { } seen
-        ? TimeSpan.FromMilliseconds(Math.Max(new Timers().Settle.TotalMilliseconds, Math.Ceiling(seen.TotalMilliseconds * 2 / 50) * 50))
-        : null;
+    /// <summary>What follows from the time that the device needed to report "off", and the <c>settle</c> that it calls for.</summary>
+    internal static (string Text, TimeSpan? Settle) Advice(ClusterState s, MemberName host, TimeSpan visible)
+    {
+        var (timers, seen) = (s.Config.Timers, $"; it was seen off {visible.TotalMilliseconds:0} ms after the power-off command");
+        // A relay opens at once, but some meters keep their last value for 10 s.
+        if (HardwareRules.SmartPlugLevel(s.Config, host) == 0 && visible > timers.DevicePatience)
+            return ($"{seen}: the plug's meter lags, and each failover takes that much longer", null);
+        // Twice what it needed, in steps of 50 ms: two readings must not come from one refresh.
+        var settle = TimeSpan.FromMilliseconds(
+            Math.Max(new Timers().Settle.TotalMilliseconds, Math.Ceiling(visible.TotalMilliseconds * 2 / 50) * 50));
+        var text = $"{seen}: settle = {timers.Settle.TotalMilliseconds:0}ms "
+            + (settle > timers.Settle ? $"is too short, set it to {settle.TotalMilliseconds:0}ms" : "is enough");
+        // By then a second command may be in flight, and a booting host would be admitted too early.
+        if (visible > timers.DevicePatience)
+            text += $"; its device cuts the power {visible.TotalSeconds:0.0} s after it has answered: "
+                + "set device-patience higher than that; each failover takes that much longer";
+        return (text, settle);
+    }
 
     private static Decision End(MemberName host, DrillGrade grade, string detail, TimeSpan? settle) =>
         Decision.Record("drill-ended", $"drill of {host}: {grade.ToString().ToLowerInvariant()}: {detail}", new DrillEnded(host, grade, detail, settle));

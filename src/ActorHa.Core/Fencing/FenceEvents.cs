@@ -46,6 +46,16 @@ public sealed record FenceEnded(Epoch Request, MemberName Host, long Switch, boo
     });
 }
 
+/// <summary>The executor's device is slow, but answers, so no other member takes over yet.</summary>
+[Since("0.4.0")]
+public sealed record FenceProgressed(MemberName Host, long Switch) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is { } r && r.SwitchIndex == Switch
+        ? s.With(Host, h => h with { Request = r with { ProgressIndex = index } })
+        : s;
+}
+
 /// <summary>A level did not prove the host off; the next one is tried (after the last the first again, with back-off).</summary>
 public sealed record FenceLevelFailed(Epoch Request, MemberName Host, int Level, string Reason) : Event
 {

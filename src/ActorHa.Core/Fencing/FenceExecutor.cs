@@ -35,6 +35,9 @@ public sealed record PowerRead(Instant Asked, PowerReading Reading) : FenceMessa
 /// <param name="Detail">Text for the operator.</param>
 public sealed record SetDone(bool Answered, bool Refused, string Detail) : FenceMessage;
 
+/// <summary>How long a reading took in the newest check of the host's fencing.</summary>
+public sealed record DeviceMeasured(TimeSpan RoundTrip) : FenceMessage;
+
 /// <summary>The failure detector's view of the host.</summary>
 public sealed record TargetSeen(PeerView View) : FenceMessage;
 
@@ -66,9 +69,6 @@ public sealed record SayFence(FencerReport Report) : FenceEffect;
 /// </summary>
 public sealed class FenceExecutor(Timers timers, Instant started)
 {
-    /// <summary>A level has failed if it gives no proof within this many device timeouts.</summary>
-    private const int Patiences = 10;
-
     private const int RoundsBeforeNextSet = 3;
     private const string OnlyItsAgent = "it responds, only its agent is down";
 
@@ -85,6 +85,8 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     private Incarnation _life;
     private Instant _lifeLearned = started;
     private PeerView _seen = PeerView.Unheard;
+
+    private readonly DeviceSpeed _speed = new();
 
     /// <summary>The current order, and when it began.</summary>
     private FenceOrder? _order;
@@ -110,7 +112,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
 
     /// <summary>Whether a command is in flight, and when the last one ended.</summary>
     private bool _setOut;
-    private Instant _setEnded;
+    private Instant _setBegan, _setEnded;
 
     /// <summary>Whether a reading is in flight, and when the next one is due.</summary>
     private bool _reading;
@@ -136,6 +138,9 @@ public sealed class FenceExecutor(Timers timers, Instant started)
     /// <summary>The device has accepted the last command, but its effect has not been seen yet.</summary>
     private bool _isOnItsWay;
 
+    /// <summary>Whether it is powering the host off with a slow device, which other questions would then keep busy.</summary>
+    public bool NeedsDeviceAlone => Working && !_order!.SwitchOn && _speed.IsSlow(_timers);
+
     /// <summary>Processes a message, and returns the effects.</summary>
     /// <param name="message">The message.</param>
     /// <param name="now">This member's clock.</param>
@@ -158,6 +163,9 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             case FenceTarget t:
                 (_levels, _timers, _agentLost) = (Math.Max(1, t.Levels), t.Timers, t.AgentLost);
                 if (t.Incarnation != _life) (_life, _lifeLearned, _off) = (t.Incarnation, now, null);
+                break;
+            case DeviceMeasured m:
+                _speed.Checked(m.RoundTrip);
                 break;
             case FenceOrdered o:
                 Order(o.Order, now, todo);
@@ -183,6 +191,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
                 if (!Working) break;
                 // A command that the device refuses (its timestamp has expired) needs a new FenceSwitching entry with a new timestamp.
                 if (d.Refused && !_order!.SwitchOn) { StandDown(todo, $"the device refused: {d.Detail}"); break; }
+                if (d.Answered && _sent == 1) Progress(now - _setBegan, now, todo);
                 Read(now, todo);
                 break;
             case PowerRead r:
@@ -226,7 +235,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             _untilSet = 1;
             Later(_timers.Settle, now, todo);
         }
-        else Set(todo);
+        else Set(now, todo);
     }
 
     /// <summary>Begins an order, or its next level.</summary>
@@ -252,10 +261,21 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         _isOnItsWay = false;
     }
 
-    private void Set(List<FenceEffect> todo)
+    /// <summary>The order has come a step further, by a call that took so long. A fast device is done before anybody takes over.</summary>
+    private void Progress(TimeSpan took, Instant now, List<FenceEffect> todo)
     {
-        _setOut = true;
-        _sent++;
+        _speed.Answered(took);
+        if (!NeedsDeviceAlone) return;
+        var call = _speed.Call(_timers);
+        var report = new FencerReport(
+            _order!.Switch, _order.Level, FencerOutcome.Working, _sent, false, null, $"its device takes {Spans.Of(call)} for a call");
+        todo.Add(new SayFence(report with { NextStepBy = now + (call * 2) }));
+    }
+
+    private void Set(Instant now, List<FenceEffect> todo)
+    {
+        (_setOut, _setBegan) = (true, now);
+        if (++_sent == 1) Progress(TimeSpan.Zero, now, todo);
         todo.Add(_order!.SwitchOn ? new SendPowerOn(Level) : new SendPowerOff(Level, _order.Switch));
     }
 
@@ -305,6 +325,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         }
         if (_sent > 0 && r.Asked - _firstEnded is { Ticks: >= 0 } visible) _visible ??= visible;
         _isOnItsWay = false;
+        if (_off is null) Progress(now - r.Asked, now, todo);
         _off = Keep(r, now);
         Read(now, todo);
     }
@@ -328,7 +349,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
         // Readings less than settle apart count as one round, so faster polling does not repeat the command sooner.
         if (now >= _nextRound) (_rounds, _nextRound) = (_rounds + 1, now + _timers.Settle);
         if (Listens(now)) { Later(_timers.Settle, now, todo); return; }
-        if (now - _ordered > _timers.DevicePatience * Patiences * (1 + Math.Min(_order!.Level, 8)))
+        if (now - _ordered > _speed.LevelTimeout(_timers) * (1 + Math.Min(_order!.Level, 8)))
         {
             Say(todo, FencerOutcome.LevelFailed, $"{_sent} power command(s) in {(now - _ordered).TotalSeconds:0} s, last reading {_last}");
             return;
@@ -344,7 +365,7 @@ public sealed class FenceExecutor(Timers timers, Instant started)
             }
             // The blade may have powered itself on, or the command was lost. Repeat it, each time after twice as many rounds.
             (_rounds, _nextRound, _untilSet) = (0, now, _sent == 0 ? RoundsBeforeNextSet : _untilSet * 2);
-            Set(todo);
+            Set(now, todo);
             return;
         }
         Later(!_order.SwitchOn && now - _setEnded < Eager && EagerPause < _timers.Settle ? EagerPause : _timers.Settle, now, todo);

@@ -136,6 +136,20 @@ internal static class FenceRules
         return null;
     }
 
+    /// <summary>An executor that makes progress with a slow device keeps its turn. Whoever took over would begin again.</summary>
+    public static Decision? Progress(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (host, h) in Others(s, v))
+        {
+            if (h.Request is not { } r || !new OpenFence(s, v, host, h, r).IsInOurHands) continue;
+            if (v.Fencers.GetValueOrDefault(host) is not { } report || report.Switch != r.SwitchIndex) continue;
+            if (!(v.Now < report.NextStepBy) || v.SinceLearned(r.ProgressIndex) < s.Config.Timers.TakeoverAfter / 2) continue;
+            var progress = new FenceProgressed(host, r.SwitchIndex);
+            if (s.AllRead(progress)) return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
+        }
+        return null;
+    }
+
     /// <summary>A fence that cannot be proven must not keep the next host from being fenced. That takes four hosts to matter.</summary>
     public static Decision? Stall(ClusterState s, View v, Refusals no)
     {

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ActorHa.Core;
 
 /// <summary>Whether a host's watchdog counts as protection. The status, alarms, the forecast and <c>protect</c> all ask here.</summary>
@@ -5,6 +7,17 @@ public static class WatchdogProtection
 {
     /// <summary>What softdog calls itself.</summary>
     public const string SoftwareIdentity = "Software Watchdog";
+
+    /// <summary>Whether a timer only raises an alarm, as that of Intel AMT does.</summary>
+    /// <param name="identity">Its driver's name for it.</param>
+    /// <param name="options">Its flags as sysfs shows them from Linux 6.5 on, such as <c>0x8480</c>; else empty.</param>
+    public static bool IsAlarmOnly(string identity, string options)
+    {
+        const uint alarmOnly = 0x0400;
+        return identity == "iamt_wdt"
+            || (options is ['0', 'x', .. var digits] && uint.TryParse(digits, NumberStyles.HexNumber, null, out var flags)
+                && (flags & alarmOnly) != 0);
+    }
 
     /// <summary>Whether the host has a watchdog and no fence device.</summary>
     public static bool IsAllOf(HostConfig host) => host is { Fencing.IsEmpty: true, Watchdog: not null };

@@ -120,5 +120,9 @@ public sealed class NoDevice(string why) : IFenceDevice
     public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) => Task.FromResult(new ProtectionCheck(false, why, TimeSpan.Zero));
 
     /// <inheritdoc/>
+    public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        CheckAsync(hostMacs, patience, cancel);
+
+    /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

@@ -88,6 +88,9 @@ public static class ApiContract
     /// <summary>POST <see cref="FenceDrillCommand"/> → <see cref="CommandResult"/>; its steps and its end are journal entries.</summary>
     public const string FenceDrill = "/fence/drill";
 
+    /// <summary>GET with the query <c>host</c>: <see cref="FenceProbeDto"/>.</summary>
+    public const string FenceProbe = "/fence/probe";
+
     /// <summary>The same for a host's watchdog. It is no flag, because an older agent would ignore that and cut the power.</summary>
     public const string WatchdogDrill = "/fence/drill-watchdog";
 

@@ -27,6 +27,7 @@ public static class WatchdogChecks
         if (new ProxmoxWatchdog(machine.Host).StartsAtBoot && config.Device == KernelWatchdog.First)
             return $"Proxmox VE's watchdog-mux holds {config.Device}";
         if (device.IsSoftware && !config.ForceSoftdog) return $"{config.Device} is softdog, which cannot reset a hung kernel";
+        if (device.IsAlarmOnly) return $"{config.Device} ({device.Identity}) only raises an alarm, and cannot reset the host";
         return config.NeedsNowayout && !device.Nowayout ? $"the driver of {config.Device} is loaded without nowayout" : null;
     }
 }

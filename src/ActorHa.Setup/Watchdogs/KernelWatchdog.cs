@@ -25,6 +25,12 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     /// <summary>It is softdog.</summary>
     public bool IsSoftware => Identity == WatchdogProtection.SoftwareIdentity;
 
+    /// <summary>It raises an alarm, and resets nothing.</summary>
+    public bool IsAlarmOnly { get; private init; }
+
+    /// <summary>It can reset a host whose kernel hangs.</summary>
+    public bool CanReset => !IsSoftware && !IsAlarmOnly;
+
     /// <summary>All that use the kernel's watchdog core, which ipmi_watchdog does not.</summary>
     public static IReadOnlyList<KernelWatchdog> All(Host host)
     {
@@ -55,6 +61,7 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
         return new($"/dev/{System.IO.Path.GetFileName(folder)}", Read("identity"), nowayout == "1", Read("state") != "inactive")
         {
             CanStop = nowayout == "0",
+            IsAlarmOnly = WatchdogProtection.IsAlarmOnly(Read("identity"), Read("options")),
             Module = System.IO.Path.GetFileName(module),
         };
 

@@ -7,6 +7,8 @@ public sealed class WatchdogSetup(Host host)
 {
     private const string Header = "# Written by actorha watchdog setup; actorha watchdog release removes it.\n";
 
+    private static readonly string[] Unusable = ["softdog", "ipmi_watchdog", "mei_wdt"];
+
     private readonly string _options = host.At("/etc/modprobe.d/actorha-watchdog.conf");
 
     /// <summary>Proxmox VE's kernel blacklists all watchdog drivers, so modules-load.d would not load one. modprobe by name does.</summary>
@@ -21,11 +23,14 @@ public sealed class WatchdogSetup(Host host)
     /// <summary>Whether a timer runs that nothing can stop.</summary>
     public bool IsUnstoppable => Devices.Any(device => device.IsRunning && !device.CanStop);
 
+    /// <summary>Whether the kernel disables the timer during a reboot. Only its command line can change that.</summary>
+    public bool StopsAtReboot => Lines(host.At("/sys/module/watchdog/parameters/stop_on_reboot")) is [not "0", ..];
+
     private IReadOnlyList<KernelWatchdog> Devices => KernelWatchdog.All(host);
 
-    private KernelWatchdog? Hardware => Devices.FirstOrDefault(device => !device.IsSoftware);
+    private KernelWatchdog? Hardware => Devices.FirstOrDefault(device => device.CanReset);
 
-    private string? OurDriver => Lines(_options).Select(line => line.Split(' ')).FirstOrDefault(w => w is ["options", _, ..])?[1];
+    private string? OurDriver => Ours("options").FirstOrDefault();
 
     /// <summary>Whether this may be the name of a kernel module.</summary>
     public static bool IsModuleName(string text) =>
@@ -36,7 +41,9 @@ public sealed class WatchdogSetup(Host host)
     {
         var vendor = Lines(host.At("/proc/cpuinfo")).FirstOrDefault(line => line.StartsWith("vendor_id", StringComparison.Ordinal));
         var ofChipset = vendor?.Split(':')[^1].Trim() switch { "GenuineIntel" => "iTCO_wdt", "AuthenticAMD" => "sp5100_tco", _ => null };
-        return Hardware?.Module ?? OurDriver ?? ofChipset;
+        // With this table the kernel leaves the chipset's timer to the firmware's driver.
+        var ofFirmware = File.Exists(host.At("/sys/firmware/acpi/tables/WDAT")) ? "wdat_wdt" : null;
+        return Hardware?.Module ?? (OurDriver is { } ours && !Unusable.Contains(ours) ? ours : null) ?? ofFirmware ?? ofChipset;
     }
 
     /// <summary>Frees the device, and loads the driver with nowayout, now and before each start of the agent.</summary>
@@ -48,18 +55,24 @@ public sealed class WatchdogSetup(Host host)
         if (KernelWatchdog.IsHeldBySystemd(host, KernelWatchdog.First))
             throw new SetupException($"systemd holds the watchdog, so nothing was set up: {KernelWatchdog.FreeFromSystemd}");
         Probe(driver);
-        SetupFiles.WritePublic(_options, $"{Header}options {driver} nowayout=1\n");
+        // HPE's driver would panic the host 9 s before the timeout, and stop the timer when it does.
+        var options = driver == "hpwdt" ? "nowayout=1 pretimeout=0 kdumptimeout=0" : "nowayout=1";
+        // A timer that resets nothing must not take the first number at the next boot.
+        var alarms = Devices.Where(device => device.IsAlarmOnly).Select(device => device.Module).OfType<string>().Union(Ours("blacklist"));
+        var blacklist = string.Concat(alarms.Select(module => $"blacklist {module}\n"));
+        SetupFiles.WritePublic(_options, $"{Header}options {driver} {options}\n{blacklist}");
         SetupFiles.WritePublic(_dropIn, $"{Header}[Service]\nExecStartPre=-/sbin/modprobe {driver}\n");
         host.Run("systemctl", ["daemon-reload"]);
         Proxmox.Take();
         if (Proxmox.IsRunning) return null;
-        if (Ready() is { } ready) return ready;
+        if (Ready(driver) is { } ready) return ready;
         if (Devices.Any(device => device.IsRunning)) return null;
-        // softdog goes too, so that the hardware becomes the first device, as it will be after a boot.
-        if (Devices.Any(device => device.IsSoftware)) host.Run("modprobe", ["-r", "softdog"]);
+        // Timers that cannot be used go too, so that the hardware becomes the first device, as it will be after a boot.
+        foreach (var module in Devices.Where(device => !device.CanReset).Select(device => device.IsSoftware ? "softdog" : device.Module))
+            if (module is not null) host.Run("modprobe", ["-r", module]);
         host.Run("modprobe", ["-r", driver]);
         host.Run("modprobe", [driver]);
-        return Ready();
+        return Ready(driver);
     }
 
     /// <summary>Undoes <see cref="Apply"/>, and nothing else.</summary>
@@ -82,7 +95,7 @@ public sealed class WatchdogSetup(Host host)
     /// <summary>Proxmox VE keeps its watchdog unless the hardware has one for us. Loading a driver does not start its timer.</summary>
     private void Probe(string driver)
     {
-        if (driver.Replace('-', '_') is "softdog" or "ipmi_watchdog")
+        if (Unusable.Contains(driver.Replace('-', '_')))
             throw new SetupException($"{driver} cannot be used: choose the driver of the chipset's watchdog, such as iTCO_wdt");
         if (Devices.Any(device => IsOf(device, driver))) return;
         var before = Devices.Count;
@@ -95,9 +108,14 @@ public sealed class WatchdogSetup(Host host)
 
     /// <summary>A driver that is built into the kernel may have no module in sysfs.</summary>
     private static bool IsOf(KernelWatchdog device, string driver) =>
-        !device.IsSoftware && (device.Module is null || device.Module == driver.Replace('-', '_'));
+        device.CanReset && (device.Module is null || device.Module == driver.Replace('-', '_'));
 
-    private KernelWatchdog? Ready() => Devices.Any(device => device.IsSoftware) ? null : Devices.FirstOrDefault(device => device.Nowayout);
+    private KernelWatchdog? Ready(string driver) =>
+        Devices.All(device => device.CanReset) ? Devices.FirstOrDefault(device => device.Nowayout && IsOf(device, driver)) : null;
+
+    /// <summary>The modules that our file names with this keyword.</summary>
+    private IEnumerable<string> Ours(string keyword) =>
+        Lines(_options).Select(line => line.Split(' ')).Where(words => words.Length > 1 && words[0] == keyword).Select(words => words[1]);
 
     private static string[] Lines(string file) => File.Exists(file) ? File.ReadAllLines(file) : [];
 }

@@ -47,6 +47,14 @@ internal sealed class FakeWatchdog : IWatchdogDevice
         _timeout = Takes ?? timeout;
     }
 
+    public bool KeepsPretimeout { get; set; }
+
+    public bool ClearPretimeout()
+    {
+        Act("clear pretimeout");
+        return !KeepsPretimeout;
+    }
+
     public void Feed()
     {
         Act("feed");

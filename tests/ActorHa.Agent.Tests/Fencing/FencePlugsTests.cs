@@ -94,4 +94,13 @@ public sealed class FencePlugsTests
         Assert.NotEqual(Print("192.0.2.7"), Print("192.0.2.8"));
         Assert.Contains("192.0.2.7", Print("192.0.2.7"), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_plug_that_would_leave_its_host_off_is_not_armed_but_stays_so(bool armed)
+    {
+        var check = new ProtectionCheck(true, "on", TimeSpan.Zero) { Shown = Power.On, Warning = "it stays off", PreventsArming = true };
+        Assert.Equal(armed, FencePlugs.Weigh(check, alive: true, armed).Ready);
+    }
 }

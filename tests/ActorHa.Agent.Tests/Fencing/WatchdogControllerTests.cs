@@ -43,6 +43,32 @@ public sealed class WatchdogControllerTests : IDisposable
         Assert.Equal(["open", "set 10", "feed"], _device.Acts);
     }
 
+    [Theory]
+    [InlineData(false, WatchdogCondition.Live)]
+    [InlineData(true, WatchdogCondition.Failed)]
+    public void A_pretimeout_is_cleared_before_the_timeout_is_shortened_or_the_device_is_refused(bool keeps, WatchdogCondition condition)
+    {
+        (_device.Facts, _device.KeepsPretimeout) = (_device.Facts with { Pretimeout = Sec(9) }, keeps);
+        Assert.Equal(condition, Turn(WatchdogMode.Feed).Condition);
+        Assert.Equal(keeps ? ["open", "clear pretimeout"] : ["open", "clear pretimeout", "set 10"], _device.Acts);
+    }
+
+    [Fact]
+    public void A_pretimeout_is_not_cleared_without_the_right_to_feed()
+    {
+        (_device.Facts, _device.OnOpen) = (_device.Facts with { Pretimeout = Sec(9) }, () => _now += Sec(2000));
+        Turn(WatchdogMode.Feed);
+        Assert.Equal(["open"], _device.Acts);
+    }
+
+    [Fact]
+    public void A_timer_that_only_raises_an_alarm_is_not_opened()
+    {
+        _device.Facts = _device.Facts with { IsAlarmOnly = true };
+        Assert.Equal(WatchdogCondition.Failed, Turn(WatchdogMode.Feed).Condition);
+        Assert.Empty(_device.Acts);
+    }
+
     /// <summary>Intel's TCO timer resets after twice its time: the others wait by that, and the device keeps what is configured.</summary>
     [Fact]
     public void A_timer_that_must_run_out_twice_promises_twice_its_time_also_after_a_restart()

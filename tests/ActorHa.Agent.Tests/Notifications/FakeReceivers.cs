@@ -84,7 +84,7 @@ internal static partial class FakeReceivers
     /// </summary>
     private static string Teams(WebRequest request)
     {
-        Assert.InRange(Encoding.UTF8.GetByteCount(request.Body), 1, 28_000);
+        Assert.InRange(Encoding.UTF8.GetByteCount(request.Body), 1, 20_000);
         Assert.Equal("message", Text(request, "type"));
         var attachment = Assert.Single(request.Json["attachments"]!.AsArray())!;
         Assert.Equal("application/vnd.microsoft.card.adaptive", (string?)attachment["contentType"]);

@@ -22,6 +22,10 @@ internal sealed class SmtpServer(string security) : LoopbackServer
         {
             switch (line.Split(' ', ':'))
             {
+                // As Postfix does with reject_non_fqdn_helo_hostname.
+                case ["EHLO", var name] when !name.Contains('.') && !name.StartsWith('['):
+                    await SayAsync("504 5.5.2 need fully-qualified hostname");
+                    break;
                 case ["EHLO", ..]:
                     await SayAsync(security == "starttls" && !encrypted ? "250-test\r\n250 STARTTLS" : "250-test\r\n250 AUTH PLAIN");
                     break;

@@ -57,8 +57,8 @@ internal sealed class SimulatedProxmoxNode : IDisposable
             case ["systemctl", "start", .., var unit]: Start(unit); break;
             case ["systemctl", "stop", var unit]: Stop(unit); break;
             case ["modprobe", "-r", var driver]: return Unload(driver);
-            case ["modprobe", "iTCO_wdt"]:
-                Load("iTCO_wdt", Read("/etc/modprobe.d/actorha-watchdog.conf").Contains("iTCO_wdt nowayout=1"));
+            case ["modprobe", var driver and ("iTCO_wdt" or "hpwdt")]:
+                Load(driver, Read("/etc/modprobe.d/actorha-watchdog.conf").Contains($"{driver} nowayout=1"));
                 break;
         }
         return null;
@@ -86,7 +86,9 @@ internal sealed class SimulatedProxmoxNode : IDisposable
         if (_loaded.ContainsKey(driver)) return;
         var folder = Enumerable.Range(0, 2).Select(n => $"/sys/class/watchdog/watchdog{n}").Except(_loaded.Values).First();
         _loaded[driver] = folder;
-        With($"{folder}/identity", driver == "softdog" ? "Software Watchdog" : driver);
+        With($"{folder}/identity", driver switch { "softdog" => "Software Watchdog", "mei_wdt" => "iamt_wdt", _ => driver });
+        With($"{folder}/device/driver/bind", "");
+        File.CreateSymbolicLink(Host.At($"{folder}/device/driver/module"), $"../../module/{driver}");
         With($"{folder}/nowayout", nowayout ? "1" : "0").With($"{folder}/state", "inactive");
     }
 

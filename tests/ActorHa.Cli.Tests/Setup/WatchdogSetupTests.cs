@@ -121,6 +121,32 @@ public sealed class WatchdogSetupTests
         Assert.Equal((isDone, isDone), (code == ExitCodes.Ok, new WatchdogSetup(node.Host).IsSetUp));
     }
 
+    [Fact]
+    public void HPEs_driver_is_loaded_without_its_pretimeout()
+    {
+        using var node = new SimulatedProxmoxNode();
+        Assert.NotNull(new WatchdogSetup(node.Host).Apply("hpwdt"));
+        Assert.Contains("options hpwdt nowayout=1 pretimeout=0 kdumptimeout=0\n", node.Read("/etc/modprobe.d/actorha-watchdog.conf"));
+    }
+
+    [Fact]
+    public void A_timer_that_only_raises_an_alarm_is_never_chosen_and_gives_up_the_first_number()
+    {
+        using var node = new SimulatedProxmoxNode("mei_wdt");
+        var setup = new WatchdogSetup(node.Host);
+        Assert.Equal(Driver, setup.UsualDriver());
+        Assert.Throws<SetupException>(() => setup.Apply("mei_wdt"));
+        for (var run = 0; run < 2; run++) Assert.True(setup.Apply(Driver) is { Path: "/dev/watchdog0", Identity: Driver });
+        Assert.Contains("blacklist mei_wdt\n", node.Read("/etc/modprobe.d/actorha-watchdog.conf"));
+    }
+
+    [Fact]
+    public void With_the_firmwares_table_its_driver_is_chosen()
+    {
+        using var node = new SimulatedProxmoxNode().With("/sys/firmware/acpi/tables/WDAT", "");
+        Assert.Equal("wdat_wdt", new WatchdogSetup(node.Host).UsualDriver());
+    }
+
     private static string? Problem(SimulatedProxmoxNode node) =>
         MachineChecks.Run(new(node.Host, new("pve1"), ClusterConfigReader.Parse(Config).Whole()))
             .SingleOrDefault(finding => finding.Check == WatchdogChecks.Name)?.Problem;

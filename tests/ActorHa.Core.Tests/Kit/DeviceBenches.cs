@@ -17,8 +17,10 @@ internal sealed class WalkBench
 
     public List<FenceEffect> All { get; } = [];
 
-    /// <summary>Every report so far.</summary>
-    public IReadOnlyList<FencerReport> Said => [.. All.OfType<SayFence>().Select(s => s.Report)];
+    /// <summary>Every report so far that has ended an order.</summary>
+    public IReadOnlyList<FencerReport> Said => [.. Reports.Where(report => report.Outcome != FencerOutcome.Working)];
+
+    public IEnumerable<FencerReport> Reports => All.OfType<SayFence>().Select(s => s.Report);
 
     public int Sets => All.Count(e => e is SendPowerOff);
 

@@ -16,9 +16,10 @@ internal sealed class HttpDeviceBench : TimeProvider, IAsyncDisposable
 
     /// <param name="driver">The driver's name.</param>
     /// <param name="change">Changes its options, once the device listens.</param>
-    public HttpDeviceBench(string driver, Action<Dictionary<string, string>, HttpDeviceSimulator>? change = null)
+    /// <param name="quirk">The name of the device's quirk.</param>
+    public HttpDeviceBench(string driver, Action<Dictionary<string, string>, HttpDeviceSimulator>? change = null, string? quirk = null)
     {
-        World = new(driver, Patience);
+        World = new(driver, Patience, quirk is null ? null : DeviceQuirk.Named(quirk));
         var (options, password) = (World.Options.ToDictionary(), HttpDeviceSimulator.UsualPassword);
         change?.Invoke(options, World.Device);
         Driver = driver switch

@@ -41,6 +41,27 @@ public sealed class LinuxWatchdogTests : IDisposable
         Assert.Empty(File.ReadAllBytes(Device));
     }
 
+    [Fact]
+    public void A_pretimeout_counts_as_cleared_only_when_the_kernel_says_so()
+    {
+        using var dog = Make();
+        var file = Path.Combine(Facts, "pretimeout");
+        File.WriteAllText(file, "9\n");
+        Assert.Equal((TimeSpan.FromSeconds(9), false), (dog.Open().Pretimeout, dog.ClearPretimeout()));
+        _calls.OnClearPretimeout = () => File.WriteAllText(file, "0\n");
+        Assert.True(dog.ClearPretimeout());
+    }
+
+    [Fact]
+    public void A_timer_that_only_raises_an_alarm_is_known_by_its_name_or_its_flags()
+    {
+        using var amt = Make(identity: "iamt_wdt\n");
+        Assert.True(amt.Look().IsAlarmOnly);
+        using var other = Make();
+        _calls.Options = 0x8480;
+        Assert.Equal((false, true), (other.Look().IsAlarmOnly, other.Open().IsAlarmOnly));
+    }
+
     /// <summary>Whatever nowayout says. By default its driver decides, and most switch it off.</summary>
     [Theory]
     [InlineData("0\n", false)]
@@ -160,5 +181,9 @@ public sealed class LinuxWatchdogTests : IDisposable
         public int GetTimeout(SafeFileHandle device) => Timeout;
 
         public int SetTimeout(SafeFileHandle device, int seconds) => Timeout = seconds;
+
+        public Action OnClearPretimeout { get; set; } = () => { };
+
+        public void ClearPretimeout(SafeFileHandle device) => OnClearPretimeout();
     }
 }

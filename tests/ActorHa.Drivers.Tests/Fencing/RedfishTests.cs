@@ -119,11 +119,59 @@ public sealed class RedfishTests
         var file = Path.GetTempFileName();
         await using var bench = new HttpDeviceBench("redfish", (options, device) =>
         {
-            File.WriteAllText(options["ca-file"] = file, ((RedfishSimulator)device).Shown.ExportCertificatePem());
+            File.WriteAllText(options["ca-file"] = file, device.Certificate!.ExportCertificatePem());
             options.Remove("fingerprint");
         });
         File.Delete(file);
         Assert.True((await bench.CheckAsync()).Ready);
+    }
+
+    [Fact]
+    public async Task A_wrong_password_is_tried_too_seldom_to_lock_the_account_and_works_again_once_it_is_right()
+    {
+        await using var bench = new HttpDeviceBench("redfish", (_, device) => device.Password = "another");
+        for (var seconds = 0; seconds < 900; seconds += 10, bench.Advance(TimeSpan.FromSeconds(10))) await bench.PowerAsync();
+        Assert.Equal(2, bench.Bmc.Logins);
+        bench.Device.Password = HttpDeviceSimulator.UsualPassword;
+        bench.Advance(TimeSpan.FromMinutes(15));
+        Assert.Equal(Power.On, await bench.PowerAsync());
+    }
+
+    [Fact]
+    public async Task A_connection_that_is_closed_without_an_answer_leads_to_a_new_login()
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        Assert.Equal(Power.On, await bench.PowerAsync());
+        bench.Bmc.OnLostSession = context => Task.Run(context.Abort);
+        bench.Bmc.Tokens.Clear();
+        Assert.Equal((Power.On, 2), (await bench.PowerAsync(), bench.Bmc.Logins));
+    }
+
+    [Fact]
+    public async Task A_user_that_may_not_reset_leaves_no_sessions_behind()
+    {
+        await using var bench = new HttpDeviceBench("redfish");
+        bench.Bmc.StatusOfCommands = 403;
+        for (var i = 0; i < 3; i++) Assert.Equal(SwitchResult.Refused, await bench.OffAsync());
+        Assert.Single(bench.Bmc.Tokens);
+    }
+
+    [Theory]
+    [InlineData("https://127.0.0.1:1/redfish/v1/", "which is another server")]
+    [InlineData("/redfish/v1/", "more than 3 times")]
+    public async Task A_redirect_to_another_server_or_in_a_circle_is_not_followed(string place, string why)
+    {
+        await using var bench = new HttpDeviceBench("redfish", (_, device) => device.Redirect = _ => place);
+        Assert.Contains(why, (await bench.CheckAsync()).Detail);
+    }
+
+    [Theory]
+    [InlineData("RSA key exchange only")]
+    [InlineData("SHA-1 only")]
+    public async Task Old_ciphers_need_their_key_which_the_failure_names(string quirk)
+    {
+        await using var bench = new HttpDeviceBench("redfish", (options, _) => options.Remove("old-ciphers"), quirk);
+        Assert.Contains("old-ciphers = yes", (await bench.CheckAsync()).Detail);
     }
 
     [NeedsFact("fence_redfish redfishtool")]

@@ -74,4 +74,48 @@ public sealed class SmartPlugTests
         (((TasmotaSimulator)bench.Device).Settings["SetOption21"], bench.Device.Faults.IgnoresSet) = ("\"OFF\"", true);
         Assert.Equal((SwitchResult.Answered, Power.Unknown), (await bench.OffAsync(), await bench.PowerAsync()));
     }
+
+    [Theory]
+    [InlineData("shelly", "Switch.GetConfig", """{ "initial_state": "off" }""", "restore_last", true)]
+    [InlineData("shelly", "Schedule.List", """{"jobs": [{"enable": true, "calls": [{"method": "Shelly.Update"}]}]}""", "updates", false)]
+    [InlineData("tasmota", "PowerOnState", "0", "PowerOnState 3", true)]
+    public async Task A_setting_that_does_not_hinder_fencing_is_a_warning(
+        string driver, string setting, string value, string remedy, bool preventsArming)
+    {
+        await using var bench = new HttpDeviceBench(driver);
+        Assert.Null((await bench.CheckAsync()).Warning);
+        (bench.Device is ShellySimulator shelly ? shelly.Settings : ((TasmotaSimulator)bench.Device).Settings)[setting] = value;
+        var check = await bench.CheckAsync();
+        Assert.Equal((true, preventsArming), (check.Ready, check.PreventsArming));
+        Assert.Contains(remedy, check.Warning);
+    }
+
+    [Fact]
+    public async Task A_Shelly_is_asked_for_one_nonce_and_for_another_when_it_has_dropped_that()
+    {
+        await using var bench = new HttpDeviceBench("shelly");
+        var plug = (ShellySimulator)bench.Device;
+        for (var i = 0; i < 3; i++) await bench.CheckAsync();
+        Assert.Single(plug.Nonces);
+        plug.Nonces.Clear();
+        Assert.Equal((SwitchResult.Answered, 1, 1), (await bench.OffAsync(), plug.Commands, plug.Nonces.Count));
+    }
+
+    [Fact]
+    public async Task A_Shelly_that_redirects_to_HTTPS_is_answered_with_the_key()
+    {
+        await using var bench = new HttpDeviceBench("shelly", (_, device) => device.Redirect = request => $"https://127.0.0.1{request.Path}");
+        Assert.Contains("set https = yes", (await bench.CheckAsync()).Detail);
+    }
+
+    [Theory]
+    [InlineData("ON", "OFF", Power.On)]
+    [InlineData("OFF", "OFF", Power.Unknown)]
+    public async Task Words_that_a_Tasmota_has_got_since_the_last_check_never_make_a_running_host_off(string off, string on, Power power)
+    {
+        await using var bench = new HttpDeviceBench("tasmota", (options, _) => options["metering"] = "no");
+        Assert.True((await bench.CheckAsync()).Ready);
+        ((TasmotaSimulator)bench.Device).Words = (off, on);
+        Assert.Equal(power, await bench.PowerAsync());
+    }
 }

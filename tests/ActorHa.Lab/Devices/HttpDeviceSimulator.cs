@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using ActorHa.Lab.Chassis;
@@ -36,7 +37,13 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
     public int Commands { get; protected set; }
 
     /// <summary>Its certificate; null = plain HTTP.</summary>
-    protected virtual X509Certificate2? Certificate => null;
+    public X509Certificate2? Certificate { get; set; }
+
+    /// <summary>The only cipher that it accepts; null = the usual ones.</summary>
+    public TlsCipherSuite? OnlyCipher { get; set; }
+
+    /// <summary>Where it redirects a request to; null = nowhere.</summary>
+    public Func<HttpRequest, string?> Redirect { get; set; } = _ => null;
 
     /// <summary>Whether it answers nobody.</summary>
     protected virtual bool IsDead => faults.Silent;
@@ -50,6 +57,13 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
             if (Certificate is { } certificate) listen.UseHttps(new Microsoft.AspNetCore.Server.Kestrel.Https.HttpsConnectionAdapterOptions
             {
                 ServerCertificate = certificate,
+                OnAuthenticate = (_, tls) =>
+                {
+                    if (OnlyCipher is not { } cipher || !OperatingSystem.IsLinux()) return;
+#pragma warning disable CA5398 // The firmware has no later version.
+                    (tls.EnabledSslProtocols, tls.CipherSuitesPolicy) = (System.Security.Authentication.SslProtocols.Tls12, new([cipher]));
+#pragma warning restore CA5398
+                },
             });
         }));
         _server = builder.Build();
@@ -78,6 +92,11 @@ public abstract class HttpDeviceSimulator(IBlade blade, ChassisFaults faults) : 
     private async Task ServeAsync(HttpContext context)
     {
         if (IsDead) await Task.Delay(Timeout.Infinite, context.RequestAborted);
+        if (Redirect(context.Request) is { } place)
+        {
+            context.Response.Redirect(place, permanent: true);
+            return;
+        }
         JsonNode? body;
         await _turn.WaitAsync();
         try

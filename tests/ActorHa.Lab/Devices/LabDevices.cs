@@ -59,7 +59,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
         {
             "shelly" => new ShellySimulator(blade, faults),
             "tasmota" => new TasmotaSimulator(blade, faults),
-            _ => new RedfishSimulator(blade, faults) { Shown = Certificate(), DiesWithHost = site.BmcsDieWithHosts },
+            _ => new RedfishSimulator(blade, faults) { Certificate = Certificate(), DiesWithHost = site.BmcsDieWithHosts },
         };
         device.Password = site.Chassis.Password;
         device.Start(new(IPAddress.Parse(site.Chassis.Address), FirstPort + blade.Slot));

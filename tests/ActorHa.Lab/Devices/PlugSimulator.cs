@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorHa.Lab.Chassis;
 
 namespace ActorHa.Lab.Devices;
@@ -7,6 +8,11 @@ namespace ActorHa.Lab.Devices;
 /// </summary>
 public abstract class PlugSimulator(IBlade blade, ChassisFaults faults) : HttpDeviceSimulator(blade, faults)
 {
+    private Stopwatch? _sinceOff;
+
+    /// <summary>For so long after the relay has opened, the meter keeps its last value.</summary>
+    public TimeSpan MeterLag { get; set; }
+
     /// <summary>What the firmware believes of its relay.</summary>
     public bool IsOn
     {
@@ -16,7 +22,7 @@ public abstract class PlugSimulator(IBlade blade, ChassisFaults faults) : HttpDe
     } = true;
 
     /// <summary>What the host draws.</summary>
-    protected double Watts => Blade.HasPower ? 84.5 : 0;
+    protected double Watts => Blade.HasPower || _sinceOff?.Elapsed < MeterLag ? 84.5 : 0;
 
     /// <summary>The MAC address of the plug of a slot.</summary>
     public static string MacOf(int slot) => $"02:50:4C:55:47:{slot:00}";
@@ -25,6 +31,7 @@ public abstract class PlugSimulator(IBlade blade, ChassisFaults faults) : HttpDe
     protected void Set(bool on)
     {
         Commands++;
+        if (Blade.HasPower && !on) _sinceOff = Stopwatch.StartNew();
         if (on) Blade.RestorePower();
         else if (!Faults.IgnoresSet) Blade.CutPower();
         IsOn = on;

@@ -12,7 +12,7 @@ namespace ActorHa.Lab.Devices;
 /// Chassis. With the fault <c>Lies</c> its system reads Off while its chassis is On, as OpenBMC's did after a reset of the BMC (openbmc
 /// issue 2224). The status for "off already" and stale states are from the release notes of OpenStack Ironic.
 /// </summary>
-public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpDeviceSimulator(blade, faults)
+public sealed class RedfishSimulator : HttpDeviceSimulator
 {
     /// <summary>Its user.</summary>
     public const string User = "fencer";
@@ -21,9 +21,17 @@ public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpD
     private const string SessionsPath = $"{Root}/SessionService/Sessions", ResetPath = $"{SystemPath}/Actions/ComputerSystem.Reset";
 
     private bool _isSwitchedOff;
+    private int _requests;
 
-    /// <summary>What it shows.</summary>
-    public X509Certificate2 Shown { get; init; } = NewCertificate();
+    /// <summary>With a certificate of its own.</summary>
+    public RedfishSimulator(IBlade blade, ChassisFaults faults)
+        : base(blade, faults) => Certificate = NewCertificate();
+
+    /// <summary>After so many requests all sessions end; 0 = never.</summary>
+    public int SessionsEndAfter { get; set; }
+
+    /// <summary>Its answer to a token that is no longer valid; null = a complete 401.</summary>
+    public Func<HttpContext, Task>? OnLostSession { get; set; }
 
     /// <summary>The tokens of its sessions. Clearing them is a timeout of all.</summary>
     public HashSet<string> Tokens { get; } = [];
@@ -50,9 +58,6 @@ public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpD
     public bool SharesChassis { get; set; }
 
     /// <inheritdoc/>
-    protected override X509Certificate2 Certificate => Shown;
-
-    /// <inheritdoc/>
     protected override bool IsDead => base.IsDead || (DiesWithHost && !Blade.HasPower && !_isSwitchedOff);
 
     private string State => Stale ?? (Blade.HasPower ? "On" : "Off");
@@ -61,10 +66,12 @@ public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpD
     public static string UuidOf(int slot) => $"4c4c454{slot}-0042-3510-8052-b4c04f4e4c3{slot}";
 
     /// <summary>A self-signed certificate for the loopback address, with its key.</summary>
-    public static X509Certificate2 NewCertificate()
+    public static X509Certificate2 NewCertificate(bool isRsa = false)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=bmc", key, HashAlgorithmName.SHA256);
+        using AsymmetricAlgorithm key = isRsa ? RSA.Create(2048) : ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = key is RSA rsa
+            ? new CertificateRequest("CN=bmc", rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            : new CertificateRequest("CN=bmc", (ECDsa)key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(System.Net.IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
@@ -82,6 +89,12 @@ public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpD
         if (path == Root) return ServiceRoot();
         var body = request.Method == "POST" ? await JsonNode.ParseAsync(request.Body) : null;
         if (path == SessionsPath && body is not null) return Login(context, body);
+        if (SessionsEndAfter > 0 && ++_requests % SessionsEndAfter == 0) Tokens.Clear();
+        if (!IsAuthorised(request) && OnLostSession is { } answer)
+        {
+            await answer(context);
+            return null;
+        }
         if (!IsAuthorised(request)) return Error(context, 401, "There is no valid session.");
         if (request.Method == "DELETE") return Status(context, Tokens.Remove(path[(SessionsPath.Length + 1)..]) ? 204 : 404);
         if (path == ResetPath && body is not null) return Reset(context, (string?)body["ResetType"]);
@@ -153,6 +166,7 @@ public sealed class RedfishSimulator(IBlade blade, ChassisFaults faults) : HttpD
         if (Tokens.Count >= MostSessions) return Error(context, 503, "There are too many sessions.");
         var token = RandomNumberGenerator.GetHexString(16);
         Tokens.Add(token);
+        _requests = 0;
         (context.Response.Headers["X-Auth-Token"], context.Response.Headers.Location) = (token, $"{SessionsPath}/{token}");
         return Status(context, 201, Resource($"{SessionsPath}/{token}", "Session.v1_0_0.Session", []));
     }

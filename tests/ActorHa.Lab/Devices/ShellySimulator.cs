@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -13,13 +14,23 @@ namespace ActorHa.Lab.Devices;
 /// </summary>
 public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) : PlugSimulator(blade, faults)
 {
-    private const string Realm = "shellyplugs", Nonce = "60dc59c6";
+    private const string Realm = "shellyplugs";
+
+    private static readonly TimeSpan Throttle = TimeSpan.FromSeconds(2);
+
+    private Stopwatch? _throttled;
+
+    /// <summary>The nonces that it has given out, each with the highest count that was used with it.</summary>
+    public Dictionary<string, int> Nonces { get; } = [];
+
+    /// <summary>With so many nonces it answers 429 for two seconds, and then drops the least used one.</summary>
+    public int MostNonces { get; set; } = int.MaxValue;
 
     /// <summary>The answers to the methods that only read settings.</summary>
     public Dictionary<string, string> Settings { get; } = new()
     {
         ["Switch.GetConfig"] = """{ "id": 0, "initial_state": "restore_last", "auto_on": false, "auto_off": false }""",
-        ["Schedule.List"] = """{ "jobs": [ { "id": 1, "enable": true, "calls": [ { "method": "Shelly.Update" } ] } ] }""",
+        ["Schedule.List"] = """{ "jobs": [ { "id": 1, "enable": false, "calls": [ { "method": "Shelly.Update" } ] } ] }""",
         ["Script.List"] = """{ "scripts": [] }""",
     };
 
@@ -34,11 +45,7 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
     private JsonNode? Answer(HttpContext context)
     {
         var request = context.Request;
-        if (!IsAuthorised(request))
-        {
-            context.Response.Headers.WWWAuthenticate = $"Digest qop=\"auth\", realm=\"{Realm}\", nonce=\"{Nonce}\", algorithm=SHA-256";
-            return Status(context, 401);
-        }
+        if (!IsAuthorised(request)) return Challenge(context);
         var method = request.Path.Value!["/rpc/".Length..];
         if (method.StartsWith("Switch.", StringComparison.Ordinal) && request.Query["id"] != "0")
             return Status(context, 500, new JsonObject { ["code"] = -105, ["message"] = "Argument 'id' not found" });
@@ -57,11 +64,29 @@ public sealed partial class ShellySimulator(IBlade blade, ChassisFaults faults) 
         return new JsonObject { ["was_on"] = was };
     }
 
+    private JsonNode? Challenge(HttpContext context)
+    {
+        if (Nonces.Count >= MostNonces)
+        {
+            if ((_throttled ??= Stopwatch.StartNew()).Elapsed < Throttle) return Status(context, 429, new JsonObject { ["code"] = 429 });
+            _throttled = null;
+            Nonces.Remove(Nonces.MinBy(nonce => nonce.Value).Key);
+        }
+        var made = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
+        Nonces[made] = 0;
+        context.Response.Headers.WWWAuthenticate = $"Digest qop=\"auth\", realm=\"{Realm}\", nonce=\"{made}\", algorithm=SHA-256";
+        return Status(context, 401);
+    }
+
     private bool IsAuthorised(HttpRequest request)
     {
         var fields = Field().Matches(request.Headers.Authorization.ToString()).ToLookup(m => m.Groups[1].Value, m => m.Groups[2].Value);
         string Of(string name) => fields[name].FirstOrDefault() ?? "";
         var (secret, target) = (Hash($"admin:{Realm}:{Password}"), Hash($"{request.Method}:{request.Path}{request.QueryString}"));
-        return Of("response") == Hash($"{secret}:{Nonce}:{Of("nc")}:{Of("cnonce")}:auth:{target}");
+        if (Of("response") != Hash($"{secret}:{Of("nonce")}:{Of("nc")}:{Of("cnonce")}:auth:{target}")) return false;
+        var count = Convert.ToInt32(Of("nc"), 16);
+        if (!Nonces.TryGetValue(Of("nonce"), out var used) || count <= used) return false;
+        Nonces[Of("nonce")] = count;
+        return true;
     }
 }

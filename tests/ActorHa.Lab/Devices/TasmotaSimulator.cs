@@ -21,7 +21,10 @@ public sealed class TasmotaSimulator(IBlade blade, ChassisFaults faults) : PlugS
         ["PowerLock1"] = "\"OFF\"",
     };
 
-    private string State => IsOn ? "ON" : "OFF";
+    /// <summary>StateText1 and StateText2, which it uses for the relay and for its settings.</summary>
+    public (string Off, string On) Words { get; set; } = ("OFF", "ON");
+
+    private string State => IsOn ? Words.On : Words.Off;
 
     /// <inheritdoc/>
     protected override Task<JsonNode?> AnswerAsync(HttpContext context) => Task.FromResult<JsonNode?>(Answer(context.Request.Query));
@@ -30,7 +33,8 @@ public sealed class TasmotaSimulator(IBlade blade, ChassisFaults faults) : PlugS
     {
         if (query["user"] != "admin" || query["password"] != Password) return new() { ["WARNING"] = "Need user and password" };
         var command = query["cmnd"].ToString();
-        if (Settings.TryGetValue(command, out var value)) return new() { [command] = JsonNode.Parse(value) };
+        if (Settings.TryGetValue(command, out var value)) return new() { [command] = JsonNode.Parse(InWords(value)) };
+        if (command == "StateText") return new() { ["StateText1"] = Words.Off, ["StateText2"] = Words.On };
         if (command == "Status 0")
         {
             var isMeasuring = IsOn || Settings["SetOption21"] == "\"ON\"";
@@ -45,4 +49,7 @@ public sealed class TasmotaSimulator(IBlade blade, ChassisFaults faults) : PlugS
         if (Settings["PowerLock1"] == "\"OFF\"" && Settings["PowerOnState"] != "4") Set(command == "Power1 1");
         return new() { ["POWER"] = State };
     }
+
+    private string InWords(string json) =>
+        json.Contains("\"ON\"") ? json.Replace("\"ON\"", $"\"{Words.On}\"") : json.Replace("\"OFF\"", $"\"{Words.Off}\"");
 }

@@ -45,7 +45,7 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 options.MustBe(node, command, command == "snapshot" ? "--vmstate" : "--start");
                 return tasks.Run($"qm{command}", id, rest);
             case "migrate":
-                options.MustBe(node, command, "--online", "--migration_type");
+                options.MustBe(node, command, "--online", "--migration_type", "--with-conntrack-state");
                 if (!new Ring(node).IsQuorate) throw new PveException("cluster not ready - no quorum?");
                 Configuration.Read(node, id).MustBeUnlocked();
                 if (vm.Pid is not null && options["--online"] is null) throw new PveException("can't migrate running VM without --online");

@@ -9,7 +9,12 @@ internal static class ChassisFaults
     public static readonly ImmutableArray<FaultKind> All =
     [
         new("chassis silent", "chassis", 4, Whom.Nobody, (w, _, _) => { w.Chassis.Silent = true; return () => w.Chassis.Silent = false; }),
-        new("chassis slow", "chassis", 4, Whom.Nobody, (w, _, f) => { w.Chassis.Delay = TimeSpan.FromMilliseconds(50 + (f.Salt % 1500)); return () => w.Chassis.Delay = TimeSpan.Zero; }),
+        new("chassis slow", "chassis", 4, Whom.Nobody, (w, _, f) =>
+        {
+            if (f.Salt % 4 == 0) w.Chassis.SlowAgent = TimeSpan.FromMilliseconds(f.Salt % 8000);
+            else w.Chassis.Delay = TimeSpan.FromMilliseconds(50 + (f.Salt % 1500));
+            return () => w.Chassis.Delay = w.Chassis.SlowAgent = TimeSpan.Zero;
+        }),
         new("SETs ignored", "chassis", 3, Whom.Nobody, (w, _, _) => { w.Chassis.Ignores = true; return () => w.Chassis.Ignores = false; }),
         new("SETs not answered", "chassis", 3, Whom.Nobody, (w, _, _) => { w.Chassis.Mute = true; return () => w.Chassis.Mute = false; }),
         new("SETs late", "chassis", 4, Whom.Nobody, (w, _, f) =>

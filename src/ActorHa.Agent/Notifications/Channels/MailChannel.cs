@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 using ActorHa.Core;
@@ -20,9 +22,10 @@ internal static class MailChannel
         // A private CA seldom publishes a revocation list, and a public one may be out of reach during an outage.
         using var client = new Client(way, secrets) { CheckCertificateRevocation = false };
         client.ServerCertificateValidationCallback = trust.Accepts;
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await ConnectAsync(client, way, cancel);
+            await ConnectAsync(client, socket, way, cancel);
             if (way.Options.TryGetValue("user", out var user))
                 await client.AuthenticateAsync(user, secrets.Password() ?? throw ChannelSecrets.Missing(secrets.PasswordKey), cancel);
             await client.SendAsync(mail, cancel);
@@ -54,7 +57,7 @@ internal static class MailChannel
         return mail;
     }
 
-    private static async Task ConnectAsync(Client client, NotifyConfig way, CancellationToken cancel)
+    private static async Task ConnectAsync(Client client, Socket socket, NotifyConfig way, CancellationToken cancel)
     {
         var server = new Uri($"smtp://{way.Options["server"]}");
         var security = way.Options["security"] switch
@@ -65,12 +68,31 @@ internal static class MailChannel
         };
         try
         {
-            await client.ConnectAsync(server.IdnHost, server.Port, security, cancel);
+            var name = await FullNameAsync(cancel);
+            await socket.ConnectAsync(server.IdnHost, server.Port, cancel);
+            // Many servers refuse a greeting with a short name. RFC 5321 allows an address in its place.
+            var own = ((IPEndPoint)socket.LocalEndPoint!).Address;
+            client.LocalDomain = name ?? $"{(own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : new(own.GetAddressBytes()))}";
+            await client.ConnectAsync(socket, server.IdnHost, server.Port, security, cancel);
         }
         catch (OperationCanceledException) when (security != SecureSocketOptions.SslOnConnect)
         {
             throw new DeliveryException(
                 $"{way.Options["server"]} does not answer: check the firewall; if the port expects TLS, as 465 does, set security = tls");
+        }
+    }
+
+    /// <summary>This machine's name with its domain; null if it has none, or the name server is down.</summary>
+    private static async Task<string?> FullNameAsync(CancellationToken cancel)
+    {
+        try
+        {
+            var name = (await Dns.GetHostEntryAsync(Dns.GetHostName(), cancel).WaitAsync(TimeSpan.FromSeconds(1), cancel)).HostName;
+            return name.Contains('.') && !name.EndsWith(".localdomain", StringComparison.Ordinal) ? name : null;
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+        {
+            return null;
         }
     }
 

@@ -6,8 +6,8 @@ namespace ActorHa.Agent.Notifications.Formats;
 /// <summary>An Adaptive Card for a webhook of Teams' Workflows. Its text is in TextRun elements, which have no Markdown.</summary>
 internal sealed class TeamsFormat : IWebhookFormat
 {
-    /// <summary>Teams accepts 28 KB; the rest is for the card around the lines.</summary>
-    private const int Limit = 26_000;
+    /// <summary>Teams documents 28 KB, but has accepted a card of 24 KB and then dropped it (msteams-docs issue 11274).</summary>
+    private const int Limit = 18_000;
 
     /// <summary>The older connectors report throttling in the text of an answer.</summary>
     public string RefusalMark => "Microsoft Teams endpoint returned HTTP error";

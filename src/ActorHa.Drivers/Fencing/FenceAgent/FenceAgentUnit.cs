@@ -61,10 +61,11 @@ public sealed class FenceAgentUnit : IAsyncDisposable
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Runs an action that changes nothing.</summary>
-    internal Task<FenceRun> AskAsync(string action, string plug, TimeSpan patience, CancellationToken cancel, int mostOutput = MostOutput)
+    internal async Task<FenceRun> AskAsync(
+        string action, string plug, TimeSpan patience, CancellationToken cancel, int mostOutput = MostOutput)
     {
-        var longer = Longer(patience);
-        return _door.AskAsync(longer, (left, ct) => FenceRun.RunAsync(Program, () => Text(action, plug), left, mostOutput, ct), cancel);
+        Task<FenceRun> RunAsync(TimeSpan left, CancellationToken ct) => FenceRun.RunAsync(Program, () => Text(action, plug), left, mostOutput, ct);
+        return DeviceTrace.Agent(action, await _door.AskAsync(Longer(patience), RunAsync, cancel));
     }
 
     /// <summary>Runs an action that switches, unless it is held back at the last moment.</summary>
@@ -86,7 +87,7 @@ public sealed class FenceAgentUnit : IAsyncDisposable
         var written = File.GetLastWriteTimeUtc(Program);
         if (_metadata is { } known && known.Written == written) return (known.Metadata, "");
         var run = await _door.AskAsync(Longer(patience), (left, ct) => FenceRun.RunAsync(Program, () => "action=metadata\n", left, FenceAgentMetadata.MostBytes, ct), cancel);
-        if (run is not { End: RunEnd.Exited, ExitCode: 0 }) return (null, $"no metadata: {Say(run)}");
+        if (DeviceTrace.Agent("metadata", run) is not { End: RunEnd.Exited, ExitCode: 0 }) return (null, $"no metadata: {Say(run)}");
         try
         {
             var metadata = FenceAgentMetadata.Parse(run.Output);

@@ -19,11 +19,12 @@ internal sealed class Redactor
         // The longest first: one form may hold another.
         _hidden = [.. secrets.Where(s => s.Length > 0).SelectMany(Forms).Distinct(StringComparer.Ordinal).OrderByDescending(f => f.Length)];
 
+    public string Clean(string text) => _hidden.Aggregate(text, (rest, form) => rest.Replace(form, "***", StringComparison.Ordinal));
+
     /// <summary>The last line that says something, without secrets and control characters, of bounded length.</summary>
     public string LastLine(string text)
     {
-        foreach (var form in _hidden) text = text.Replace(form, "***", StringComparison.Ordinal);
-        var line = text.Split('\n').LastOrDefault(l => l.Trim().Length > 0)?.Trim() ?? "";
+        var line = Clean(text).Split('\n').LastOrDefault(l => l.Trim().Length > 0)?.Trim() ?? "";
         return PlainText.Short(line, MostText);
     }
 

@@ -7,7 +7,11 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Fencing.Http;
 
 /// <summary>A device has not answered, or not as it must. The message is for people, and holds no secret.</summary>
-internal sealed class DeviceException(string message) : Exception(PlainText.Short(message));
+internal sealed class DeviceException(string message) : Exception(PlainText.Short(message))
+{
+    /// <summary>It has taken the request, and its answer was cut short.</summary>
+    public bool IsBrokenAnswer { get; init; }
+}
 
 /// <summary>An answer. Its body is undefined where it is no JSON.</summary>
 internal sealed record JsonAnswer(HttpStatusCode Status, JsonElement Body, HttpResponseHeaders Headers)
@@ -15,15 +19,20 @@ internal sealed record JsonAnswer(HttpStatusCode Status, JsonElement Body, HttpR
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 }
 
-/// <summary>A fence device's HTTP server. It follows no redirect and uses no proxy.</summary>
+/// <summary>A fence device's HTTP server. It uses no proxy, and follows redirects only within its own address and port.</summary>
 internal sealed class JsonEndpoint : IDisposable
 {
-    private const int LargestAnswer = 512 << 10;
+    private const int LargestAnswer = 512 << 10, MostRedirects = 3;
 
     private readonly HttpClient _http;
+    private readonly DeviceTls? _tls;
 
-    public JsonEndpoint(Uri address, Action<SocketsHttpHandler> configure)
+    /// <param name="address">Its scheme, address and port.</param>
+    /// <param name="options">The device's options, which say how its certificate is trusted.</param>
+    /// <exception cref="FormatException">One of them is wrong.</exception>
+    public JsonEndpoint(Uri address, IReadOnlyDictionary<string, string> options)
     {
+        _tls = address.Scheme == Uri.UriSchemeHttps ? new(options) : null;
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
@@ -34,8 +43,8 @@ internal sealed class JsonEndpoint : IDisposable
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             ConnectCallback = ConnectAsync,
         };
-        configure(handler);
-        _http = new(handler) { BaseAddress = address, Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = LargestAnswer };
+        if (_tls is not null) handler.SslOptions = _tls.Options;
+        _http = new(handler) { BaseAddress = address, Timeout = Timeout.InfiniteTimeSpan };
         _http.DefaultRequestHeaders.Accept.Add(new("application/json"));
         _http.DefaultRequestHeaders.CacheControl = new() { NoCache = true };
     }
@@ -48,14 +57,37 @@ internal sealed class JsonEndpoint : IDisposable
     public static string Option(IReadOnlyDictionary<string, string> options, string name) =>
         options.GetValueOrDefault(name) ?? throw new FormatException($"the option {name} is missing");
 
-    /// <summary>Sends one request.</summary>
+    /// <summary>Sends one request, with the same method and body wherever it is redirected to (DSP0266 requires that).</summary>
     /// <exception cref="DeviceException">There is no answer.</exception>
     public async Task<JsonAnswer> SendAsync(
         HttpMethod method, string? path, object? body, CancellationToken cancel, Action<HttpRequestHeaders>? add = null)
     {
         // A device names paths. One that led elsewhere would be sent its session.
-        if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(path, UriKind.Relative, out var target))
+        if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(_http.BaseAddress, path, out var target))
             throw new DeviceException("it names no usable path");
+        for (var redirects = 0; redirects <= MostRedirects; redirects++)
+        {
+            var answer = await ExchangeAsync(method, target, body, add, cancel);
+            if ((int)answer.Status is not (301 or 302 or 307 or 308) || answer.Headers.Location is not { } location) return answer;
+            target = Followed(target, location);
+        }
+        throw new DeviceException($"it redirects more than {MostRedirects} times");
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static Uri Followed(Uri from, Uri location)
+    {
+        if (!Uri.TryCreate(from, location, out var to)) throw new DeviceException("it redirects to no usable address");
+        var server = to.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
+        if (server == from.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)) return to;
+        var wantsTls = from.Scheme == Uri.UriSchemeHttp && to.Scheme == Uri.UriSchemeHttps;
+        throw new DeviceException($"it redirects to {server}{(wantsTls ? ": set https = yes" : ", which is another server")}");
+    }
+
+    private async Task<JsonAnswer> ExchangeAsync(
+        HttpMethod method, Uri target, object? body, Action<HttpRequestHeaders>? add, CancellationToken cancel)
+    {
         using var request = new HttpRequestMessage(method, target);
         // With a length and without a charset, which some controllers refuse.
         if (body is not null)
@@ -64,16 +96,33 @@ internal sealed class JsonEndpoint : IDisposable
         add?.Invoke(request.Headers);
         try
         {
-            using var answer = await _http.SendAsync(request, cancel);
-            return new(answer.StatusCode, Parse(await answer.Content.ReadAsByteArrayAsync(cancel)), answer.Headers);
+            using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+            var bytes = await BodyAsync(answer, cancel);
+            DeviceTrace.Http(method, target, answer, bytes);
+            return new(answer.StatusCode, Parse(bytes), answer.Headers);
         }
         catch (HttpRequestException e)
         {
-            throw new DeviceException(e.GetBaseException().Message);
+            var why = e.HttpRequestError == HttpRequestError.SecureConnectionError ? _tls?.Explain(e) : null;
+            var isBroken = e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
+                || (e.HttpRequestError == HttpRequestError.Unknown && e.InnerException is IOException);
+            throw new DeviceException(why ?? e.GetBaseException().Message) { IsBrokenAnswer = isBroken };
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    /// <summary>An error's status counts without its body: iDRAC 8 announces one after a 401, and closes the connection.</summary>
+    private static async Task<byte[]> BodyAsync(HttpResponseMessage answer, CancellationToken cancel)
+    {
+        try
+        {
+            await answer.Content.LoadIntoBufferAsync(LargestAnswer, cancel);
+            return await answer.Content.ReadAsByteArrayAsync(cancel);
+        }
+        catch (HttpRequestException) when (!answer.IsSuccessStatusCode)
+        {
+            return [];
+        }
+    }
 
     private static JsonElement Parse(byte[] bytes)
     {

@@ -34,7 +34,9 @@ public sealed class ModularServerDevice : IFenceDevice
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
         var asked = new[] { ChassisObjects.Presence(slot), ChassisObjects.PowerLed(slot), ChassisObjects.Serial };
-        return ChassisObjects.Read(await chassis.Manager.GetAsync(asked, patience, cancel), chassis.Options.Serial);
+        var answer = await chassis.Manager.GetAsync(asked, patience, cancel);
+        if (answer is SnmpAnswer.Response response) DeviceTrace.Snmp(response.Binds);
+        return ChassisObjects.Read(answer, chassis.Options.Serial);
     }
 
     /// <inheritdoc/>

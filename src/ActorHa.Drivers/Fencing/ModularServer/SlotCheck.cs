@@ -32,6 +32,7 @@ internal sealed class SlotCheck(
         var empty = reading.Power == Power.Absent ? $"slot {slot} is empty ({reading.Detail})" : null;
 
         var (rows, fault) = await chassis.Manager.WalkAsync(ChassisObjects.Nics, MostNics, Left(), cancel);
+        DeviceTrace.Snmp(rows);
         if (fault is not null) return Not(empty ?? $"the network addresses cannot be read: {ChassisObjects.Why(fault)}");
         if (rows.FirstOrDefault(row => ChassisObjects.Nic(row) is null) is { } odd)
             return Not(empty ?? $"a network address cannot be read: {odd.Name}");

@@ -6,12 +6,16 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.Plugs;
 
-/// <summary>A switch of a Shelly of generation 2 or later, by its RPC over HTTP with digest authentication.</summary>
+/// <summary>A switch of a Shelly of generation 2 or later, by its RPC over HTTP or HTTPS with digest authentication.</summary>
 public sealed class ShellyPlug : SmartPlug
 {
     private static readonly string[] Timers = ["auto_on", "auto_off"];
 
+    /// <summary>From firmware 2.0 on, a plug without a free nonce answers 429 for two seconds, and then frees one.</summary>
+    private static readonly TimeSpan Throttle = TimeSpan.FromSeconds(2.1);
+
     private readonly JsonEndpoint _endpoint;
+    private readonly DigestLogin? _login;
     private readonly int _id;
 
     /// <exception cref="FormatException">An option is missing or wrong.</exception>
@@ -19,9 +23,8 @@ public sealed class ShellyPlug : SmartPlug
         : base(options, password, time)
     {
         _id = int.Parse(plug);
-        // Digest only: another device at this address must not get the password by asking for Basic.
-        var credentials = password is null ? null : new CredentialCache { { Address, "Digest", new NetworkCredential("admin", password) } };
-        _endpoint = new(Address, handler => handler.Credentials = credentials);
+        _login = password is null ? null : new("admin", password);
+        _endpoint = new(Address, options);
     }
 
     /// <inheritdoc/>
@@ -36,22 +39,25 @@ public sealed class ShellyPlug : SmartPlug
 
     private protected override async Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel)
     {
-        var answer = await _endpoint.SendAsync(HttpMethod.Get, $"/rpc/Switch.Set?id={_id}&on={(on ? "true" : "false")}", null, cancel);
+        var answer = await SendAsync($"/rpc/Switch.Set?id={_id}&on={(on ? "true" : "false")}", cancel);
         if (answer.IsSuccess && answer.Body.At("was_on").Truth() is not null) return new(SwitchResult.Answered, $"{Name}: switched");
         return new(answer.Status == HttpStatusCode.Unauthorized ? SwitchResult.Refused : SwitchResult.Unanswered, $"{Name}: {Why(answer)}");
     }
 
-    private protected override async IAsyncEnumerable<string> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<BadSetting> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
     {
         var config = await CallAsync($"Switch.GetConfig?id={_id}", cancel);
-        if (config.At("initial_state").Text() is not ("off" or "restore_last"))
-            yield return "it may switch on when it restarts: set initial_state to restore_last";
+        var start = config.At("initial_state").Text();
+        if (start == "off") yield return new("it stays off after a power failure: set initial_state to restore_last", Harm.LeavesHostOff);
+        else if (start != "restore_last") yield return new("it may switch on when it restarts: set initial_state to restore_last");
         foreach (var timer in Timers.Where(timer => config.At(timer).Truth() == true))
-            yield return $"its timer {timer} would switch the host: turn it off";
-        if ((await CallAsync("Schedule.List", cancel, isOptional: true)).At("jobs").Items().Exists(SwitchesRelay))
-            yield return "a schedule would switch the host: disable it";
+            yield return new($"its timer {timer} would switch the host: turn it off");
+        var jobs = (await CallAsync("Schedule.List", cancel, isOptional: true)).At("jobs").Items().FindAll(IsActive);
+        var calls = jobs.SelectMany(job => job.At("calls").Items()).ToList();
+        if (!calls.TrueForAll(IsUpdate)) yield return new("a schedule would switch the host: disable it");
+        if (calls.Exists(IsUpdate)) yield return new("it restarts for automatic firmware updates: turn them off", Harm.RestartsPlug);
         if ((await CallAsync("Script.List", cancel, isOptional: true)).At("scripts").Items().Exists(IsActive))
-            yield return "a script could switch the host: disable it";
+            yield return new("a script could switch the host: disable it");
     }
 
     private protected override ValueTask CloseAsync()
@@ -62,9 +68,7 @@ public sealed class ShellyPlug : SmartPlug
 
     private static bool IsActive(JsonElement item) => item.At("enable").Truth() == true || item.At("running").Truth() == true;
 
-    /// <summary>Automatic firmware updates are a schedule, too.</summary>
-    private static bool SwitchesRelay(JsonElement job) => IsActive(job) && job.At("calls").Items()
-        .Exists(call => call.At("method").Text()?.Equals("Shelly.Update", StringComparison.OrdinalIgnoreCase) != true);
+    private static bool IsUpdate(JsonElement call) => "Shelly.Update".Equals(call.At("method").Text(), StringComparison.OrdinalIgnoreCase);
 
     private static string Why(JsonAnswer answer) => answer.Status == HttpStatusCode.Unauthorized
         ? "it refuses the password"
@@ -72,8 +76,29 @@ public sealed class ShellyPlug : SmartPlug
 
     private async Task<JsonElement> CallAsync(string method, CancellationToken cancel, bool isOptional = false)
     {
-        var answer = await _endpoint.SendAsync(HttpMethod.Get, $"/rpc/{method}", null, cancel);
+        var answer = await SendAsync($"/rpc/{method}", cancel);
         if (answer.IsSuccess || (isOptional && answer.Status == HttpStatusCode.NotFound)) return answer.Body;
         throw new DeviceException($"{method.Split('?')[0]} fails: {Why(answer)}");
+    }
+
+    /// <summary>A request that gets 401 or 429 was not carried out, so a command may be repeated, too.</summary>
+    private async Task<JsonAnswer> SendAsync(string path, CancellationToken cancel)
+    {
+        var (wasChallenged, wasThrottled) = (false, false);
+        while (true)
+        {
+            var answer = await _endpoint.SendAsync(HttpMethod.Get, path, null, cancel, headers => _login?.Sign(headers, path));
+            if (answer.Status == HttpStatusCode.Unauthorized && _login?.Take(answer.Headers) == true && !wasChallenged)
+            {
+                wasChallenged = true;
+                continue;
+            }
+            if (answer.Status != HttpStatusCode.TooManyRequests) return answer;
+            // It also answers so to a nonce that it has dropped, however often that is sent.
+            _login?.Forget();
+            if (wasThrottled) return answer;
+            (wasChallenged, wasThrottled) = (false, true);
+            await Task.Delay(Throttle, cancel);
+        }
     }
 }

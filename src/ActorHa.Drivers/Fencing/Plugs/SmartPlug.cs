@@ -7,6 +7,22 @@ namespace ActorHa.Drivers.Fencing.Plugs;
 /// <summary>What a smart plug says in one answer. Null means that it does not say.</summary>
 internal sealed record PlugStatus(string? Mac, bool? IsOn, double? Watts);
 
+/// <summary>A setting of a plug that does harm, with its remedy.</summary>
+internal sealed record BadSetting(string Text, Harm Harm = Harm.BlocksFencing);
+
+/// <summary>What a setting does.</summary>
+internal enum Harm
+{
+    /// <summary>It would block or undo a power-off.</summary>
+    BlocksFencing,
+
+    /// <summary>The host stays off after a power failure. Fencing works, so a plug that is armed stays so.</summary>
+    LeavesHostOff,
+
+    /// <summary>The plug restarts by itself, and does not answer meanwhile.</summary>
+    RestartsPlug,
+}
+
 /// <summary>One relay of a smart plug. It is off when the relay is open and, on a metering plug, no power flows.</summary>
 public abstract class SmartPlug : HttpFenceDevice
 {
@@ -21,7 +37,7 @@ public abstract class SmartPlug : HttpFenceDevice
     private protected SmartPlug(IReadOnlyDictionary<string, string> options, string? password, TimeProvider? time)
         : base(password, TimeSpan.Zero, time)
     {
-        Address = JsonEndpoint.AddressOf("http", options);
+        Address = JsonEndpoint.AddressOf(options.GetValueOrDefault("https") == "yes" ? "https" : "http", options);
         (_mac, IsMetering) = (JsonEndpoint.Option(options, "mac"), JsonEndpoint.Option(options, "metering") == "yes");
     }
 
@@ -33,8 +49,7 @@ public abstract class SmartPlug : HttpFenceDevice
 
     private protected abstract Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel);
 
-    /// <summary>Its settings that would block or undo a power-off, each with its remedy.</summary>
-    private protected abstract IAsyncEnumerable<string> BadSettingsAsync(CancellationToken cancel);
+    private protected abstract IAsyncEnumerable<BadSetting> BadSettingsAsync(CancellationToken cancel);
 
     private protected override async Task<PowerReading> ReadAsync(CancellationToken cancel) => Judge(await OwnStatusAsync(cancel));
 
@@ -51,11 +66,23 @@ public abstract class SmartPlug : HttpFenceDevice
         var roundTrip = Time.GetElapsedTime(began);
         ProtectionCheck Not(string why) => new(false, $"{Name}: {why}", roundTrip);
         if (WhyNotOwn(status) is { } other) return Not(other) with { Wrong = status.Mac is not null };
-        if (await BadSettingsAsync(cancel).ToListAsync(cancel) is [_, ..] settings) return Not(string.Join("; ", settings));
+        var settings = await BadSettingsAsync(cancel).ToListAsync(cancel);
+        var remedies = string.Join("; ", settings.Select(setting => setting.Text));
+        if (settings.Exists(setting => setting.Harm == Harm.BlocksFencing)) return Not(remedies);
+        return Check(status, roundTrip) with
+        {
+            Warning = settings.Count > 0 ? $"{Name}: {remedies}" : null,
+            PreventsArming = settings.Exists(setting => setting.Harm == Harm.LeavesHostOff),
+        };
+    }
+
+    private ProtectionCheck Check(PlugStatus status, TimeSpan roundTrip)
+    {
         var reading = Judge(status);
         if (reading.Power == Power.Unknown) return new(false, reading.Detail, roundTrip);
         if (reading.Power == Power.Off) return new(false, reading.Detail, roundTrip) { Shown = Power.Off };
-        if (IsMetering && status.Watts is null) return Not("it reports no power: if it has no meter, set metering = no");
+        if (IsMetering && status.Watts is null)
+            return new(false, $"{Name}: it reports no power: if it has no meter, set metering = no", roundTrip);
         // A meter that always says 0 proves nothing. This is also how a host looks that was shut down.
         if (IsMetering && Math.Abs(status.Watts ?? 0) < LeastWattsWhenOn)
             return new(false, $"{reading.Detail}, too little for a running host", roundTrip) { Shown = Power.Off };

@@ -15,6 +15,9 @@ public sealed class TasmotaPlug : SmartPlug
     private readonly string _login;
     private readonly int _relay;
 
+    /// <summary>Its words for off and on, which its owner can change. It uses them for the relay and for its settings alike.</summary>
+    private (string Off, string On) _words = ("OFF", "ON");
+
     /// <exception cref="FormatException">An option is missing or wrong.</exception>
     public TasmotaPlug(IReadOnlyDictionary<string, string> options, string? password, string plug, TimeProvider? time = null)
         : base(options, password, time)
@@ -22,7 +25,7 @@ public sealed class TasmotaPlug : SmartPlug
         // Power0 would switch all relays.
         _relay = int.Parse(plug) is >= 1 and <= MostRelays and var relay ? relay : throw new FormatException($"there is no relay {plug}");
         _login = password is null ? "" : $"user=admin&password={Uri.EscapeDataString(password)}&";
-        _endpoint = new(Address, _ => { });
+        _endpoint = new(Address, options);
     }
 
     /// <inheritdoc/>
@@ -34,10 +37,12 @@ public sealed class TasmotaPlug : SmartPlug
         var relays = status.At("StatusSTS");
         // A device with one relay leaves its number out.
         var state = relays.At($"POWER{_relay}").Text() ?? (_relay == 1 ? relays.At("POWER").Text() : null);
+        // "Off" never rests on words that were read earlier.
+        if (state != _words.On) await ReadWordsAsync(cancel);
         var power = status.At("StatusSNS", "ENERGY", "Power");
         var watts = power.ValueKind == JsonValueKind.Array ? power.Items().ElementAtOrDefault(_relay - 1).Number() : power.Number();
-        if (state == "OFF" && IsMetering && !await MeasuresWhileOffAsync(cancel)) watts = null;
-        return new(status.At("StatusNET", "Mac").Text(), state switch { "ON" => true, "OFF" => false, _ => null }, watts);
+        if (IsOn(state) == false && IsMetering && !await MeasuresWhileOffAsync(cancel)) watts = null;
+        return new(status.At("StatusNET", "Mac").Text(), IsOn(state), watts);
     }
 
     private protected override async Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel)
@@ -45,26 +50,33 @@ public sealed class TasmotaPlug : SmartPlug
         var answer = await CallAsync($"Power{_relay} {(on ? 1 : 0)}", cancel);
         // It answers with the relay's state, also when a lock has kept that as it was.
         var state = answer.At($"POWER{_relay}").Text() ?? answer.At("POWER").Text();
-        if (state is not ("ON" or "OFF")) return new(SwitchResult.Unanswered, $"{Name}: its answer has no state");
-        return state == "ON" == on
+        if (IsOn(state) is not { } isOn) return new(SwitchResult.Unanswered, $"{Name}: its answer has no state");
+        return isOn == on
             ? new(SwitchResult.Answered, $"{Name}: switched")
-            : new(SwitchResult.Refused, $"{Name}: it stays {state}");
+            : new(SwitchResult.Refused, $"{Name}: it stays {(isOn ? "on" : "off")}");
     }
 
-    private protected override async IAsyncEnumerable<string> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
+    private protected override async IAsyncEnumerable<BadSetting> BadSettingsAsync([EnumeratorCancellation] CancellationToken cancel)
     {
-        if ((await CallAsync("PowerOnState", cancel)).At("PowerOnState").Number() is not (0 or 3))
-            yield return "it may switch on by itself, or refuse to switch off: run PowerOnState 3";
+        await ReadWordsAsync(cancel);
+        if (_words.Off == _words.On)
+        {
+            yield return new("it has the same word for off and on: run Backlog StateText1 OFF; StateText2 ON");
+            yield break;
+        }
+        var start = (await CallAsync("PowerOnState", cancel)).At("PowerOnState").Number();
+        if (start == 0) yield return new("it stays off after a power failure: run PowerOnState 3", Harm.LeavesHostOff);
+        else if (start != 3) yield return new("it may switch on by itself, or refuse to switch off: run PowerOnState 3");
         if (IsMetering && !await MeasuresWhileOffAsync(cancel))
-            yield return "it does not measure while the relay is off: run SetOption21 1";
+            yield return new("it does not measure while the relay is off: run SetOption21 1");
         var pulse = (await CallAsync($"PulseTime{_relay}", cancel)).At($"PulseTime{_relay}");
-        if ((pulse.At("Set").Number() ?? pulse.Number()) > 0) yield return $"a timer would switch the host: run PulseTime{_relay} 0";
+        if ((pulse.At("Set").Number() ?? pulse.Number()) > 0) yield return new($"a timer would switch the host: run PulseTime{_relay} 0");
         // A firmware without one of these answers that the command is unknown.
         foreach (var setting in Enumerable.Range(1, Rules).Select(rule => $"Rule{rule}").Append("Timers").Append($"PowerLock{_relay}"))
         {
             var answer = await CallAsync(setting, cancel);
             var value = answer.At(setting).At("State").Text() ?? answer.At(setting).Text() ?? answer.At("PowerLock").Text();
-            if (value is not (null or "OFF")) yield return $"{setting} could block or undo a power-off: run {setting} 0";
+            if (value is not null && value != _words.Off) yield return new($"{setting} could block or undo a power-off: run {setting} 0");
         }
     }
 
@@ -76,7 +88,17 @@ public sealed class TasmotaPlug : SmartPlug
 
     /// <summary>Without this option the firmware reports 0 W whenever it believes the relay to be off.</summary>
     private async Task<bool> MeasuresWhileOffAsync(CancellationToken cancel) =>
-        (await CallAsync("SetOption21", cancel)).At("SetOption21").Text() == "ON";
+        IsOn((await CallAsync("SetOption21", cancel)).At("SetOption21").Text()) == true;
+
+    private bool? IsOn(string? word) => (word == _words.Off) == (word == _words.On) ? null : word == _words.On;
+
+    /// <summary>Without a number, newer versions answer with all words, and older ones with the first.</summary>
+    private async Task ReadWordsAsync(CancellationToken cancel)
+    {
+        var all = await CallAsync("StateText", cancel);
+        var on = all.At("StateText2").Text() ?? (await CallAsync("StateText2", cancel)).At("StateText2").Text();
+        _words = (all.At("StateText1").Text() ?? "OFF", on ?? "ON");
+    }
 
     private async Task<JsonElement> CallAsync(string command, CancellationToken cancel)
     {

@@ -81,7 +81,7 @@ public sealed class RedfishDevice : HttpFenceDevice
         var reading = await JudgeAsync(system, expected, cancel);
         if (reading.Power == Power.Unknown) return new(false, reading.Detail, roundTrip);
         // Whether off is right is for the caller to say, who knows whether the host is heard.
-        var detail = $"{reading.Detail}; the system has the host's UUID or serial";
+        var detail = $"{reading.Detail}; the system has the host's UUID or serial; only a drill shows that it also reports Off";
         return new(reading.Power == Power.On, detail, roundTrip) { Shown = reading.Power };
     }
 

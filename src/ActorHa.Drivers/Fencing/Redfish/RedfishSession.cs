@@ -1,10 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using ActorHa.Core;
 using ActorHa.Drivers.Fencing.Http;
 
 namespace ActorHa.Drivers.Fencing.Redfish;
@@ -14,22 +12,24 @@ internal sealed class RedfishSession : IAsyncDisposable
 {
     public const string Root = "/redfish/v1/", Link = "@odata.id";
 
-    /// <summary>BMCs lock an account after a few wrong passwords, and a silent host is asked for several times a second.</summary>
-    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(20);
+    /// <summary>
+    /// After each refused login. OpenBMC locks an account, for all members, after five in a quarter of an hour. The first pause is short,
+    /// because a BMC that is starting refuses everybody. A corrected password makes a new session, which does not wait.
+    /// </summary>
+    private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15)];
 
     private readonly JsonEndpoint _endpoint;
     private readonly TimeProvider _time;
     private readonly (string Name, string Password) _user;
     private Action<HttpRequestHeaders>? _login;
     private string? _path;
-    private long? _refused;
-    private string? _distrust;
+    private (long At, int Count) _refused;
 
     public RedfishSession(IReadOnlyDictionary<string, string> options, string password, TimeProvider time)
     {
         (_user, _time) = ((JsonEndpoint.Option(options, "user"), password), time);
         Address = JsonEndpoint.AddressOf("https", options);
-        _endpoint = new(Address, handler => handler.SslOptions = Trust(options));
+        _endpoint = new(Address, options);
     }
 
     public Uri Address { get; }
@@ -42,21 +42,15 @@ internal sealed class RedfishSession : IAsyncDisposable
             ? answer.Body
             : throw new DeviceException($"{path} cannot be read: {Why(answer)}");
 
-    /// <summary>Sends a request, after a new login where the session has ended.</summary>
+    /// <summary>Sends a request. Any sign that the session has ended leads to one new login.</summary>
     public async Task<JsonAnswer> SendAsync(HttpMethod method, string? path, object? body, CancellationToken cancel)
     {
-        try
-        {
-            var answer = _login is null ? null : await _endpoint.SendAsync(method, path, body, cancel, _login);
-            if (answer is { Status: not HttpStatusCode.Unauthorized }) return answer;
-            await LoginAsync(cancel);
-            answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
-            return answer.Status == HttpStatusCode.Unauthorized ? throw Refused(answer) : answer;
-        }
-        catch (DeviceException) when (Interlocked.Exchange(ref _distrust, null) is { } why)
-        {
-            throw new DeviceException(why);
-        }
+        if (await InSessionAsync(method, path, body, cancel) is { } first) return first;
+        await LoginAsync(cancel);
+        var answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
+        if (answer.Status == HttpStatusCode.Unauthorized || IsForbidden(method, answer)) throw Refused(answer);
+        _refused = default;
+        return answer;
     }
 
     /// <summary>The status with the BMC's own message.</summary>
@@ -70,16 +64,45 @@ internal sealed class RedfishSession : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        Task logout = _path is null ? Task.CompletedTask : _endpoint.SendAsync(HttpMethod.Delete, _path, null, limit.Token, _login);
-        await logout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _path = null;
+        await LogoutAsync(limit.Token);
         _endpoint.Dispose();
+    }
+
+    /// <summary>A command may be forbidden to a user who is logged in. Reading never is.</summary>
+    private static bool IsForbidden(HttpMethod method, JsonAnswer answer) =>
+        method == HttpMethod.Get && answer.Status == HttpStatusCode.Forbidden;
+
+    /// <summary>Null if there is no session, or it seems to have ended.</summary>
+    private async Task<JsonAnswer?> InSessionAsync(HttpMethod method, string? path, object? body, CancellationToken cancel)
+    {
+        if (_login is null) return null;
+        try
+        {
+            var answer = await _endpoint.SendAsync(method, path, body, cancel, _login);
+            var isLoginPage = method == HttpMethod.Get && answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Undefined };
+            return answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden || isLoginPage ? null : answer;
+        }
+        // A command whose answer is lost may have been carried out, so only the fencer may repeat it. It reads first.
+        catch (DeviceException e) when (e.IsBrokenAnswer && method == HttpMethod.Get)
+        {
+            return null;
+        }
+    }
+
+    private async Task LogoutAsync(CancellationToken cancel)
+    {
+        Task logout = _path is null ? Task.CompletedTask : _endpoint.SendAsync(HttpMethod.Delete, _path, null, cancel, _login);
+        (_login, _path) = (null, null);
+        await logout.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task LoginAsync(CancellationToken cancel)
     {
-        (_login, _path) = (null, null);
-        if (_refused is { } at && _time.GetElapsedTime(at) < PauseAfterRefusal) throw new DeviceException("it has just refused the login");
+        // The old session may only seem to have ended, and a BMC has few.
+        await LogoutAsync(cancel);
+        var pause = _refused.Count == 0 ? TimeSpan.Zero : Pauses[Math.Min(_refused.Count, Pauses.Length) - 1];
+        if (_refused.Count > 0 && _time.GetElapsedTime(_refused.At) < pause)
+            throw new DeviceException($"it has refused the user {_user.Name} or the password, which is tried every {Spans.Of(pause)}");
         var root = await _endpoint.SendAsync(HttpMethod.Get, Root, null, cancel);
         if (root.Body.At("Links", "Sessions", Link).Text() is { } sessions)
         {
@@ -99,39 +122,7 @@ internal sealed class RedfishSession : IAsyncDisposable
 
     private DeviceException Refused(JsonAnswer answer)
     {
-        (_refused, _login) = (_time.GetTimestamp(), null);
+        (_refused, _login, _path) = ((_time.GetTimestamp(), _refused.Count + 1), null, null);
         return new($"it refuses the user {_user.Name} or the password ({Why(answer)})");
-    }
-
-    private SslClientAuthenticationOptions Trust(IReadOnlyDictionary<string, string> options)
-    {
-        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        if (options.GetValueOrDefault("ca-file") is { } file)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            try
-            {
-                policy.CustomTrustStore.ImportFromPemFile(file);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
-            {
-                throw new FormatException($"ca-file cannot be read on this member: {e.Message}");
-            }
-        }
-        var pinned = options.GetValueOrDefault("fingerprint");
-        return new()
-        {
-            CertificateChainPolicy = policy,
-            RemoteCertificateValidationCallback = (_, shown, _, errors) => IsTrusted(shown, errors),
-        };
-
-        bool IsTrusted(X509Certificate? shown, SslPolicyErrors errors)
-        {
-            var fingerprint = shown?.GetCertHashString(HashAlgorithmName.SHA256).ToLowerInvariant();
-            if (pinned is null ? errors == SslPolicyErrors.None : pinned == fingerprint) return true;
-            var what = pinned is null ? "is not trusted for this address" : "is not the pinned one";
-            _distrust = $"its certificate {what}: if it is this BMC's, set fingerprint = \"{fingerprint}\"";
-            return false;
-        }
     }
 }

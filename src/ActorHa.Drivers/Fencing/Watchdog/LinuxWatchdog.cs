@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorHa.Core;
 using ActorHa.Ports;
 using Microsoft.Win32.SafeHandles;
 
@@ -34,7 +35,7 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     public WatchdogFacts Look()
     {
         if (!File.Exists(_device)) throw new WatchdogException($"there is no {_device}: is its driver loaded?");
-        return new WatchdogFacts(Fact("identity"), Nowayout(), null, Fact("state") == "active") { StopsAtReboot = StopsAtReboot() };
+        return Completed(new(Fact("identity"), Nowayout(), null, Fact("state") == "active"), OptionalFact("options"));
     }
 
     /// <inheritdoc/>
@@ -54,7 +55,7 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         var magic = (options & WatchdogCalls.MagicClose) != 0;
         var nowayout = Nowayout();
         _mayStop = magic && !nowayout;
-        return new WatchdogFacts(identity, nowayout, magic, Running: true) { StopsAtReboot = StopsAtReboot() };
+        return Completed(new(identity, nowayout, magic, Running: true), $"0x{options:x}");
     }
 
     /// <inheritdoc/>
@@ -62,6 +63,13 @@ public sealed class LinuxWatchdog : IWatchdogDevice
 
     /// <inheritdoc/>
     public void SetTimeout(TimeSpan timeout) => Ask(d => _calls.SetTimeout(d, (int)timeout.TotalSeconds));
+
+    /// <inheritdoc/>
+    public bool ClearPretimeout()
+    {
+        _calls.ClearPretimeout(Device.SafeFileHandle);
+        return Pretimeout() == TimeSpan.Zero;
+    }
 
     /// <inheritdoc/>
     public void Feed() => Write(Food);
@@ -84,6 +92,18 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     }
 
     private FileStream Device => _open ?? throw new WatchdogException($"{_device} is not open");
+
+    private WatchdogFacts Completed(WatchdogFacts facts, string options) => facts with
+    {
+        StopsAtReboot = StopsAtReboot(),
+        Pretimeout = Pretimeout(),
+        IsAlarmOnly = WatchdogProtection.IsAlarmOnly(facts.Identity, options),
+    };
+
+    /// <summary>Only a device that can have one has the file.</summary>
+    private TimeSpan Pretimeout() => TimeSpan.FromSeconds(int.TryParse(OptionalFact("pretimeout"), out var seconds) ? seconds : 0);
+
+    private string OptionalFact(string name) => File.Exists(Path.Combine(_facts, name)) ? Fact(name) : "";
 
     private T Ask<T>(Func<SafeFileHandle, T> call)
     {

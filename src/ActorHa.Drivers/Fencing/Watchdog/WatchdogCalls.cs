@@ -17,6 +17,9 @@ internal interface IWatchdogCalls
 
     /// <summary>WDIOC_SETTIMEOUT, seconds; returns what the device took.</summary>
     int SetTimeout(SafeFileHandle device, int seconds);
+
+    /// <summary>WDIOC_SETPRETIMEOUT with 0. Whether it has worked is read from sysfs.</summary>
+    void ClearPretimeout(SafeFileHandle device);
 }
 
 /// <summary>
@@ -35,6 +38,9 @@ internal sealed class WatchdogCalls : IWatchdogCalls
 
     /// <summary>_IOR('W', 7, int).</summary>
     public const uint GetTimeoutCall = 0x80045707;
+
+    /// <summary>_IOWR('W', 8, int).</summary>
+    public const uint SetPretimeoutCall = 0xC0045708;
 
     /// <summary>WDIOF_MAGICCLOSE: closed without the letter V, the timer runs on.</summary>
     public const uint MagicClose = 0x0100;
@@ -63,6 +69,9 @@ internal sealed class WatchdogCalls : IWatchdogCalls
         Check(Ioctl(device, SetTimeoutCall, value), $"refuses a timeout of {seconds} s");
         return MemoryMarshal.Read<int>(value);
     }
+
+    /// <inheritdoc/>
+    public void ClearPretimeout(SafeFileHandle device) => _ = Ioctl(device, SetPretimeoutCall, new byte[sizeof(int)]);
 
     /// <summary>Reads a struct watchdog_info.</summary>
     public static (uint Options, string Identity) Parse(ReadOnlySpan<byte> info)

@@ -112,7 +112,7 @@ internal sealed class LibvirtMigration(
         {
             var isUndisturbed = !abort.IsCancellationRequested && StatusOf(vm) is { } status && WhyBusy(status) is null;
             var isRefused = IsLasting(e) && !hasCopied && isUndisturbed && !vm.Ended.IsCompleted;
-            return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, e.Message);
+            return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, Explain(e));
         }
 
         vm.Kill();
@@ -154,12 +154,21 @@ internal sealed class LibvirtMigration(
     /// "Operation invalid" also stands for a block job, and for a network that is not active on the target. What libvirt refuses to migrate
     /// at all, it names in these words (qemuMigrationSrcIsAllowed).
     /// </summary>
-    private static bool IsLasting(LibvirtException refusal)
+    internal static bool IsLasting(LibvirtException refusal)
     {
+        if (IsSameHost(refusal)) return true;
         if (refusal.Code != LibvirtCalls.OperationInvalid) return Refusals.Contains(refusal.Code);
         return refusal.Message.Contains("cannot migrate", StringComparison.OrdinalIgnoreCase)
             || refusal.Message.Contains("not supported", StringComparison.Ordinal);
     }
+
+    /// <summary>Many boards have one placeholder as their UUID. libvirt calls that an internal error (qemu_migration_cookie.c).</summary>
+    private static bool IsSameHost(LibvirtException refusal) =>
+        refusal.Message.Contains("migrate guest to the same host", StringComparison.Ordinal);
+
+    internal static string Explain(LibvirtException refusal) => IsSameHost(refusal)
+        ? $"both hosts have one UUID or name: set host_uuid_source = \"machine-id\" in libvirtd.conf ({refusal.Message})"
+        : refusal.Message;
 
     /// <summary>Rule 22: after the confirmation the guest can never run here again, so it need not wait for the journal.</summary>
     private bool ResumeOnTarget(WatchedVm vm, string socket, Task<bool> confirmed)

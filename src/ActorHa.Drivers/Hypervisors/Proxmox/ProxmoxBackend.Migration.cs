@@ -81,8 +81,10 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         WatchedVm vm, MigrationOrder order, string socket, Action<int> progress, CancellationToken abort)
     {
         var id = IdOf(vm);
+        // Version 9 can move the firewall's connection state, by this helper. Version 8 refuses the option.
+        string[] state = File.Exists($"{_options.HostRoot}/usr/libexec/qemu-server/dbus-vmstate") ? ["--with-conntrack-state", "1"] : [];
         // datacenter.cfg may allow an unencrypted stream.
-        var call = QmAsync("migrate", id, _files.NodeOf(order.Peer), "--online", "--migration_type", "secure");
+        var call = QmAsync("migrate", id, [_files.NodeOf(order.Peer), "--online", "--migration_type", "secure", .. state]);
         MigrationLog Log() => MigrationLog.Read(_programs.LogOf($"{id}.migrate"));
         for (var isTold = false; await Task.WhenAny(call, Task.Delay(ProgressEvery, CancellationToken.None)) != call;)
         {

@@ -20,6 +20,28 @@ internal static class GuestAgent
     internal static async Task<ProbeAnswer> PingAsync(string? path, TimeSpan timeout, CancellationToken cancel)
     {
         if (path is null) return new(ProbeOutcome.Unknown, "the VM has no channel org.qemu.guest_agent.0");
+        var answer = await AskAsync(path, timeout, cancel);
+        // Proxmox VE waits up to ten minutes for a trim, and our question is not passed on meanwhile.
+        return answer.Outcome == ProbeOutcome.Unreachable && HasOtherClient(path)
+            ? new(ProbeOutcome.Unknown, "another program is using the guest agent")
+            : answer;
+    }
+
+    /// <summary>
+    /// Whether QEMU's end of a connection is still referenced by the other end. That is its third reference in /proc/net/unix, whose
+    /// columns are slot, references, protocol, flags, type, state (3 = accepted), inode and path.
+    /// </summary>
+    private static bool HasOtherClient(string path)
+    {
+        const string table = "/proc/net/unix";
+        static string Plain(string name) => name.StartsWith("/var/run/", StringComparison.Ordinal) ? name["/var".Length..] : name;
+        return File.Exists(table) && File.ReadLines(table)
+            .Select(line => line.Split(' ', 8, StringSplitOptions.RemoveEmptyEntries))
+            .Any(row => row is [_, "00000003", _, _, _, "03", not "0", var name] && Plain(name) == Plain(path));
+    }
+
+    private static async Task<ProbeAnswer> AskAsync(string path, TimeSpan timeout, CancellationToken cancel)
+    {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -4,6 +4,7 @@ using System.Net;
 using ActorHa.Configuration;
 using ActorHa.Drivers.Tests.Fencing.FenceAgent;
 using ActorHa.Lab.Chassis;
+using ActorHa.Lab.Devices;
 using ActorHa.Snmp.Security;
 
 namespace ActorHa.Drivers.Tests.Fencing.Contract;
@@ -20,6 +21,13 @@ internal abstract class DriverWorld : IAsyncDisposable
         ["shelly"] = granted => new HttpWorld("shelly", granted),
         ["tasmota"] = granted => new HttpWorld("tasmota", granted),
     }.ToImmutableSortedDictionary();
+
+    /// <summary>Each driver's usual world, and one for each quirk of its devices.</summary>
+    public static IEnumerable<(string Name, string Driver, Func<TimeSpan, DriverWorld> Make)> All =>
+    [
+        .. Of.Select(world => (world.Key, world.Key, world.Value)),
+        .. DeviceQuirk.All.Select(q => (q.Name, q.Driver, (Func<TimeSpan, DriverWorld>)(granted => new HttpWorld(q.Driver, granted, q)))),
+    ];
 
     /// <summary>The device's options as the configuration would hold them.</summary>
     public abstract IEnumerable<(string, string)> Options { get; }

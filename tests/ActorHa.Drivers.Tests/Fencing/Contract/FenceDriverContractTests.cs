@@ -8,7 +8,7 @@ using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Fencing.Contract;
 
-/// <summary>What <see cref="IFenceDevice"/> promises, asked of every driver in the registry.</summary>
+/// <summary>What <see cref="IFenceDevice"/> promises, asked of every driver in the registry, with every quirk.</summary>
 public sealed class FenceDriverContractTests
 {
     private const string Programs = "python3 unshare timeout";
@@ -149,19 +149,17 @@ public sealed class FenceDriverContractTests
 
     private static Task Each(Func<DriverWorld, IFenceDevice, Task> act) => Each(Patience, act);
 
-    private static async Task Each(TimeSpan granted, Func<DriverWorld, IFenceDevice, Task> act, Secret? password = null)
-    {
-        foreach (var driver in DeviceRegistry.Drivers)
+    private static Task Each(TimeSpan granted, Func<DriverWorld, IFenceDevice, Task> act, Secret? password = null) =>
+        Task.WhenAll(DriverWorld.All.Select(async kind =>
         {
-            await using var world = DriverWorld.Of[driver](granted);
+            await using var world = kind.Make(granted);
             await using var registry = new DeviceRegistry(Secrets(password ?? world.Password)) { AgentFolder = world.AgentFolder };
-            var config = new DeviceConfig(driver, world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal));
-            await using var device = registry.Make("dev", config, world.Plug);
+            var options = world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
+            await using var device = registry.Make("dev", new DeviceConfig(kind.Driver, options), world.Plug);
             Assert.True(device is not NoDevice, device.Name);
             device.Expect(HttpWorld.Host, new(1));
-            await act(world, device);
-        }
-    }
+            if (await Record.ExceptionAsync(() => act(world, device)) is { } failure) Assert.Fail($"{kind.Name}: {failure}");
+        }));
 
     private static Task<PowerReading> Read(IFenceDevice device) => device.ReadAsync(Patience, default);
 

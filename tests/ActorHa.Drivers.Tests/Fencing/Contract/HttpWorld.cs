@@ -12,8 +12,9 @@ internal sealed class HttpWorld : DriverWorld
 {
     private readonly Queue<string> _odd = new(["null", "\"\"", "0", "\"PoweringOff\"", "\"Paused\"", "\"off\"", "[]"]);
     private readonly TimeSpan _timeout;
+    private readonly string? _key;
 
-    public HttpWorld(string driver, TimeSpan timeout)
+    public HttpWorld(string driver, TimeSpan timeout, DeviceQuirk? quirk = null)
     {
         var (blade, faults) = (new WorldBlade(1), new ChassisFaults());
         (_timeout, Plug) = (timeout, driver == "shelly" ? "0" : "1");
@@ -23,6 +24,8 @@ internal sealed class HttpWorld : DriverWorld
             "shelly" => new ShellySimulator(blade, faults),
             _ => new TasmotaSimulator(blade, faults),
         };
+        quirk?.Apply(Device);
+        _key = quirk?.Key;
         Device.Start(new(IPAddress.Loopback, 0));
     }
 
@@ -35,13 +38,13 @@ internal sealed class HttpWorld : DriverWorld
     public override IEnumerable<(string, string)> Options =>
     [
         ("address", "127.0.0.1"), ("port", $"{Device.Port}"),
-        .. Device is RedfishSimulator bmc
-            ? new[]
-            {
-                ("user", RedfishSimulator.User), ("timeout-ms", $"{_timeout.TotalMilliseconds}"),
-                ("fingerprint", bmc.Shown.GetCertHashString(HashAlgorithmName.SHA256).ToLowerInvariant()),
-            }
+        .. Device is RedfishSimulator
+            ? new[] { ("user", RedfishSimulator.User), ("timeout-ms", $"{_timeout.TotalMilliseconds}") }
             : [("mac", PlugSimulator.MacOf(1).Replace(":", "")), ("metering", "yes")],
+        .. Device.Certificate?.GetCertHashString(HashAlgorithmName.SHA256) is { } hash
+            ? new[] { ("fingerprint", hash.ToLowerInvariant()) }
+            : [],
+        .. _key is null ? [] : new[] { (_key, "yes") },
     ];
 
     public override bool HasPower
