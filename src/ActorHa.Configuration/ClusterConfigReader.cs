@@ -126,11 +126,16 @@ public static class ClusterConfigReader
         if (policies.RequireTwoProofs && hosts.FirstOrDefault(h => h.Value.Watchdog is null || h.Value.Fencing.IsEmpty) is { Value: { } poor } one)
             choices.Violate("require-two-proofs", $"yes, and {one.Key} has no {(poor.Watchdog is null ? "watchdog" : "fence device")}",
                 "a fencing level and a watchdog for each host", "VMs of a host with one proof would wait for a manual confirmation");
+        var links = LinkReader.Read(cluster, witnesses.Union(hosts.Keys), doubts);
+        string[] guestLinks = [LinkConfig.Main, .. links.Keys, LinkConfig.None];
+        if (!choices.IsBad("guest-link") && !guestLinks.Contains(policies.GuestLink))
+            choices.Refuse("guest-link", policies.GuestLink, string.Join(" or ", guestLinks));
         var config = new ClusterConfig(name, hosts, witnesses, vms, devices, timers, policies)
         {
             Notify = notify,
             ObserveFirst = observeFirst,
             Ignored = ReadIgnored(cluster),
+            Links = links,
         };
         // What could not be read may hold them.
         if (reader.Broken) return config;
@@ -155,6 +160,8 @@ public static class ClusterConfigReader
             "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
         NfsEviction = section.Boolean("nfs-eviction"),
         NfsCommand = HealthReader.Command(section, "nfs-command"),
+        GuestLink = section.Text("guest-link").ToLowerInvariant(),
+        IsolationLimit = section.Duration("isolation-limit", TimeSpan.FromSeconds(10), TimeSpan.FromDays(30)),
         MigrationTimeout = section.Duration("migration-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromHours(12)),
         FreezeAtMost = section.Value("freeze-at-most") is null
             ? null

@@ -40,6 +40,7 @@ public static class ConfigDiff
                 lines.Add(new($"witnesses.{witness}", after.Witnesses.Contains(witness) ? "added" : "removed"));
         foreach (var guest in before.Ignored.SymmetricExcept(after.Ignored))
             lines.Add(new($"ignored.{guest}", after.Ignored.Contains(guest) ? "added" : "removed"));
+        CompareEntries(lines, "links", before.Links, after.Links, link => [.. link.Addresses.Select(at => (at.Key.Value, at.Value))]);
         CompareEntries(lines, "vms", before.Vms, after.Vms, Show, (path, was, becomes) => CompareDefinitions(lines, path, was, becomes));
         CompareEntries(lines, "notify", before.Notify, after.Notify, n => [("by", n.By), .. n.Options.Select(o => (o.Key, o.Value))]);
         return lines;
@@ -102,6 +103,7 @@ public static class ConfigDiff
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
         ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"),
+        ("guest-link", p.GuestLink), ("isolation-limit", Units.Print(p.IsolationLimit)),
     ];
 
     private static List<(string, string)> Show(DeviceConfig d) => [("driver", d.Driver), .. d.Options.Select(o => (o.Key, o.Value))];

@@ -100,7 +100,7 @@ public static class MemberSettingsReader
     }
 
     /// <summary>The framework also reads "10" and "[::1]:80" as addresses.</summary>
-    private static IPAddress? AsAddress(string text) =>
+    internal static IPAddress? AsAddress(string text) =>
         IPAddress.TryParse(text, out var address) && (text == $"{address}" || (text.Contains(':') && !text.Contains('['))) ? address : null;
 
     private static string ReadSocket(Section member, SecretReader paths)

@@ -37,6 +37,10 @@ public sealed record ClusterConfig(
     /// <summary>Unmanaged guests that are meant to be unprotected. See <see cref="NewGuests.IgnoreEntry"/>.</summary>
     [Since("0.4.0")]
     public ImmutableSortedSet<string> Ignored { get; init; } = [];
+
+    /// <summary>Networks between members beside the main one, by name.</summary>
+    [Since("0.4.0")]
+    public ImmutableSortedDictionary<string, LinkConfig> Links { get; init; } = ImmutableSortedDictionary<string, LinkConfig>.Empty;
 }
 
 /// <summary>A notification channel.</summary>
@@ -315,6 +319,14 @@ public sealed record Policies
     /// <summary>The program that does so, with its arguments, as a JSON array; null = ActorHa tells the server itself.</summary>
     [Since("0.4.0")]
     public string? NfsCommand { get; init; }
+
+    /// <summary>The link that the guests are on, or <see cref="LinkConfig.None"/>.</summary>
+    [Since("0.4.0")]
+    public string GuestLink { get; init; } = LinkConfig.Main;
+
+    /// <summary>A host that has lost that link is fenced if no VM leaves it for so long, although one could.</summary>
+    [Since("0.4.0")]
+    public TimeSpan IsolationLimit { get; init; } = TimeSpan.FromMinutes(2);
 }
 
 /// <summary>What becomes of a fenced host.</summary>

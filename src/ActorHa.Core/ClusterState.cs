@@ -233,6 +233,14 @@ public sealed record HostState
     /// <summary>The operator who put it in standby; null = it is not. VMs run there only if no other host can take them.</summary>
     public string? Standby { get; init; }
 
+    /// <summary>It has lost the link that its guests are on; null = it has not.</summary>
+    [Since("0.4.0")]
+    public Isolation? Isolation { get; init; }
+
+    /// <summary>Whether VMs are kept away from it where possible: it is in standby, or isolated.</summary>
+    [JsonIgnore]
+    public bool IsAvoided => Standby is not null || Isolation is not null;
+
     /// <summary>
     /// Members whose last request this boot has refuted. They count as missing its heartbeats until they hear it again or restart.
     /// </summary>

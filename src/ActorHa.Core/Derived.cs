@@ -120,10 +120,11 @@ internal sealed class Derived(ClusterState state)
     /// <summary>VMs whose wait for others has timed out.</summary>
     public VmName[] OutOfOrder => _outOfOrder ??= [.. Vms.Where(vm => vm.Value.IsOutOfOrder).Select(vm => vm.Key)];
 
-    /// <summary>VMs that run nowhere for a reason that was recorded: without a host, or with one whose start is blocked.</summary>
+    /// <summary>VMs that run nowhere for a recorded reason: without a host, blocked in their start, or without their newest data.</summary>
     public Refusal[] Waiting =>
         _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false })
-            .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting)
+            .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting
+                || (!state.IsOwned(vm.Key) && Replicas.OnlyHost(state, vm.Value) is not null))
             .Select(vm => Placer.Tell(vm.Key, vm.Value.Waiting!))];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>

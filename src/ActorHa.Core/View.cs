@@ -56,6 +56,9 @@ public sealed record View
     /// <summary>The view of each other member.</summary>
     public ImmutableSortedDictionary<MemberName, PeerView> Peers { get; init; } = ImmutableSortedDictionary<MemberName, PeerView>.Empty;
 
+    /// <summary>On which links each of them is heard.</summary>
+    public LinkView Links { get; init; } = LinkView.Empty;
+
     /// <summary>What runs here; empty until the hypervisor was searched once.</summary>
     public ImmutableSortedDictionary<VmName, VmObservation> Vms { get; init; } = ImmutableSortedDictionary<VmName, VmObservation>.Empty;
 

@@ -50,7 +50,7 @@ public sealed class JournalLeaves
         new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),
-        new GuestChecksPaused(Mail, Sec(60), "ann"), new FenceProgressed(A, 7),
+        new GuestChecksPaused(Mail, Sec(60), "ann"), new FenceProgressed(A, 7), new HostIsolated(A, 2), new HostReconnected(A),
         new VmStorageRecorded(Mail, new(A, [new("/dev/vms/mail", "LVM-1", true)], new(["r0"]))),
         new VmClientsRecorded(Mail, [new("nfs", "192.0.2.14:2049", "Linux NFSv4.2 applejack") { IsOfAnyBoot = true }]),
         new VmDelayRecorded(Mail, A, new(TimeSpan.FromSeconds(92), "the lease", "the remedy")),

@@ -265,6 +265,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         {
             var h = s.Host(m.Name);
             if (!h.IsFit || h.Boot != m.Machine.Boot) return $"{m.Name} is not admitted";
+            if (h.Isolation is not null && Lost.Length == 0) return $"{m.Name} is still isolated";
             if (m.Hypervisor.IsBusy) return $"the hypervisor of {m.Name} has a task";
             if (m.Machine.Processes.Find(p => !p.Guest.IsExecuting) is { } idle) return $"{idle.Vm} is {idle.Guest.State} on {m.Name}";
             if (m.Machine.Processes.Find(p => IsCopy(m, p) || world.Audit.IsDeclaredOver(m.Machine)) is { } stray)
@@ -297,8 +298,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
     /// <summary>A VM that is still on a host in standby, though it may move and another could take it.</summary>
     private static string? NotEmptied(ClusterState s, SimMember[] hosts)
     {
-        var open = hosts.Where(m => s.Host(m.Name).Standby is null).Select(m => m.Name).ToList();
-        foreach (var host in hosts.Select(m => m.Name).Except(open))
+        var open = hosts.Where(m => !s.Host(m.Name).IsAvoided).Select(m => m.Name).ToList();
+        foreach (var host in hosts.Select(m => m.Name).Where(host => s.Host(host).Standby is not null))
             foreach (var vm in s.Config.Vms.Keys)
                 if (s.Owns(host, vm) && s.Vm(vm).Wanted
                     && open.Exists(h => !s.Vm(vm).GaveUpOn.Contains(h) && RuleLiveness.CouldMove(s, vm, h)))

@@ -37,7 +37,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     public static Plan Of(int seed, SiteSize size)
     {
         var plan = Themes.Add(Plain(seed, size), Dice(seed, 1));
-        plan = StorageFaults.Add(Sessions.Add(plan, Dice(seed, 2)), Dice(seed, 4));
+        plan = LinkFaults.Add(StorageFaults.Add(Sessions.Add(plan, Dice(seed, 2)), Dice(seed, 4)), Dice(seed, 5));
         return plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) };
     }
 

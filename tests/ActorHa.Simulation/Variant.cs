@@ -55,6 +55,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Its VMs have placement rules, a start order and failback: the number of their dice; null = none.</summary>
     public int? Rules { get; init; }
 
+    /// <summary>How many members have a second link: none, the hosts, or the witness too.</summary>
+    public int OnSecondLink { get; init; }
+
     /// <summary>Its durations; null = those that ship.</summary>
     public Timers? Timers { get; init; }
 
@@ -100,6 +103,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         Watchdogs?.Configure(b);
         if (Rules is { } dice) RandomRules.Draw(b, new Random(dice));
         foreach (var spare in Size.Hosts.TakeLast(Spares)) b.Remove(spare);
+        b.OnSecondLink.AddRange(Size.Hosts.Concat(Size.Witnesses).Take(OnSecondLink));
+        if (OnSecondLink > 0) b.Policies = b.Policies with { IsolationLimit = TimeSpan.FromSeconds(50) };
         Change?.Invoke(b);
     }, Size);
 

@@ -1,3 +1,4 @@
+using ActorHa.Lab;
 using Xunit.Abstractions;
 
 namespace ActorHa.Site.Tests;
@@ -18,6 +19,41 @@ public sealed class FenceAgentTests(FenceAgentSite site, ITestOutputHelper outpu
         foreach (var line in proof) Say(line);
         Assert.Contains(proof, line => line.StartsWith("off again after", StringComparison.Ordinal) && line.Contains("fence_intelmodular", StringComparison.Ordinal));
         await EndOrRenewAsync();
+    }
+
+    [SiteFact(FenceAgentSite.Programs)]
+    public async Task With_an_agent_that_takes_seven_seconds_a_call_one_member_gives_the_proof_in_three_calls()
+    {
+        // The agent runs this several times; it waits once for each run of the agent, and notes when that began.
+        var slow = Path.Combine(Site.Paths.Dir, "slow-snmpget");
+        await File.WriteAllTextAsync(slow, $"#!/bin/sh\nmkdir {slow}.$(cut -d' ' -f22 /proc/$PPID/stat) 2>/dev/null && sleep 6.7\nexec snmpget \"$@\"\n");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(slow, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        await Site.ConfigureAsync($"{text}\ncluster.devices.ims {{ patience = 30s, options.snmpget_path = \"{slow}\" }}\n");
+        long? call = null;
+        await Running.AwaitAsync("a check to have measured it", async () =>
+            (call = (await Running.StatusAsync("rainbowdash"))?.Members.Single(m => m.Name == "applejack").Protection?.RoundTripMs) > 6500
+            && (await Running.StatusAsync("rainbowdash"))!.Members.Single(m => m.Name == "rainbowdash").Protection?.RoundTripMs > 6500,
+            TimeSpan.FromMinutes(5));
+        var recovery = await RecoveredAsync(await Lab.FreezeAsync("applejack"));
+        Say($"a call takes {call} ms; from the request to the proof: {recovery.Proven - recovery.Noticed:0} ms");
+        Assert.Single(await EventsAsync("witness"), e => e.Name == "FenceSwitching");
+        Assert.InRange(recovery.Proven - recovery.Noticed, 20_000, (3.5 * call!.Value) + 2000);
+        await RenewAsync();
+    }
+
+    [SiteFact(FenceAgentSite.Programs)]
+    public async Task A_probe_shows_and_records_the_agents_answers_without_the_password()
+    {
+        var file = Path.Combine(Site.Paths.Dir, "probe.json");
+        var said = await Lab.AskAsync(
+            "inside", ["witness", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll"), "fence", "probe", "applejack", "--record", file]);
+        var recorded = await File.ReadAllTextAsync(file);
+        Say(said.Text);
+        Assert.Contains("status: Status: ON", said.Text, StringComparison.Ordinal);
+        Assert.Contains("resource-agent", recorded, StringComparison.Ordinal);
+        Assert.DoesNotContain(new SiteDescription().Chassis.Password, recorded, StringComparison.Ordinal);
+        await EndAsync();
     }
 
     [SiteFact(FenceAgentSite.Programs)]

@@ -5,6 +5,8 @@ namespace ActorHa.World;
 /// <summary>I9: a healthy guest is stopped or rebooted only on a person's order, or by a documented policy.</summary>
 public sealed partial class Audit
 {
+    private static readonly TimeSpan Recently = TimeSpan.FromSeconds(10);
+
     private readonly HashSet<VmName> _stoppedByPerson = [];
     private readonly HashSet<VmName> _couldNotMigrate = [];
     private readonly HashSet<VmName> _blocked = [];
@@ -66,12 +68,23 @@ public sealed partial class Audit
                 break;
             case VmMovePlanned { Mode: MoveMode.Offline } plan: FallsBack(s, entry, plan); break;
             case VmOperationBegan { Migration: { IsOurs: true } migration } began: Enters(s, began.Vm, migration.Target); break;
+            case HostIsolated isolated when s.Host(isolated.Host).Isolation is null: Isolates(entry.Who, isolated.Host); break;
+            case FenceRequested { Operator: LinkRules.Policy } fence: Isolates(entry.Who, fence.Host); break;
             case VmStopping stop: Stops(s, entry.Who, stop); break;
             case VmStrayFound stray: KillsTheOnlyCopy(s, stray.Host, stray.Vm); break;
             case VmFailed failed when _blocked.Contains(failed.Vm) && s.Vm(failed.Vm).Start?.Run == world.Member(entry.Who).Run:
                 Breach("I6", $"{failed.Vm} counts as crashed on {entry.Who}, and its start was only blocked");
                 break;
         }
+    }
+
+    /// <summary>A host that has had its guests' link for a while is neither emptied nor fenced for its loss.</summary>
+    private void Isolates(MemberName by, MemberName host)
+    {
+        var member = world.Member(by);
+        var isHindered = world.Network.AnyTrouble || member.Lag > TimeSpan.Zero || world.Time.Now - member.Machine.WokeAt < Recently;
+        if (!isHindered && !world.Network.WasCutWithin(member, world.Member(host), Recently))
+            Breach("I9", $"{by} calls {host} isolated, which it reaches on the main link");
     }
 
     private void ForgetFailures(VmName vm)
@@ -136,7 +149,7 @@ public sealed partial class Audit
     private static bool MayHave(ClusterState s, MemberName host, VmName vm)
     {
         var config = s.Config.Vms[vm];
-        if (s.Host(host) is not { IsFit: true, Leaving: false, Standby: null } || !config.Failover || !config.MayRunOn(host)) return false;
+        if (s.Host(host) is not { IsFit: true, Leaving: false, IsAvoided: false } || !config.Failover || !config.MayRunOn(host)) return false;
         if (VmRelations.Of(s.Config.Vms).HasPlacementRules(vm)) return false;
         var arriving = s.Vms.Count(other => other.Value.MoveTo == host || other.Value.Operation?.Migration?.Target == host);
         return Used(s, host) + ((arriving + 1) * config.MemoryMb) <= s.Config.Hosts[host].MemoryMb;

@@ -10,19 +10,36 @@ public sealed class Network(WorldModel world, Random random)
 {
     private readonly bool[,] _cut = new bool[world.Size, world.Size];
     private readonly LinkTrouble?[,] _trouble = new LinkTrouble?[world.Size, world.Size];
+    private readonly bool[,] _secondCut = new bool[world.Size, world.Size];
+    private readonly Instant?[,] _lastCut = new Instant?[world.Size, world.Size];
     private readonly bool[] _cutFromChassis = new bool[world.Size];
     private (SimMember From, SimMember To)? _holding;
     private Action? _held;
 
-    /// <summary>Cuts one direction of a link, or mends it.</summary>
+    /// <summary>The name of the second link, where a site has one.</summary>
+    public const string Second = "second";
+
+    /// <summary>Cuts one direction of the main link, or mends it.</summary>
     public void Cut(SimMember from, SimMember to, bool cut = true) => _cut[from.Number, to.Number] = cut;
+
+    /// <summary>The same for the second link.</summary>
+    public void CutSecond(SimMember from, SimMember to, bool cut = true) => _secondCut[from.Number, to.Number] = cut;
+
+    /// <summary>Cuts a member's cable to one link, or plugs it in again. The chassis is on the main link.</summary>
+    public void Unplug(SimMember member, string link, bool cut = true)
+    {
+        var cuts = link == Second ? _secondCut : _cut;
+        foreach (var other in world.Members.Where(other => other != member))
+            cuts[member.Number, other.Number] = cuts[other.Number, member.Number] = cut;
+        if (link != Second) CutChassis(member, cut);
+    }
 
     /// <summary>Cuts all links between these members and the others, or restores them.</summary>
     public void Separate(IReadOnlyCollection<SimMember> side, bool cut = true)
     {
         foreach (var a in side)
             foreach (var b in world.Members.Except(side))
-                _cut[a.Number, b.Number] = _cut[b.Number, a.Number] = cut;
+                _cut[a.Number, b.Number] = _cut[b.Number, a.Number] = _secondCut[a.Number, b.Number] = _secondCut[b.Number, a.Number] = cut;
     }
 
     /// <summary>Cuts a member from the chassis, or mends that.</summary>
@@ -47,6 +64,7 @@ public sealed class Network(WorldModel world, Random random)
     public void Heal()
     {
         Array.Clear(_cut);
+        Array.Clear(_secondCut);
         Array.Clear(_trouble);
         Array.Clear(_cutFromChassis);
     }
@@ -63,10 +81,14 @@ public sealed class Network(WorldModel world, Random random)
     }
 
     /// <summary>Datagrams pass that way.</summary>
-    public bool Passes(SimMember from, SimMember to) => !_cut[from.Number, to.Number];
+    public bool Passes(SimMember from, SimMember to, string link = LinkConfig.Main) =>
+        !(link == Second ? _secondCut : _cut)[from.Number, to.Number];
 
-    /// <summary>Datagrams and connections pass both ways.</summary>
-    public bool Linked(SimMember a, SimMember b) => Passes(a, b) && Passes(b, a);
+    /// <summary>Connections pass both ways, each by its sender's route.</summary>
+    public bool Linked(SimMember a, SimMember b) => Passes(a, b, a.Links.RouteTo(b)) && Passes(b, a, b.Links.RouteTo(a));
+
+    /// <summary>Whether a datagram was lost that way within this time, because the main link was cut.</summary>
+    public bool WasCutWithin(SimMember from, SimMember to, TimeSpan time) => world.Time.Now - _lastCut[from.Number, to.Number] < time;
 
     /// <summary>The member reaches the chassis.</summary>
     public bool ReachesChassis(SimMember member) => !_cutFromChassis[member.Number];
@@ -80,23 +102,24 @@ public sealed class Network(WorldModel world, Random random)
         : Latency();
 
     /// <summary>Sends a datagram; it may be lost, doubled, late.</summary>
-    public void Send(SimMember from, SimMember to, Datagram datagram)
+    public void Send(SimMember from, SimMember to, Datagram datagram, string link = LinkConfig.Main)
     {
-        if (!Passes(from, to)) return;
+        if (!Passes(from, to)) _lastCut[from.Number, to.Number] = world.Time.Now;
+        if (!Passes(from, to, link)) return;
         if (_holding is { } h && h == (from, to)) { Hold(to, datagram); return; }
         var trouble = _trouble[from.Number, to.Number];
         if (trouble is not null && random.NextDouble() < trouble.Loss) return;
-        Deliver(from, to, datagram, trouble);
-        if (trouble is not null && random.NextDouble() < trouble.Doubled) Deliver(from, to, datagram, trouble);
+        Deliver(from, to, datagram, trouble, link);
+        if (trouble is not null && random.NextDouble() < trouble.Doubled) Deliver(from, to, datagram, trouble, link);
     }
 
     private void Hold(SimMember to, Datagram datagram)
     {
         datagram.Leaves();
-        (_holding, _held) = (null, () => to.Heart.Arrives(datagram));
+        (_holding, _held) = (null, () => to.Heart.Arrives(datagram, LinkConfig.Main));
     }
 
-    private void Deliver(SimMember from, SimMember to, Datagram datagram, LinkTrouble? trouble)
+    private void Deliver(SimMember from, SimMember to, Datagram datagram, LinkTrouble? trouble, string link)
     {
         var delay = Latency();
         if (trouble is not null)
@@ -107,7 +130,7 @@ public sealed class Network(WorldModel world, Random random)
         datagram.Leaves();
         world.Time.After(delay, () =>
         {
-            if (Passes(from, to)) to.Heart.Arrives(datagram);
+            if (Passes(from, to, link)) to.Heart.Arrives(datagram, link);
             datagram.Arrived();
         });
     }

@@ -84,6 +84,7 @@ public sealed class Player
             case "links": Links(w.OneOf<LinkWeather>(1)); break;
             case "hold-beat": _world.Network.HoldNext(w.Member, w.MemberAt(2)); break;
             case "held-beat": if (!_world.Network.ReleaseHeld()) throw new StoryException($"\"{line}\": no heartbeat is held"); break;
+            case "unplug" or "plug": _world.Network.Unplug(w.Member, w[2], cut: w[0] == "unplug"); break;
             case "cut-chassis": _world.CutChassis(w.Member.Name.Value); break;
             case "isolate": _world.Isolate(w.Member.Name.Value); break;
             case "split": Split(w); break;
@@ -267,6 +268,7 @@ public sealed class Player
                 case "fencing" when value == "none": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Fencing = [] }; break;
                 case "power-on": b.Policies = b.Policies with { PowerOnAfterFence = value == "on" ? PowerOnPolicy.On : PowerOnPolicy.StayOff }; break;
                 case "watchdog": foreach (var h in b.Hosts.Keys.ToList()) b.Hosts[h] = b.Hosts[h] with { Watchdog = new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(w.Number(value)), false, true) }; break;
+                case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
                 case "observe-first": b.ObserveFirst = value == "yes"; break;
                 case "two-proofs": b.Policies = b.Policies with { RequireTwoProofs = value == "yes" }; break;
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;

@@ -12,7 +12,7 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     private const int RingOfHungMachine = 64;
     private const int QueueOfStoppedProcess = 4096;
 
-    private readonly List<(Datagram Datagram, Instant At)> _held = [];
+    private readonly List<(Datagram Datagram, string Link, Instant At)> _held = [];
     private BeatReceiver? _receiver;
     private Heard[] _heard = [];
     private WatchBox[] _watches = [];
@@ -81,20 +81,21 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         _beat.ClearSightings();
         foreach (var heard in _heard)
             if (heard.Sequence > 0) _beat.TryAddSighting(new Sighting(heard.Name, heard.Boot, new Incarnation(heard.Incarnation), heard.Sequence, WireIds.Milliseconds(now - heard.At)));
+        if (member.Links.Send(_beat, _peers)) return;
         if (_sent is { IsOver: true }) _sent.Fill(_beat);
         else _sent = new Datagram(_beat, world.Codec);
         foreach (var peer in _peers) world.Network.Send(member, peer, _sent);
     }
 
     /// <summary>A datagram reaches the machine.</summary>
-    public void Arrives(Datagram datagram)
+    public void Arrives(Datagram datagram, string link)
     {
         if (!member.Machine.Powered || member.Deaf || _receiver is null) return;
-        if (!member.Machine.Frozen) { Take(datagram, member.Machine.Now); return; }
+        if (!member.Machine.Frozen) { Take(datagram, link, member.Machine.Now); return; }
         // A stopped process finds its queue filled, with the kernel's stamps; a hung machine's ring is read when it wakes.
         if (_held.Count >= (member.Machine.KernelLives ? QueueOfStoppedProcess : RingOfHungMachine)) return;
         datagram.Leaves();
-        _held.Add((datagram, member.Machine.Now));
+        _held.Add((datagram, link, member.Machine.Now));
     }
 
     /// <summary>The machine wakes.</summary>
@@ -102,15 +103,17 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
     {
         var held = _held.ToArray();
         _held.Clear();
-        foreach (var (datagram, at) in held) Take(datagram, member.Machine.KernelLives ? at : member.Machine.Now);
+        foreach (var (datagram, link, at) in held) Take(datagram, link, member.Machine.KernelLives ? at : member.Machine.Now);
     }
 
-    private void Take(Datagram datagram, Instant arrived)
+    private void Take(Datagram datagram, string link, Instant arrived)
     {
         if (!datagram.IsGood || _receiver is not { } receiver) return;
         ref readonly var beat = ref datagram.Beat;
         var peer = receiver.IndexOf(beat.Sender);
-        if (receiver.Accept(beat, peer < 0 ? Incarnation.None : _heard[peer].Newest) != BeatRefusal.None) return;
+        var refusal = receiver.Accept(beat, peer < 0 ? Incarnation.None : _heard[peer].Newest);
+        if (refusal is BeatRefusal.None or BeatRefusal.Replay) member.Links.Heard(link, beat, arrived);
+        if (refusal != BeatRefusal.None) return;
         // A beat whose mind is stuck counts as missing; relayed as a sighting it would count for others.
         var at = beat.MindAgeMs <= world.StuckMs ? _heard[peer].Take(beat, arrived) : arrived;
         foreach (var watch in _watches)

@@ -27,6 +27,7 @@ public sealed class SimMember : ILetterBox
         (_world, Number, IsHost, _letters) = (world, number, slot > 0, new Mail(world.Turns));
         Machine = new SimMachine(world, name, slot);
         Heart = new SimHeart(world, this);
+        Links = new SimLinks(world, this);
         Fencers = new SimFencers(world, this);
         Supervisors = new SimSupervisors(world, this);
         Health = new SimHealthJob(world, this);
@@ -53,6 +54,8 @@ public sealed class SimMember : ILetterBox
 
     /// <summary>Its beats and what it hears of others.</summary>
     internal SimHeart Heart { get; }
+
+    internal SimLinks Links { get; }
 
     /// <summary>Its fencers.</summary>
     internal SimFencers Fencers { get; }
@@ -189,6 +192,7 @@ public sealed class SimMember : ILetterBox
         }, _seen);
         var cadence = _world.Cadence;
         Heart.Begin();
+        Links.Begin();
         if (cadence.Watch is { } watch) Every(() => watch, Heart.Tick);
         if (cadence.Mind is { } mind) Every(() => mind, due => Post(this, Tick, due));
         else (_turn = Reminder(this, Tick)).Set(TimeSpan.Zero);
@@ -326,6 +330,7 @@ public sealed class SimMember : ILetterBox
                 if (!(c.Head.Position < _seen?.Position)) _seen = c.Head;
                 Copy.Keep(c.Head, c.State);
                 Heart.Know(c.State);
+                Links.Know(c.State);
                 Fencers.Know(c.State);
                 Supervisors.Know(c.State);
                 Health.Wake();

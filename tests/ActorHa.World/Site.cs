@@ -18,6 +18,8 @@ public static class Site
             b.Timers, b.Policies)
         {
             ObserveFirst = b.ObserveFirst,
+            Links = b.OnSecondLink.Count == 0 ? ClusterConfig.None.Links : ClusterConfig.None.Links.Add(
+                Network.Second, new(b.OnSecondLink.ToImmutableSortedDictionary(m => m, m => $"198.51.100.{b.OnSecondLink.IndexOf(m) + 1}"))),
         };
     }
 
@@ -41,6 +43,9 @@ public static class Site
             [new("tickets")] = Vm(60, 128, AppleFirst),
             [new("monitor")] = Vm(10, 64, [new("applejack")]) with { Failover = false },
         };
+
+        /// <summary>The members that have a second link.</summary>
+        public List<MemberName> OnSecondLink { get; } = [];
 
         /// <summary>Whether it begins in observe mode.</summary>
         public bool ObserveFirst { get; set; }

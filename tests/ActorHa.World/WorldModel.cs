@@ -180,11 +180,12 @@ public sealed class WorldModel
         Run(settle);
     }
 
-    /// <summary>Cuts a link, both ways or one way.</summary>
+    /// <summary>Cuts all links between two members, both ways or one way.</summary>
     public void Cut(string from, string to, bool oneWay = false)
     {
         Network.Cut(this[from], this[to]);
-        if (!oneWay) Network.Cut(this[to], this[from]);
+        Network.CutSecond(this[from], this[to]);
+        if (!oneWay) Cut(to, from, oneWay: true);
     }
 
     /// <summary>Cuts a member from the chassis.</summary>

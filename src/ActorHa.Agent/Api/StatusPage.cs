@@ -63,6 +63,7 @@ public sealed class StatusPage(
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
             ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
+            Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
     }
@@ -73,6 +74,9 @@ public sealed class StatusPage(
         if (vm is not { State: Ports.Api.VmState.Active, Host: { } host } || !IsPaused(new(host), new(vm.Name))) return vm;
         return vm with { Paused = true, Reason = "its guest is paused" + (vm.Reason.Length > 0 ? $"; {vm.Reason}" : "") };
     }
+
+    private static LinkDto Link(LinkPath path, LinkView links) =>
+        new(path.Link, path.Peer.Value, path.IsHeard, InUse: links.Routes.GetValueOrDefault(path.Peer, LinkConfig.Main) == path.Link);
 
     private StatusDto Unread() =>
         new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",

@@ -28,6 +28,8 @@ public sealed class HeartbeatThread : IDisposable
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<HeartbeatPriority> _priority = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long[] _refused = new long[Enum.GetValues<BeatRefusal>().Length];
+    private readonly Lock _taking = new();
+    private BeatReceiver? _receiver;
     private HeartbeatPeer[] _peers = [];
     private PeerSlot[] _slots = [];
     private Thread[] _threads = [];
@@ -56,6 +58,12 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Asked before each beat, on the sending thread: it must neither wait nor allocate.</summary>
     public Func<bool> MaySend { get; init; } = () => true;
 
+    /// <summary>Whether <see cref="Start"/> has been called.</summary>
+    internal bool IsStarted => _threads.Length > 0;
+
+    /// <summary>The further links; null = there are none.</summary>
+    internal HeartbeatLinks? Links { get; set; }
+
     /// <summary>The priority that the sending thread got.</summary>
     public Task<HeartbeatPriority> Priority => _priority.Task;
 
@@ -82,15 +90,20 @@ public sealed class HeartbeatThread : IDisposable
         if (peers.Any(p => p.Name == _options.Self)) throw new ArgumentException("a member cannot be its own peer", nameof(peers));
         _peers = [.. peers];
         _slots = [.. peers.Select(p => new PeerSlot(WireName.Of(p.Name)))];
-        var receiver = new BeatReceiver(_options.Self, [.. peers.Select(p => p.Name)]);
+        _receiver = new BeatReceiver(_options.Self, [.. peers.Select(p => p.Name)]);
         var addresses = peers.Select(p => AsBound(p.Address).Serialize()).ToArray();
         var first = NewBeat();
-        _threads =
-        [
-            new Thread(() => Guard(() => SendAll(first, addresses))) { Name = "beat", IsBackground = true },
-            new Thread(() => Guard(() => ReceiveAll(receiver))) { Name = "hear", IsBackground = true },
-        ];
-        foreach (var thread in _threads) thread.Start();
+        var sender = new Thread(() => Guard(() => SendAll(first, addresses))) { Name = "beat", IsBackground = true };
+        _threads = [sender, Listen(_socket, LinkConfig.Main, () => false)];
+        sender.Start();
+    }
+
+    /// <summary>Starts a thread that receives the heartbeats of one link. After <see cref="Start"/> has been called.</summary>
+    internal Thread Listen(HeartbeatSocket socket, string link, Func<bool> isOver)
+    {
+        var thread = new Thread(() => Guard(() => ReceiveAll(socket, link, isOver))) { Name = "hear", IsBackground = true };
+        thread.Start();
+        return thread;
     }
 
     /// <summary>
@@ -145,16 +158,29 @@ public sealed class HeartbeatThread : IDisposable
         while (!_stop.IsSet)
         {
             Fill(ref beat, first);
-            var datagram = buffer.AsSpan(0, _codec.Encode(beat, buffer));
-            if (MaySend())
-            {
-                for (var i = 0; i < addresses.Length; i++) Note(i, _socket.Send(datagram, addresses[i]), errors);
-                Interlocked.Increment(ref _sent);
-            }
+            if (MaySend()) Send(ref beat, buffer, addresses, errors);
 
             next = NextAfter(next);
             _stop.Wait(MillisecondsUntil(next));
         }
+    }
+
+    private void Send(ref Beat beat, byte[] buffer, SocketAddress[] addresses, int[] errors)
+    {
+        var (links, health, length) = (Links, beat.Health, 0);
+        for (var i = 0; i < addresses.Length; i++)
+        {
+            var flags = health | (links?.View.FlagsFor(_peers[i].Name) ?? BeatHealth.None);
+            if (i == 0 || flags != beat.Health)
+            {
+                beat.Health = flags;
+                length = _codec.Encode(beat, buffer);
+            }
+            Note(i, _socket.Send(buffer.AsSpan(0, length), addresses[i]), errors);
+            links?.Send(i, buffer.AsSpan(0, length));
+        }
+        beat.Health = health;
+        Interlocked.Increment(ref _sent);
     }
 
     // Who beats is not the source's to say.
@@ -195,19 +221,23 @@ public sealed class HeartbeatThread : IDisposable
         else HeartbeatLog.CannotSend(_log, _peers[peer].Name, _peers[peer].Address, error);
     }
 
-    private void ReceiveAll(BeatReceiver receiver)
+    private void ReceiveAll(HeartbeatSocket socket, string link, Func<bool> isOver)
     {
         if (_options.RaisePriority) ThreadPriority.Raise();
         var buffer = new byte[BeatCodec.MaxLength + 1]; // one more than any beat: what fills it is too long
-        while (!_stop.IsSet)
+        while (!_stop.IsSet && !isOver())
         {
-            var length = _socket.Receive(buffer, ReceivePatience, out var arrived, out var error);
-            if (length >= 0) Take(buffer.AsSpan(0, length), arrived, receiver);
+            var length = socket.Receive(buffer, ReceivePatience, out var arrived, out var error);
+            if (length >= 0)
+            {
+                // Between the threads of several links. The sending thread never takes it.
+                lock (_taking) Take(buffer.AsSpan(0, length), link, arrived, _receiver!);
+            }
             else if (error != 0) _stop.Wait(ReceivePatience); // whatever it is, not in a hot loop
         }
     }
 
-    private void Take(ReadOnlySpan<byte> datagram, Instant arrived, BeatReceiver receiver)
+    private void Take(ReadOnlySpan<byte> datagram, string link, Instant arrived, BeatReceiver receiver)
     {
         if (!_codec.TryDecode(datagram, out var beat, out var refusal))
         {
@@ -217,9 +247,11 @@ public sealed class HeartbeatThread : IDisposable
         }
         var peer = receiver.IndexOf(beat.Sender);
         refusal = receiver.Accept(beat, peer < 0 ? Incarnation.None : _slots[peer].Newest);
+        var isNewOnLink = refusal is BeatRefusal.None or BeatRefusal.Replay && Links?.Heard(link, beat, arrived) == true;
         if (refusal != BeatRefusal.None)
         {
-            Refuse(refusal);
+            // Otherwise it has only come sooner on another link.
+            if (!isNewOnLink) Refuse(refusal);
             return;
         }
         Interlocked.Increment(ref _heard);

@@ -120,7 +120,7 @@ public sealed class FailoverReporter
         var lost = TakeVmsOf(host);
         if (!_requests.Remove(host, out var request)) request = new Request(entry.When, "", _state.Host(host).Request?.Operator, false);
         // Whoever ordered it knows.
-        if (request.Operator is not (null or StorageRules.Policy)) return;
+        if (request.Operator is not (null or StorageRules.Policy or LinkRules.Policy)) return;
         var cause = request switch
         {
             { Operator: not null } => $"{host} lost its storage and was fenced",

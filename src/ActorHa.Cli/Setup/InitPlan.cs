@@ -38,6 +38,12 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
         var text = new DraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
+        if (choices.FurtherLinks(members).ToList() is [_, ..] links)
+        {
+            text += $"\n# Corosync's other links. A host that is heard on any link is not powered off.\n{string.Join('\n', links)}\n";
+            choices.Notes.Add("corosync's other links are used too; if the guests are not on the members' network, set policies.guest-link");
+        }
+
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
     }

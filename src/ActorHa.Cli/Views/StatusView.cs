@@ -71,6 +71,11 @@ internal static class StatusView
                     : Cell("NOT READY", Bad));
         canvas.WriteLine();
         canvas.Write(table);
+        foreach (var link in (status.Links ?? []).GroupBy(path => path.Link))
+        {
+            var peers = link.Select(path => $"{path.Peer} {(path.Up ? "up" : "DOWN")}{(path.InUse && link.Key != "main" ? " (in use)" : "")}");
+            Line(canvas, $"link {link.Key}: {string.Join(", ", peers)}", link.All(path => path.Up) ? Style.Plain : Odd);
+        }
         // What is not heard says nothing of what it has.
         foreach (var m in status.Members.Where(m => m.Verdict is "alive" or "degraded"))
             if (m.ConfigNumber is { } number && number != status.ConfigNumber) Line(canvas, $"{m.Name} has configuration {number}", Odd);

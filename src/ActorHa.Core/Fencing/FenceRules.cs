@@ -185,7 +185,7 @@ internal static class FenceRules
             }
             if (peer.Verdict == Verdict.AgentSilent && peer.HeardAt is { } at && v.Now - at > s.Config.Timers.AgentGrace && !s.Config.Policies.FenceWhenAgentLost)
                 no.Alarm(AlarmKind.AgentSilent, host.Value, LostHosts.AgentIsAway(host));
-            if (peer is { Verdict: Verdict.Alive, Direct: false })
+            if (peer is { Verdict: Verdict.Alive, Direct: false } && v.Links.Paths.IsEmpty)
                 no.Alarm(
                     AlarmKind.LinkBroken,
                     host.Value,

@@ -24,7 +24,7 @@ public sealed record StandbyEnded(MemberName Host, string Operator) : Event
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { Standby = null });
 }
 
-/// <summary>Empties a host in standby, one VM after the other, with ordinary moves (docs/cases.md, 48).</summary>
+/// <summary>Empties a host that is in standby or isolated, one VM after the other, with ordinary moves (docs/cases.md, 48).</summary>
 internal static class StandbyRules
 {
     /// <summary>Decides <c>actorha standby</c>.</summary>
@@ -52,25 +52,27 @@ internal static class StandbyRules
     public static Decision? Empty(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || v.Stopping) return null;
-        if (s.Host(v.Self) is not { Standby: { } person, Leaving: false, IsFit: true } me || me.Boot != v.Boot) return null;
-        return MoveNext(s, v, no, person);
+        if (s.Host(v.Self) is not { IsAvoided: true, Leaving: false, IsFit: true } me || me.Boot != v.Boot) return null;
+        if (me.Standby is { } person) return MoveNext(s, v, no, "in standby", $"{person} (standby)");
+        // The link is back, and the isolation ends if it stays.
+        return v.Links.HasLostGuestLink ? MoveNext(s, v, no, "isolated", LinkRules.Policy) : null;
     }
 
-    private static Decision? MoveNext(ClusterState s, View v, Refusals no, string person)
+    private static Decision? MoveNext(ClusterState s, View v, Refusals no, string condition, string by)
     {
         var here = s.Config.Vms.Where(vm => s.Owns(v.Self, vm.Key)).OrderByDescending(vm => vm.Value.Priority).ThenBy(vm => vm.Key).ToList();
         if (here.Count == 0) return null;
         if (s.Config.Vms.FirstOrDefault(vm => IsOnItsWay(s.Vm(vm.Key), vm.Value) && !IsOnlyWaiting(s, vm.Key)) is { Value: not null } busy)
-            return no.Say(v.Self.Value, $"{v.Self} is in standby: the next VM leaves it when {busy.Key} runs");
+            return no.Say(v.Self.Value, $"{v.Self} is {condition}: the next VM leaves it when {busy.Key} runs");
         var mode = v.CanMigrate ? MoveMode.PreferLive : MoveMode.Offline;
         foreach (var (vm, _) in here)
             if (WhyGroupLater(s, v, vm) is null && MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null) is { } target)
                 return Decision.Record(
                     "standby",
-                    $"{v.Self} is in standby: {vm} moves to {target}{GroupMoves.Beside(MoveTargets.Along(s, vm))}",
-                    GroupMoves.Order(s, vm, target, mode, $"{person} (standby)"));
+                    $"{v.Self} is {condition}: {vm} moves to {target}{GroupMoves.Beside(MoveTargets.Along(s, vm))}",
+                    GroupMoves.Order(s, vm, target, mode, by));
         var kept = here.Select(vm => $"{vm.Key} ({WhyGroupLater(s, v, vm.Key) ?? WhyNowhere(s, v, vm.Key)})");
-        return no.Say(v.Self.Value, $"{v.Self} is in standby, and keeps {string.Join(", ", kept)}");
+        return no.Say(v.Self.Value, $"{v.Self} is {condition}, and keeps {string.Join(", ", kept)}");
     }
 
     private static string WhyNowhere(ClusterState s, View v, VmName vm)

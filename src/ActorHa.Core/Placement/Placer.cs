@@ -135,7 +135,7 @@ public static class Placer
         var wanted = state.MoveTo ?? state.SavedOn ?? state.Health?.Restart?.Host;
         if (wanted is { } target && allowed.Remove(target)) allowed.Insert(0, target);
         // Standby bars a host only while another can take the VM: the last one left takes all.
-        var here = allowed.Where(usable.Contains).OrderBy(h => s.Host(h).Standby is not null).ToList();
+        var here = allowed.Where(usable.Contains).OrderBy(h => s.Host(h).IsAvoided).ToList();
         var willing = here.Where(h => !state.GaveUpOn.Contains(h)).ToList();
         var fitting = willing.Where(h => free[h] >= vm.MemoryMb).ToList();
         if (fitting.Count > 0) return fitting[0];

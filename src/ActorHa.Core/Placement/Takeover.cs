@@ -70,7 +70,7 @@ internal static class Takeover
     {
         if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
         var first = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).FirstOrDefault();
-        return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, Standby: null }
+        return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, IsAvoided: false }
             && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
             && HostCapacity.HasRoom(s, first, s.Config.Vms[vm])
             && v.Now - v.Started < s.Config.Timers.StartupGrace;

@@ -146,6 +146,7 @@ public sealed partial class DecisionEngine
                 Know(_view.Peers.SetItem(p.Peer, p.View), now);
                 if (p.View.IsHeard) ToldOf(JournalHead.LineOf(p.View.JournalPosition), now);
                 break;
+            case LinksSaid l: _view = _view with { Links = l.Links }; break;
             case FencerSaid f: _view = _view with { Fencers = _view.Fencers.SetItem(f.Host, f.Report) }; break;
             case ProtectionSaid p:
                 var proven = p.Protection.Ready ? p.Protection.At : _view.Protections.GetValueOrDefault(p.Host)?.ReadyAt;

@@ -29,7 +29,8 @@ public sealed class BeatCodec
 
     private const int Head = 108, Row = 60, Mac = 32;
     private const byte Version = 1;
-    private const BeatHealth KnownHealth = BeatHealth.HypervisorOk | BeatHealth.StorageOk | BeatHealth.Leaving;
+    private const BeatHealth KnownHealth =
+        BeatHealth.HypervisorOk | BeatHealth.StorageOk | BeatHealth.Leaving | BeatHealth.GuestLinkLost | BeatHealth.MainUnheard;
 
     private readonly ulong _cluster;
     private readonly byte[] _key;

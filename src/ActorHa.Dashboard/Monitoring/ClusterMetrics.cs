@@ -45,6 +45,9 @@ internal sealed class ClusterMetrics
         var alarms = picture.Alarms.ToLookup(alarm => alarm.Name);
         var kinds = Enum.GetValues<AlarmKind>().Select(kind => kind.Name()).Union(alarms.Select(kind => kind.Key));
         Gauges("alarms", "Active alarms of this kind.", "alarm", kinds, kind => kind, kind => alarms[kind].Count());
+        foreach (var path in status.Links ?? [])
+            _factory.CreateGauge("actorha_link_up", "1 if this member hears the peer on the link.", "link", "peer")
+                .WithLabels(path.Link, path.Peer).Set(One(path.Up));
         if (status.Beats is not { } beats) return;
         _factory.CreateCounter("actorha_heartbeats_sent_total", "Heartbeats that this agent has sent.").IncTo(beats.Sent);
         _factory.CreateCounter("actorha_heartbeats_late_total", "Heartbeats that it sent more than an interval late.").IncTo(beats.Late);

@@ -49,6 +49,10 @@ public sealed record StatusDto(
     /// <summary>A shorter <c>suspect-after</c> that a week of this site's heartbeats would allow, ms; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ProposedSuspectAfterMs { get; init; }
+
+    /// <summary>Each peer on each link that it shares with this member; null = this member has only the main link.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<LinkDto>? Links { get; init; }
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public StatusDto(
         string Cluster, string Member, string Role, bool Quorate, string QuorateDetail, long Lineage, long Index, long ConfigNumber,

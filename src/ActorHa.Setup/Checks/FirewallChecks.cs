@@ -29,16 +29,26 @@ public static partial class FirewallChecks
     {
         // A member that was installed by hand may use other ports.
         List<IPAddress> peers = [.. machine.Peers.Where(p => p == MemberAddress.At(p.Name, p.Address)).Select(peer => peer.Address)];
+        // Only heartbeats come from the addresses on further links.
+        var linked = OnLinks(machine).Where(at => at.Member != machine.Name).Select(at => at.Address).ToList();
+        var needs = peers.SelectMany(peer => Needed.Select(need => (need.Protocol, need.Port, From: peer)))
+            .Concat(linked.Select(peer => (Protocol: "udp", Port: MemberAddress.HeartbeatPort, From: peer)));
         if (Blocks(Proxmox(machine))) yield return Finding($"Proxmox VE's firewall ({ClusterFile})", ForProxmox(machine));
-        if (Blocks(Ufw(machine))) yield return Finding("ufw", ForUfw(machine, peers));
-        if (Blocks(Firewalld(machine))) yield return Finding("firewalld", ForFirewalld(machine, peers));
+        if (Blocks(Ufw(machine))) yield return Finding("ufw", ForUfw(machine, peers).Concat(linked.Select(UfwHeartbeats)));
+        if (Blocks(Firewalld(machine))) yield return Finding("firewalld", ForFirewalld(machine, [.. peers, .. linked]));
 
         bool Blocks(List<FirewallRule>? rules) =>
-            rules is not null && !peers.All(peer => Needed.All(need => rules.Exists(rule => rule.Accepts(need.Protocol, need.Port, peer))));
+            rules is not null && !needs.All(need => rules.Exists(rule => rule.Accepts(need.Protocol, need.Port, need.From)));
 
         FindingDto Finding(string firewall, IEnumerable<string> fix) =>
             machine.Serious(Name, $"{firewall} is enabled, and does not accept the other members", string.Join('\n', fix));
     }
+
+    private static IEnumerable<(Core.MemberName Member, IPAddress Address)> OnLinks(CheckedMachine machine) =>
+        machine.Config.Links.Values.Where(link => link.Addresses.ContainsKey(machine.Name))
+            .SelectMany(link => link.Addresses.Select(at => (at.Key, IPAddress.Parse(at.Value))));
+
+    private static string UfwHeartbeats(IPAddress peer) => $"ufw allow proto udp from {peer} to any port {MemberAddress.HeartbeatPort}";
 
     /// <summary>Null if it is off, as for the two others.</summary>
     private static List<FirewallRule>? Proxmox(CheckedMachine machine)
@@ -117,7 +127,8 @@ public static partial class FirewallChecks
         var members = string.Join(',', machine.Peers.Select(peer => peer.Address).Append(machine.Address).OfType<IPAddress>());
         yield return $"add below [RULES] in {ClusterFile}:";
         yield return $"IN ACCEPT -source {members} -p tcp -dport {TcpPorts}";
-        yield return $"IN ACCEPT -source {members} -p udp -dport {MemberAddress.HeartbeatPort}";
+        var linked = string.Concat(OnLinks(machine).Select(at => $",{at.Address}"));
+        yield return $"IN ACCEPT -source {members}{linked} -p udp -dport {MemberAddress.HeartbeatPort}";
         if (machine.DashboardPort is { } port) yield return $"IN ACCEPT -p tcp -dport {port}";
     }
 
@@ -128,7 +139,7 @@ public static partial class FirewallChecks
             var names = machine.Peers.Where(other => other.Address.Equals(peer)).Select(other => other.Name).Append(machine.Name.Value);
             var migration = names.Any(name => machine.Config.Witnesses.Contains(new(name))) ? "" : $",{MigrationPorts}";
             yield return $"ufw allow proto tcp from {peer} to any port {TcpPorts}{migration}";
-            yield return $"ufw allow proto udp from {peer} to any port {MemberAddress.HeartbeatPort}";
+            yield return UfwHeartbeats(peer);
         }
 
         if (machine.DashboardPort is { } port) yield return $"ufw allow {port}/tcp";

@@ -77,7 +77,7 @@ public static class MachineChecks
     private static readonly Func<CheckedMachine, IEnumerable<FindingDto>>[] OfHosts =
     [
         NetworkChecks.Bond, NetworkChecks.WitnessOnHost, HypervisorChecks.ProxmoxQuorum, HypervisorChecks.ProxmoxHa,
-        HypervisorChecks.Autostart, NfsMounts, Memory, WatchdogChecks.Device,
+        HypervisorChecks.Autostart, NfsMounts, Memory, WatchdogChecks.Device, NetworkChecks.PathThroughGuest,
     ];
 
     /// <summary>Runs them all.</summary>

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Net;
+using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 
@@ -12,23 +15,47 @@ internal static class NetworkChecks
     /// <summary>IEEE 802.1AX: a partner is given up after three missed frames, which come every 30 s or every second.</summary>
     private static readonly TimeSpan SlowLacp = TimeSpan.FromSeconds(90), FastLacp = TimeSpan.FromSeconds(3);
 
-    /// <summary>A link that fails without losing its carrier swallows heartbeats until LACP drops it.</summary>
+    /// <summary>A link that fails without losing its carrier swallows heartbeats until LACP drops it. A second link bridges that.</summary>
     public static IEnumerable<FindingDto> Bond(CheckedMachine machine)
     {
-        foreach (var bond in Below(machine, machine.Interface, MostLayers).Distinct())
+        if (LinkPlan.Of(machine.Config).LinksOf(machine.Name).Any()) yield break;
+        foreach (var (bond, isFast, option) in KernelBonds(machine).Concat(OpenVSwitchBonds(machine)))
         {
-            string Setting(string name) => machine.Read($"/sys/class/net/{bond}/bonding/{name}").Split(' ')[0];
-            if (Setting("mode") != "802.3ad") continue;
-            var isFast = Setting("lacp_rate") == "fast";
             var (drop, limit) = (isFast ? FastLacp : SlowLacp, machine.Config.Timers.SuspectAfter);
             if (drop < limit) continue;
-            var rate = isFast ? "" : $"set bond-lacp-rate 1 for {bond} in /etc/network/interfaces and the same on the switch; ";
+            var rate = isFast ? "" : $"set {option} for {bond} in /etc/network/interfaces and the same on the switch; ";
             yield return machine.Serious(
                 "bond",
                 $"the LACP bond {bond} needs up to {drop.TotalSeconds:0} s to drop a failed link, "
                 + $"and a host is fenced after {Units.Print(limit)}",
-                $"{rate}set cluster.timers.suspect-after to 5s or more");
+                $"{rate}set cluster.timers.suspect-after to 5s or more, or add a second link (docs/network.md)");
         }
+    }
+
+    /// <summary>A virtual router is down when its host is, just when the witness and the fence devices are needed.</summary>
+    public static IEnumerable<FindingDto> PathThroughGuest(CheckedMachine machine)
+    {
+        var witnesses = machine.Peers.Where(peer => machine.Config.Witnesses.Contains(new(peer.Name)))
+            .Select(peer => (peer.Name, Address: $"{peer.Address}"));
+        var devices = machine.Config.Devices.Select(device => (Name: device.Key, Address: AddressOf(device.Value)));
+        foreach (var (name, address) in witnesses.Concat(devices))
+        {
+            if (GatewayTo(machine, address) is not { } gateway || MacOf(machine, gateway) is not { } mac) continue;
+            if (machine.Config.Vms.FirstOrDefault(vm => HasMac(vm.Value, mac)) is not { Value: not null } router) continue;
+            yield return machine.Serious(
+                "path-through-guest",
+                $"{name} is reached through {router.Key} ({gateway}): if the host of that VM fails, nothing can fail over",
+                $"give this host an address in the network of {name}");
+        }
+
+        bool HasMac(VmConfig vm, string mac) => machine.List("/etc/pve/nodes", "*")
+            .Where(_ => vm.Definition.All(char.IsAsciiDigit))
+            .Select(node => machine.Read($"{node}/qemu-server/{vm.Definition}.conf"))
+            .Prepend(vm.Definition)
+            .Any(text => text.Contains(mac, StringComparison.OrdinalIgnoreCase));
+
+        static string AddressOf(DeviceConfig device) =>
+            device.Options.FirstOrDefault(option => option.Key is "address" or "option.ip" or "option.ipaddr").Value ?? "";
     }
 
     /// <summary>The witness's MAC address, as this host has learned it, is that of a guest here.</summary>
@@ -36,18 +63,56 @@ internal static class NetworkChecks
     {
         foreach (var witness in machine.Peers.Where(peer => machine.Config.Witnesses.Contains(new(peer.Name))))
         {
-            var row =
-                machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{witness.Address}");
-            if (row is null) continue;
+            if (MacOf(machine, witness.Address) is not { } mac) continue;
             string[] folders = ["/etc/pve/local/qemu-server", "/etc/pve/local/lxc", "/etc/libvirt/qemu"];
             var files = folders.SelectMany(folder => machine.List(folder, "*"));
-            if (files.FirstOrDefault(file => machine.Read(file).Contains(row[3], StringComparison.OrdinalIgnoreCase)) is { } guest)
+            if (files.FirstOrDefault(file => machine.Read(file).Contains(mac, StringComparison.OrdinalIgnoreCase)) is { } guest)
                 yield return machine.Serious(
                     "witness-on-host",
                     $"{witness.Name} is a guest of this host ({guest}): "
                     + $"losing {machine.Name} would lose two votes, and nothing would fail over",
                     $"move it to another machine: actorha member replace {witness.Name} ADDRESS");
         }
+    }
+
+    private static string? MacOf(CheckedMachine machine, IPAddress address) =>
+        machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{address}")?[3];
+
+    /// <summary>IPv4 only. The columns are device, destination, gateway, flags, two counters, metric and mask, in the machine's order.</summary>
+    private static IPAddress? GatewayTo(CheckedMachine machine, string address)
+    {
+        if (!IPAddress.TryParse(address, out var target) || target.GetAddressBytes() is not { Length: 4 } bytes) return null;
+        static uint Number(string hex) => uint.TryParse(hex, NumberStyles.HexNumber, null, out var number) ? number : 0;
+        var route = machine.Rows("/proc/net/route").Skip(1)
+            .Where(row => row.Length > 7 && (BitConverter.ToUInt32(bytes) & Number(row[7])) == Number(row[1]))
+            .MaxBy(row => uint.PopCount(Number(row[7])));
+        return route is null || Number(route[2]) == 0 ? null : new(BitConverter.GetBytes(Number(route[2])));
+    }
+
+    private static IEnumerable<(string Name, bool IsFast, string Option)> KernelBonds(CheckedMachine machine)
+    {
+        string Setting(string bond, string name) => machine.Read($"/sys/class/net/{bond}/bonding/{name}").Split(' ')[0];
+        return Below(machine, machine.Interface, MostLayers).Distinct().Where(bond => Setting(bond, "mode") == "802.3ad")
+            .Select(bond => (bond, Setting(bond, "lacp_rate") == "fast", "bond-lacp-rate 1"));
+    }
+
+    /// <summary>sysfs does not show them. The heartbeats' card is their bridge, or a port of it.</summary>
+    private static IEnumerable<(string Name, bool IsFast, string Option)> OpenVSwitchBonds(CheckedMachine machine)
+    {
+        const string fast = "other_config:lacp-time=fast";
+        List<(string Card, string[] Words)> lines = [];
+        var card = "";
+        foreach (var row in machine.List("/etc/network/interfaces.d", "*").Prepend("/etc/network/interfaces").SelectMany(machine.Rows))
+        {
+            if (row is ["iface", var name, ..]) card = name;
+            else lines.Add((card, row));
+        }
+
+        string[] Of(string? name, string key) => [.. lines.Where(l => l.Card == name && l.Words.FirstOrDefault() == key).SelectMany(l => l.Words)];
+        var bridge = Of(machine.Interface, "ovs_bridge").LastOrDefault() ?? machine.Interface;
+        return lines.Select(line => line.Card).Distinct()
+            .Where(bond => Of(bond, "ovs_bridge").Contains(bridge) && Of(bond, "ovs_options").Any(o => o is "lacp=active" or "lacp=passive"))
+            .Select(bond => (bond, Of(bond, "ovs_options").Contains(fast), fast));
     }
 
     private static IEnumerable<string> Below(CheckedMachine machine, string? name, int layers)

@@ -77,6 +77,31 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal(check, string.Join(' ', OnMachine("/sys/class/net/bond0/bonding/mode", "802.3ad 4", config)));
     }
 
+    [Theory]
+    [InlineData("vmbr0", "", "bond")]
+    [InlineData("vmbr1", "", "")]
+    [InlineData("vmbr0", "cluster.links.direct.applejack = 198.51.100.1", "")]
+    public void A_bond_of_Open_vSwitch_is_known_and_a_second_link_makes_up_for_it(string bridge, string keys, string check)
+    {
+        var text = $"iface bond7 inet manual\n\tovs_type OVSBond\n\tovs_bridge {bridge}\n\tovs_options bond_mode=balance-tcp lacp=active\n";
+        Assert.Equal(check, string.Join(' ', OnMachine("/etc/network/interfaces", text, $"{Config}\n{keys}")));
+    }
+
+    [Theory]
+    [InlineData("203.0.113.5", "path-through-guest")]
+    [InlineData("192.0.2.5", "")]
+    public void A_fence_device_behind_a_managed_router_is_named(string address, string check)
+    {
+        _machine.With("/etc/pve/nodes/rainbowdash/qemu-server/107.conf", "net0: virtio=BC:24:11:00:00:13\n");
+        var routes = "Iface Destination Gateway\nvmbr0 00000000 0D0200C0 0003 0 0 0 00000000\nvmbr0 000200C0 00000000 0001 0 0 0 00FFFFFF\n";
+        var config = $$"""
+            {{Config}}
+            cluster.devices.bmc { driver = redfish, address = {{address}}, user = u }
+            cluster.vms.router { driver = proxmox, definition = 107 }
+            """;
+        Assert.Equal(check, string.Join(' ', OnMachine("/proc/net/route", routes, config)));
+    }
+
     [Fact]
     public void Each_fault_of_the_cluster_is_one_finding_and_the_serious_ones_come_first()
     {

@@ -165,6 +165,14 @@ public sealed class InitPlanTests : IDisposable
         Assert.Equal(hasNote, plan.Notes.Any(note => note.Contains("not in the network")));
     }
 
+    [Fact]
+    public void The_links_of_corosync_that_are_not_the_main_one_become_further_links()
+    {
+        WithNodes("ash 198.51.100.1 192.0.2.11", "birch 198.51.100.2 192.0.2.12");
+        var (name, link) = Assert.Single(Make(new InitOptions { Witness = "witness=192.0.2.13", Fence = "none" }).Config.Links);
+        Assert.Equal("link0 198.51.100.1 198.51.100.2", string.Join(' ', [name, .. link.Addresses.Values]));
+    }
+
     [Theory]
     [InlineData("cedar=192.0.2.13")]
     [InlineData("Cedar")]

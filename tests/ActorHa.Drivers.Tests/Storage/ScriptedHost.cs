@@ -62,7 +62,7 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
 
     public void HasDevice(string path, string name, params (string File, string Text)[] files)
     {
-        Paths[path] = $"/dev/{name}";
+        Paths[path] = Paths[$"/dev/{name}"] = $"/dev/{name}";
         foreach (var (file, text) in files.Append(("dev", "1:1"))) Files[$"/sys/class/block/{name}/{file}"] = text;
     }
 

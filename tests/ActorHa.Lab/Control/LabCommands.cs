@@ -17,6 +17,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
         "heal [HOST]                    lift the cuts of a host, or all",
         "freeze HOST, thaw HOST         every process stands still, as in a hung host",
         "kill HOST agent|etcd|vm:NAME   SIGKILL; agent and etcd start again after 0.2 s, libvirtd, where it runs the VMs, too",
+        "cable HOST main|direct up|down one cable carries nothing, or works again",
         "stop HOST agent|etcd           SIGTERM, and it stays down until start",
         "start HOST agent|etcd          lets it run again",
         "restart HOST agent|etcd        SIGTERM; it starts again after 0.2 s",
@@ -44,6 +45,8 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
             ["cut", var a, "--all"] => CutOff(a, [.. Others(a), site.Chassis.Name]),
             ["cut", var a] => CutOff(a, Others(a)),
             ["cut", var a, var b] => CutOff(a, [b]),
+            ["cable", var h, ("main" or "direct") and var link, ("up" or "down") and var state] =>
+                Do(Host(h), x => network.SetCable(x.Name, link == "direct", state == "up"), $"has its {link} cable {state}"),
             ["deaf", var h] => Deafen(h),
             ["heal"] => Heal(null),
             ["heal", var h] => Heal(Address(h)),

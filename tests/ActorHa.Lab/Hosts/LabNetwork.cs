@@ -40,6 +40,7 @@ public sealed class LabNetwork(SiteDescription site)
     {
         Ip("netns", "add", Namespace(Switch));
         In(Switch, "link add br0 type bridge stp_state 0 mcast_snooping 0\nlink set br0 up\nlink set lo up\n");
+        if (site.DirectLink) In(Switch, "link add br1 type bridge stp_state 0 mcast_snooping 0\nlink set br1 up\n");
         Plug(site.Chassis.Name, [0x02, 0x41, 0x48, 0x00, 0x02, 0x00]);
         In(site.Chassis.Name, $"link set lo up\naddr add {site.Chassis.Address}/{site.PrefixLength} dev eth0\nlink set eth0 up\n");
     }
@@ -55,17 +56,26 @@ public sealed class LabNetwork(SiteDescription site)
         {
             if (File.Exists(NamespaceFile(host)))
             {
-                In(Switch, $"link del p-{host}\n");
+                In(Switch, string.Concat(Ports(host).Select(port => $"link del {port}\n")));
                 Ip("netns", "del", Namespace(host));
             }
             Ip("netns", "add", Namespace(host));
             In(Switch, $"link add p-{host} type veth peer name eth0 address {Text(mac)} netns {Namespace(host)}\nlink set p-{host} master br0 up\n");
+            if (HasDirectLink(host))
+            {
+                In(Switch, $"link add d-{host} type veth peer name eth1 netns {Namespace(host)}\nlink set d-{host} master br1 up\n");
+                In(host, $"addr add {site.DirectAddress(host)}/24 dev eth1\nlink set eth1 up\n");
+            }
             if (_cuts.Any(c => c.To == host) || _deaf.Contains(host)) Enforce(host);
         }
     }
 
     /// <summary>The cable carries nothing any more when it returns; what the host still sends is lost.</summary>
-    public void Unplug(string host) => In(Switch, $"link set p-{host} down\n");
+    public void Unplug(string host) => In(Switch, string.Concat(Ports(host).Select(port => $"link set {port} down\n")));
+
+    /// <summary>One of a member's cables carries nothing, although it keeps its carrier; or works again, as after a boot.</summary>
+    public void SetCable(string member, bool isDirect, bool works) =>
+        In(Switch, $"link set {(isDirect ? "d" : "p")}-{member} {(works ? $"master br{(isDirect ? 1 : 0)}" : "nomaster")}\n");
 
     /// <summary>Removes namespaces left over, whatever is in them.</summary>
     public static void Sweep(IEnumerable<string> namespaces)
@@ -123,6 +133,10 @@ public sealed class LabNetwork(SiteDescription site)
             $"table inet lab\ndelete table inet lab\ntable inet lab {{\n  chain in {{\n    type filter hook input priority -300; policy accept;\n{string.Concat(drops)}{deaf}  }}\n}}\n",
             "nsenter", $"--net={NamespaceFile(receiver)}", "nft", "-f", "-");
     }
+
+    private bool HasDirectLink(string host) => site.DirectLink && site.Members.Any(m => m.Name == host && m.Slot is not null);
+
+    private string[] Ports(string host) => HasDirectLink(host) ? [$"p-{host}", $"d-{host}"] : [$"p-{host}"];
 
     private Dictionary<string, string> Addresses()
     {

@@ -75,6 +75,12 @@ public sealed record SiteDescription
     /// </summary>
     public bool Services { get; init; }
 
+    /// <summary>The hosts have a second network between them. It is used once the configuration names it.</summary>
+    public bool DirectLink { get; init; }
+
+    /// <summary>A host's address on it.</summary>
+    public string DirectAddress(string host) => $"198.51.100.{Member(host).Slot}";
+
     /// <summary>The host that takes the witness's place in <see cref="WithThreeHosts"/>.</summary>
     public const string ThirdHost = "pinkiepie";
 

@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using ActorHa.Core.Wire;
+
+namespace ActorHa.Core;
+
+/// <summary>One peer on one link.</summary>
+/// <param name="Link">The link.</param>
+/// <param name="Peer">The peer.</param>
+/// <param name="IsHeard">Its heartbeats arrive on this link.</param>
+/// <param name="Since">Since when that is so, or not.</param>
+public sealed record LinkPath(string Link, MemberName Peer, bool IsHeard, Instant Since);
+
+/// <summary>What a member sees of the links. With only the main link there is nothing.</summary>
+public sealed record LinkView
+{
+    /// <summary>No further link is configured.</summary>
+    public static readonly LinkView Empty = new();
+
+    /// <summary>Each peer on each link that it shares with this member.</summary>
+    public ImmutableArray<LinkPath> Paths { get; init; } = [];
+
+    /// <summary>
+    /// The link that carries the connections to a peer. A peer is missing until that is known: a route of an earlier agent may be in use.
+    /// </summary>
+    public ImmutableSortedDictionary<MemberName, string> Routes { get; init; } = ImmutableSortedDictionary<MemberName, string>.Empty;
+
+    /// <summary>The peers whose heartbeats say that they hear nobody on the guests' link, and since when.</summary>
+    public ImmutableSortedDictionary<MemberName, Instant> WithoutGuestLink { get; init; } =
+        ImmutableSortedDictionary<MemberName, Instant>.Empty;
+
+    /// <summary>Since when this member has heard somebody on the guests' link; null = it hears nobody there.</summary>
+    public Instant? HasGuestLinkSince { get; init; }
+
+    /// <summary>It shares the guests' link with others, and hears none of them there.</summary>
+    public bool HasLostGuestLink { get; init; }
+
+    /// <summary>What this member's heartbeats to a peer say of the links.</summary>
+    public BeatHealth FlagsFor(MemberName peer)
+    {
+        var flags = HasLostGuestLink ? BeatHealth.GuestLinkLost : BeatHealth.None;
+        foreach (var path in Paths)
+            if (path is { Link: LinkConfig.Main, IsHeard: false } && path.Peer == peer) flags |= BeatHealth.MainUnheard;
+        return flags;
+    }
+}
+
+/// <summary>The links have changed.</summary>
+public sealed record LinksSaid(LinkView Links) : QuorumMessage;

@@ -1,0 +1,59 @@
+using ActorHa.Core.Wire;
+using static ActorHa.Core.Tests.Cast;
+
+namespace ActorHa.Core.Tests;
+
+/// <summary>Which link rainbowdash uses for its connections to applejack.</summary>
+public sealed class LinkMonitorTests
+{
+    private const string Main = LinkConfig.Main, Second = World.Network.Second;
+
+    private readonly LinkMonitor _monitor = new(LinkPlan.Of(World.Site.Config(b => b.OnSecondLink.AddRange([A, B]))), B, [A, W], At(0));
+    private Beat _beat = new() { Sender = WireName.Of(A), Boot = Guid.NewGuid() };
+
+    [Fact]
+    public void Connections_leave_a_silent_main_link_at_once_and_return_when_it_has_worked_for_a_while()
+    {
+        Assert.Equal(Main, Beats(4, Main, Second));
+        Assert.Equal(Second, Beats(0.4, Second));
+        Assert.Equal(BeatHealth.GuestLinkLost | BeatHealth.MainUnheard, _monitor.View.FlagsFor(A));
+        Assert.Equal(Second, Beats(2, Main, Second));
+        Assert.Equal(Main, Beats(2, Main, Second));
+    }
+
+    [Fact]
+    public void They_also_leave_a_main_link_on_which_only_the_peer_hears_nothing()
+    {
+        Beats(4, Main, Second);
+        _beat.Health = BeatHealth.MainUnheard;
+        Assert.Equal(Second, Beats(0.1, Main, Second));
+    }
+
+    [Fact]
+    public void A_peer_that_falls_silent_changes_no_route()
+    {
+        Beats(4, Main, Second);
+        Beats(0.1, Second);
+        Assert.Equal(Main, Beats(5));
+        Beats(1, Second);
+        Assert.Equal(Second, Beats(5));
+    }
+
+    [Fact]
+    public void A_new_agent_leaves_the_old_ones_route_until_it_knows_better() => Assert.Null(Beats(5));
+
+    [Fact]
+    public void A_heartbeat_that_is_played_again_does_not_keep_a_link_up() =>
+        Assert.Equal((Main, false), (Beats(4, Main, Second), _monitor.Heard(Main, _beat, At(5))));
+
+    private string? Beats(double seconds, params string[] links)
+    {
+        for (var i = 0; i < Math.Round(seconds * 10); i++)
+        {
+            var now = At(++_beat.Sequence / 10.0);
+            foreach (var link in links) _monitor.Heard(link, _beat, now);
+            _monitor.Look(now);
+        }
+        return _monitor.View.Routes.GetValueOrDefault(A);
+    }
+}
