@@ -80,11 +80,11 @@ public sealed class EvictionTests
         {
             using var script = Process.Start(
                 new ProcessStartInfo("sh", [Journal.Programs.InRepository("ops/nfs-clients"), "192.0.2.1", "192.0.2.2"])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                Environment = { ["NFSD_CLIENTS"] = clients, ["SSH_ORIGINAL_COMMAND"] = request, ["SSH_CONNECTION"] = "192.0.2.1 9" },
-            })!;
+                {
+                    RedirectStandardOutput = true,
+                    RedirectStandardError = true,
+                    Environment = { ["NFSD_CLIENTS"] = clients, ["SSH_ORIGINAL_COMMAND"] = request, ["SSH_CONNECTION"] = "192.0.2.1 9" },
+                })!;
             var output = script.StandardOutput.ReadToEnd();
             script.WaitForExit();
             return (script.ExitCode, output);
