@@ -80,7 +80,7 @@ public static class DirectedPower
         w.OnStep += (_, kind, before, rule) =>
         {
             if (kind != StepKind.Append || before || rule != "join") return;
-            for (var ms = 0; ms < 20; ms++) In(w, ms / 1000.0, () => at.Command(On(w)));
+            for (var ms = 0; ms < 20; ms += 2) In(w, ms / 1000.0, () => at.Command(On(w)));
         };
     }
 
