@@ -75,7 +75,7 @@ END
 
 # create_cluster DRIVER KIND…
 create_cluster() {
-  local joins began=$SECONDS
+  local joins kind began=$SECONDS
   configuration "$@" | run_on witness 'cat >site.conf'
   run_on witness actorha init --config site.conf --yes --host applejack=192.0.2.11 --host rainbowdash=192.0.2.12 \
     --witness witness=192.0.2.13 >"$lab/init.log" </dev/null
@@ -86,4 +86,6 @@ create_cluster() {
     [ $((SECONDS - began)) -lt 600 ] || fail "the cluster cannot be protected: see $lab/init.log"
     sleep 2
   done
+  # A domain that did not run then stays off.
+  [ "$1" = qemu ] || for kind in "${@:2}"; do on witness "actorha vm start $kind" >>"$lab/init.log"; done
 }
