@@ -12,7 +12,7 @@ install_member() {
 start_libvirt() {
   on "$1" 'printf "%s\n" "user = \"root\"" "group = \"root\"" "security_driver = \"none\"" "dynamic_ownership = 0" "remember_owner = 0" \
       "stdio_handler = \"file\"" "cgroup_controllers = []" "namespaces = []" >>/etc/libvirt/qemu.conf
-    echo "host_uuid_source = \"machine-id\"" >>/etc/libvirt/libvirtd.conf
+    echo "host_uuid = \"$(cat /proc/sys/kernel/random/uuid)\"" >>/etc/libvirt/libvirtd.conf
     systemctl enable -q --now libvirtd; virsh capabilities >/dev/null'
   [[ " ${*:2} " != *" ceph "* ]] || on "$1" "
     echo '<secret><uuid>$ceph_secret</uuid><usage type=\"ceph\"><name>vm</name></usage></secret>' >secret.xml
