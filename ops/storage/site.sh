@@ -12,7 +12,7 @@ install_member() {
 start_libvirt() {
   on "$1" 'printf "%s\n" "user = \"root\"" "group = \"root\"" "security_driver = \"none\"" "dynamic_ownership = 0" "remember_owner = 0" \
       "stdio_handler = \"file\"" "cgroup_controllers = []" "namespaces = []" >>/etc/libvirt/qemu.conf
-    echo "host_uuid_source = \"machine-id\"" >>/etc/libvirt/libvirtd.conf
+    echo "host_uuid = \"$(cat /proc/sys/kernel/random/uuid)\"" >>/etc/libvirt/libvirtd.conf
     systemctl enable -q --now libvirtd; virsh capabilities >/dev/null'
   [[ " ${*:2} " != *" ceph "* ]] || on "$1" "
     echo '<secret><uuid>$ceph_secret</uuid><usage type=\"ceph\"><name>vm</name></usage></secret>' >secret.xml
@@ -75,7 +75,7 @@ END
 
 # create_cluster DRIVER KIND…
 create_cluster() {
-  local joins began=$SECONDS
+  local joins kind began=$SECONDS
   configuration "$@" | run_on witness 'cat >site.conf'
   run_on witness actorha init --config site.conf --yes --host applejack=192.0.2.11 --host rainbowdash=192.0.2.12 \
     --witness witness=192.0.2.13 >"$lab/init.log" </dev/null
@@ -86,4 +86,6 @@ create_cluster() {
     [ $((SECONDS - began)) -lt 600 ] || fail "the cluster cannot be protected: see $lab/init.log"
     sleep 2
   done
+  # A domain that did not run then stays off.
+  [ "$1" = qemu ] || for kind in "${@:2}"; do on witness "actorha vm start $kind" >>"$lab/init.log"; done
 }
