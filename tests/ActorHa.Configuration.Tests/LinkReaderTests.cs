@@ -10,7 +10,8 @@ public sealed class LinkReaderTests
     [Fact]
     public void A_link_is_a_change_that_needs_the_new_version_and_may_name_a_former_member()
     {
-        var read = ClusterConfigReader.Parse($"{Site}{Direct}cluster.links.direct.gone = 198.51.100.3\ncluster.policies.guest-link = Direct");
+        var read = ClusterConfigReader.Parse(
+            $"{Site}{Direct}cluster.links.direct.gone = 198.51.100.3\ncluster.policies.guest-link = Direct");
         Assert.Equal(["198.51.100.1", "198.51.100.2"], read.Whole().Links["direct"].Addresses.Values);
         Assert.Single(read.Doubts.Warnings, warning => warning.Key == "cluster.links.direct.gone");
         Assert.Contains(new SchemaAddition("cluster.links", new(0, 4, 0)), read.NewKeys);

@@ -92,4 +92,12 @@ public sealed class MonitoringTests
         await tool.WaitForExitAsync();
         Assert.True(tool.ExitCode == 0, string.Concat(await said));
     }
+
+    [Fact]
+    public void The_alert_rules_name_only_alarms_that_exist()
+    {
+        var rules = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "alerts.yml"));
+        var named = System.Text.RegularExpressions.Regex.Matches(rules, "actorha alarm ([a-z-]+)").Select(match => match.Groups[1].Value);
+        Assert.Subset(Enum.GetValues<Core.AlarmKind>().Select(Core.AlarmKinds.Name).ToHashSet(), named.ToHashSet());
+    }
 }

@@ -24,9 +24,10 @@ public sealed class FenceAgentTests(FenceAgentSite site, ITestOutputHelper outpu
     [SiteFact(FenceAgentSite.Programs)]
     public async Task With_an_agent_that_takes_seven_seconds_a_call_one_member_gives_the_proof_in_three_calls()
     {
-        // The agent runs this several times; it waits once for each run of the agent, and notes when that began.
+        // The agent runs this several times; it waits once for each run. $PPID is that of a namespace, and repeats.
         var slow = Path.Combine(Site.Paths.Dir, "slow-snmpget");
-        await File.WriteAllTextAsync(slow, $"#!/bin/sh\nmkdir {slow}.$(cut -d' ' -f22 /proc/$PPID/stat) 2>/dev/null && sleep 6.7\nexec snmpget \"$@\"\n");
+        await File.WriteAllTextAsync(
+            slow, $"#!/bin/sh\nread _ _ _ run _ </proc/self/stat\nmkdir {slow}.$run 2>&- && sleep 6.7\nexec snmpget \"$@\"\n");
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(slow, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
         await Site.ConfigureAsync($"{text}\ncluster.devices.ims {{ patience = 30s, options.snmpget_path = \"{slow}\" }}\n");
@@ -47,7 +48,8 @@ public sealed class FenceAgentTests(FenceAgentSite site, ITestOutputHelper outpu
     {
         var file = Path.Combine(Site.Paths.Dir, "probe.json");
         var said = await Lab.AskAsync(
-            "inside", ["witness", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll"), "fence", "probe", "applejack", "--record", file]);
+            "inside",
+            ["witness", "dotnet", Path.Combine(Needs.Artifacts!, "actorha.dll"), "fence", "probe", "applejack", "--record", file]);
         var recorded = await File.ReadAllTextAsync(file);
         Say(said.Text);
         Assert.Contains("status: Status: ON", said.Text, StringComparison.Ordinal);

@@ -13,7 +13,7 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
     private static readonly (string Member, string Link)[] Cables =
         [("applejack", "direct"), ("rainbowdash", "direct"), ("witness", "main"), ("rainbowdash", "main"), ("applejack", "main")];
 
-    /// <summary>Longer than the isolation's limit, which these tests shorten. ACTORHA_LONG_CUT=300 plays five minutes with the default.</summary>
+    /// <summary>ACTORHA_LONG_CUT=300 cuts for five minutes, with the default timers. Without it, these tests shorten both.</summary>
     private static readonly int? LongCut = int.TryParse(Environment.GetEnvironmentVariable("ACTORHA_LONG_CUT"), out var s) ? s : null;
 
     [SiteFact]
@@ -53,7 +53,7 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
         await UntilAsync("the direct link to be in use", () => HasAsync("applejack", new("direct", "rainbowdash", true, true)));
         await Lab.AskAsync("restart", "rainbowdash", "agent");
         foreach (var state in new[] { "on", "off" })
-            await UntilAsync($"maintenance to go {state}", async () => (await TryAsync("rainbowdash", "maintenance", state)).Contains("accepted"));
+            await UntilAsync($"maintenance {state}", async () => (await TryAsync("rainbowdash", "maintenance", state)).Contains("accepted"));
         await Lab.AskAsync("cable", "applejack", "main", "up");
         await Lab.AskAsync("cable", "rainbowdash", "main", "up");
         await AwaitLinksAsync();
@@ -107,7 +107,8 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
     }
 
     private Task AwaitLinksAsync() => UntilAsync("all links to be up, with the main one in use and no alarm", async () =>
-        await HasAsync("applejack", new("direct", "rainbowdash", true, false)) && await HasAsync("rainbowdash", new("direct", "applejack", true, false))
+        await HasAsync("applejack", new("direct", "rainbowdash", true, false))
+        && await HasAsync("rainbowdash", new("direct", "applejack", true, false))
         && await Running.StatusAsync("witness") is { Quorate: true } status && status.Alarms.All(alarm => alarm.Name != "link-broken"));
 
     private async Task<bool> HasAsync(string member, LinkDto path) => (await Running.StatusAsync(member))?.Links?.Contains(path) == true;

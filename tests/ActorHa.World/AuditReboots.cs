@@ -149,7 +149,8 @@ public sealed partial class Audit
     private static bool MayHave(ClusterState s, MemberName host, VmName vm)
     {
         var config = s.Config.Vms[vm];
-        if (s.Host(host) is not { IsFit: true, Leaving: false, IsAvoided: false } || !config.Failover || !config.MayRunOn(host)) return false;
+        if (s.Host(host) is not { IsFit: true, Leaving: false, IsAvoided: false } || !config.Failover || !config.MayRunOn(host))
+            return false;
         if (VmRelations.Of(s.Config.Vms).HasPlacementRules(vm)) return false;
         var arriving = s.Vms.Count(other => other.Value.MoveTo == host || other.Value.Operation?.Migration?.Target == host);
         return Used(s, host) + ((arriving + 1) * config.MemoryMb) <= s.Config.Hosts[host].MemoryMb;

@@ -3,7 +3,7 @@ using ActorHa.Core.Wire;
 
 namespace ActorHa.World;
 
-/// <summary>A member's links, with the real monitor. As on a real machine, its routes last until the next boot, and its plan on disk.</summary>
+/// <summary>A member's links, with the real monitor. Its routes last until the next boot, and its plan is on disk.</summary>
 internal sealed class SimLinks(WorldModel world, SimMember member)
 {
     private readonly Dictionary<MemberName, string> _routes = [];

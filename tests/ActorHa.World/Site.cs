@@ -19,7 +19,8 @@ public static class Site
         {
             ObserveFirst = b.ObserveFirst,
             Links = b.OnSecondLink.Count == 0 ? ClusterConfig.None.Links : ClusterConfig.None.Links.Add(
-                Network.Second, new(b.OnSecondLink.ToImmutableSortedDictionary(m => m, m => $"198.51.100.{b.OnSecondLink.IndexOf(m) + 1}"))),
+                Network.Second,
+                new(b.OnSecondLink.ToImmutableSortedDictionary(m => m, m => $"198.51.100.{b.OnSecondLink.IndexOf(m) + 1}"))),
         };
     }
 

@@ -22,9 +22,9 @@ internal sealed class HeartbeatLinks : IDisposable
     {
         (Plan, _thread) = (plan, thread);
         _monitor = new(plan, self, peers.Select(peer => peer.Name), MonotonicClock.System.Now);
-        _links = [.. plan.LinksOf(self).Select(link => new Link(link, At(link, self, thread.Local)!, [.. peers.Select(peer => To(link, peer))]))];
+        _links = [.. plan.LinksOf(self).Select(link => new Link(link, At(link, self, thread.Local)!, Peers(link)))];
 
-        SocketAddress? To(string link, HeartbeatPeer peer) => At(link, peer.Name, peer.Address)?.Serialize();
+        SocketAddress?[] Peers(string link) => [.. peers.Select(peer => At(link, peer.Name, peer.Address)?.Serialize())];
 
         IPEndPoint? At(string link, MemberName member, IPEndPoint main) =>
             plan.AddressOf(link, member) is { } address ? new(IPAddress.Parse(address), main.Port) : null;
@@ -36,7 +36,8 @@ internal sealed class HeartbeatLinks : IDisposable
     public LinkView View => _monitor.View;
 
     /// <summary>Why sockets are not open, by link.</summary>
-    public IEnumerable<(string Link, string Why)> Faults => _links.Where(link => link.Socket is null).Select(link => (link.Name, link.Fault));
+    public IEnumerable<(string Link, string Why)> Faults =>
+        _links.Where(link => link.Socket is null).Select(link => (link.Name, link.Fault));
 
     /// <summary>Opens the sockets that are missing: a card without a carrier may have no address.</summary>
     public void Open()

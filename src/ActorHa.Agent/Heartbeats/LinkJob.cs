@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Heartbeats;
 
-/// <summary>Follows the configured links, tells the decision loop what is heard on them, and routes connections around a dead one.</summary>
+/// <summary>Follows the configured links, reports what is heard on them, and routes connections around a dead one.</summary>
 internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadOnlyList<HeartbeatPeer> peers)
 {
     private static readonly TimeSpan WithLinks = TimeSpan.FromMilliseconds(100), Without = TimeSpan.FromSeconds(2);
@@ -99,7 +99,8 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         {
             if (!File.Exists(_file) || JsonSerializer.Deserialize<StoredPlan>(File.ReadAllText(_file)) is not { Format: 1 } stored)
                 return LinkPlan.Empty;
-            return new(stored.Links.ToImmutableSortedDictionary(link => link.Key, link => Of(link.Value)), stored.GuestLink, stored.Silence);
+            var links = stored.Links.ToImmutableSortedDictionary(link => link.Key, link => Of(link.Value));
+            return new(links, stored.GuestLink, stored.Silence);
         }
         catch (Exception e) when (e is IOException or JsonException or FormatException or ArgumentException)
         {
@@ -113,7 +114,7 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
 
     private void Store(LinkPlan plan)
     {
-        var links = plan.Links.ToDictionary(link => link.Key, link => link.Value.Addresses.ToDictionary(at => at.Key.Value, at => at.Value));
+        var links = plan.Links.ToDictionary(l => l.Key, l => l.Value.Addresses.ToDictionary(at => at.Key.Value, at => at.Value));
         try
         {
             if (links.Count == 0) File.Delete(_file);

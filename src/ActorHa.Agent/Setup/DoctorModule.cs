@@ -63,7 +63,7 @@ public static class DoctorModule
     private static IEnumerable<FindingDto> DeviceWarnings(View v) =>
         from check in v.Protections
         from warning in check.Value.Warnings
-        select new FindingDto("fence-device", check.Key.Value, IsSerious: false, warning, "change that on the device; no restart is needed");
+        select new FindingDto("fence-device", check.Key.Value, IsSerious: false, warning, "change that on the device");
 
     private static FindingDto WouldWait(VmName vm, MemberName host, string why) => new(
         "failover",

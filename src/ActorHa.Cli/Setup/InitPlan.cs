@@ -41,7 +41,7 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         if (choices.FurtherLinks(members).ToList() is [_, ..] links)
         {
             text += $"\n# Corosync's other links. A host that is heard on any link is not powered off.\n{string.Join('\n', links)}\n";
-            choices.Notes.Add("corosync's other links are used too; if the guests are not on the members' network, set policies.guest-link");
+            choices.Notes.Add("corosync's other links are used too; if the guests are on one of them, set policies.guest-link");
         }
 
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);

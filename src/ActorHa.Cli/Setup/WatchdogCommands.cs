@@ -32,7 +32,8 @@ internal sealed class WatchdogCommands(Call call, Machine machine)
         }
 
         machine.Say($"{device.Path} ({device.Identity}) is ready for the agent. actorha watchdog release undoes this.");
-        if (device.Path != KernelWatchdog.First) machine.Say($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
+        if (device.Path != KernelWatchdog.First)
+            machine.Say($"That is not the default: set this host's watchdog.device = \"{device.Path}\"");
         machine.Say("Once it is configured and protection is on, test it: actorha fence drill HOST --watchdog");
         return ExitCodes.Ok;
     }

@@ -73,7 +73,7 @@ internal static class StatusView
         canvas.Write(table);
         foreach (var link in (status.Links ?? []).GroupBy(path => path.Link))
         {
-            var peers = link.Select(path => $"{path.Peer} {(path.Up ? "up" : "DOWN")}{(path.InUse && link.Key != "main" ? " (in use)" : "")}");
+            var peers = link.Select(to => $"{to.Peer} {(to.Up ? "up" : "DOWN")}{(to.InUse && link.Key != "main" ? " (in use)" : "")}");
             Line(canvas, $"link {link.Key}: {string.Join(", ", peers)}", link.All(path => path.Up) ? Style.Plain : Odd);
         }
         // What is not heard says nothing of what it has.

@@ -145,7 +145,8 @@ internal static class FenceRules
             if (v.Fencers.GetValueOrDefault(host) is not { } report || report.Switch != r.SwitchIndex) continue;
             if (!(v.Now < report.NextStepBy) || v.SinceLearned(r.ProgressIndex) < s.Config.Timers.TakeoverAfter / 2) continue;
             var progress = new FenceProgressed(host, r.SwitchIndex);
-            if (s.AllRead(progress)) return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
+            if (s.AllRead(progress))
+                return Decision.Record("fence-progress", $"{v.Self} is still fencing {host}: {report.Detail}", progress);
         }
         return null;
     }

@@ -26,7 +26,7 @@ public sealed class LinkMonitor
     /// <summary>The result of the last <see cref="Look"/>.</summary>
     public LinkView View { get; private set; } = LinkView.Empty;
 
-    /// <summary>An authentic heartbeat has arrived on a link. False if it has come that way before, or the peer is not on the link.</summary>
+    /// <summary>An authentic heartbeat has arrived. False if it has come on that link before, or the peer is not on it.</summary>
     public bool Heard(string link, in Beat beat, Instant at)
     {
         foreach (var track in _tracks)

@@ -78,7 +78,7 @@ internal static class NetworkChecks
     private static string? MacOf(CheckedMachine machine, IPAddress address) =>
         machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{address}")?[3];
 
-    /// <summary>IPv4 only. The columns are device, destination, gateway, flags, two counters, metric and mask, in the machine's order.</summary>
+    /// <summary>IPv4 only. The columns are device, destination, gateway, flags, two counters, metric and mask.</summary>
     private static IPAddress? GatewayTo(CheckedMachine machine, string address)
     {
         if (!IPAddress.TryParse(address, out var target) || target.GetAddressBytes() is not { Length: 4 } bytes) return null;
@@ -108,10 +108,12 @@ internal static class NetworkChecks
             else lines.Add((card, row));
         }
 
-        string[] Of(string? name, string key) => [.. lines.Where(l => l.Card == name && l.Words.FirstOrDefault() == key).SelectMany(l => l.Words)];
+        string[] Of(string? name, string key) =>
+            [.. lines.Where(l => l.Card == name && l.Words.FirstOrDefault() == key).SelectMany(l => l.Words)];
         var bridge = Of(machine.Interface, "ovs_bridge").LastOrDefault() ?? machine.Interface;
         return lines.Select(line => line.Card).Distinct()
-            .Where(bond => Of(bond, "ovs_bridge").Contains(bridge) && Of(bond, "ovs_options").Any(o => o is "lacp=active" or "lacp=passive"))
+            .Where(bond => Of(bond, "ovs_bridge").Contains(bridge))
+            .Where(bond => Of(bond, "ovs_options").Any(o => o is "lacp=active" or "lacp=passive"))
             .Select(bond => (bond, Of(bond, "ovs_options").Contains(fast), fast));
     }
 

@@ -93,7 +93,7 @@ public sealed class DoctorTests : IDisposable
     public void A_fence_device_behind_a_managed_router_is_named(string address, string check)
     {
         _machine.With("/etc/pve/nodes/rainbowdash/qemu-server/107.conf", "net0: virtio=BC:24:11:00:00:13\n");
-        var routes = "Iface Destination Gateway\nvmbr0 00000000 0D0200C0 0003 0 0 0 00000000\nvmbr0 000200C0 00000000 0001 0 0 0 00FFFFFF\n";
+        var routes = "Iface\nvmbr0 00000000 0D0200C0 0003 0 0 0 00000000\nvmbr0 000200C0 00000000 0001 0 0 0 00FFFFFF\n";
         var config = $$"""
             {{Config}}
             cluster.devices.bmc { driver = redfish, address = {{address}}, user = u }

@@ -104,7 +104,7 @@ public sealed class SmartPlugTests
     [Fact]
     public async Task A_Shelly_that_redirects_to_HTTPS_is_answered_with_the_key()
     {
-        await using var bench = new HttpDeviceBench("shelly", (_, device) => device.Redirect = request => $"https://127.0.0.1{request.Path}");
+        await using var bench = new HttpDeviceBench("shelly", (_, device) => device.Redirect = _ => "https://127.0.0.1/rpc");
         Assert.Contains("set https = yes", (await bench.CheckAsync()).Detail);
     }
 

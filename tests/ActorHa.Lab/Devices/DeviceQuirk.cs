@@ -50,8 +50,9 @@ public sealed record DeviceQuirk(string Name, string Driver, string Source, Acti
     /// <summary>The one with that name.</summary>
     public static DeviceQuirk Named(string name) => All.Single(quirk => quirk.Name == name);
 
-    private static DeviceQuirk LostSession(string name, string source, Func<HttpContext, Task> answer) => new(name, "redfish", source, device =>
-        (((RedfishSimulator)device).SessionsEndAfter, ((RedfishSimulator)device).OnLostSession) = (3, answer));
+    private static DeviceQuirk LostSession(string name, string source, Func<HttpContext, Task> answer) =>
+        new(name, "redfish", source, device =>
+            (((RedfishSimulator)device).SessionsEndAfter, ((RedfishSimulator)device).OnLostSession) = (3, answer));
 
     private static DeviceQuirk OldCipher(string name, TlsCipherSuite cipher) =>
         new(name, "redfish", "idrac_exporter issue 204, community.general issue 8555", device =>

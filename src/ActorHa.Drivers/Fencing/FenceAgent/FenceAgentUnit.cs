@@ -64,7 +64,8 @@ public sealed class FenceAgentUnit : IAsyncDisposable
     internal async Task<FenceRun> AskAsync(
         string action, string plug, TimeSpan patience, CancellationToken cancel, int mostOutput = MostOutput)
     {
-        Task<FenceRun> RunAsync(TimeSpan left, CancellationToken ct) => FenceRun.RunAsync(Program, () => Text(action, plug), left, mostOutput, ct);
+        Task<FenceRun> RunAsync(TimeSpan left, CancellationToken ct) =>
+            FenceRun.RunAsync(Program, () => Text(action, plug), left, mostOutput, ct);
         return DeviceTrace.Agent(action, await _door.AskAsync(Longer(patience), RunAsync, cancel));
     }
 

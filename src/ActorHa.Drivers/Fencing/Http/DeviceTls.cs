@@ -27,7 +27,8 @@ internal sealed class DeviceTls
 
     /// <summary>Why a handshake has failed, and what to do.</summary>
     public string Explain(Exception failure) => Interlocked.Exchange(ref _distrust, null)
-        ?? $"the TLS handshake fails{(_offersOld ? "" : "; old firmware may need old-ciphers = yes")} ({failure.GetBaseException().Message})";
+        ?? $"the TLS handshake fails{(_offersOld ? "" : "; old firmware may need old-ciphers = yes")} "
+            + $"({failure.GetBaseException().Message})";
 
     /// <summary>Those of TLS 1.3, and AES with a server that proves who it is. The framework's own list lacks RSA key exchange.</summary>
     private static bool IsUsable(TlsCipherSuite suite) => ((string[])

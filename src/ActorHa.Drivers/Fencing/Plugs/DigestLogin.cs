@@ -31,7 +31,8 @@ internal sealed partial class DigestLogin(string user, string password)
     public void Sign(HttpRequestHeaders headers, string path)
     {
         if (_challenge is null) return;
-        var (realm, nonce, count, own) = (_challenge["realm"], _challenge["nonce"], $"{++_count:x8}", RandomNumberGenerator.GetHexString(16));
+        var (realm, nonce) = (_challenge["realm"], _challenge["nonce"]);
+        var (count, own) = ($"{++_count:x8}", RandomNumberGenerator.GetHexString(16));
         var response = Hash($"{Hash($"{user}:{realm}:{password}")}:{nonce}:{count}:{own}:auth:{Hash($"GET:{path}")}");
         var opaque = _challenge.TryGetValue("opaque", out var value) ? $", opaque=\"{value}\"" : "";
         headers.TryAddWithoutValidation(

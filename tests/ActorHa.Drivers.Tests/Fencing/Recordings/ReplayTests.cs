@@ -30,7 +30,7 @@ public sealed class ReplayTests
     }
 
     [NeedsFact(Programs, root: true)]
-    public Task A_probe_switches_nothing_keeps_no_secret_and_replays_to_the_same_results() => Task.WhenAll(DriverWorld.All.Select(async kind =>
+    public Task A_probe_switches_nothing_keeps_no_secret_and_replays_alike() => Task.WhenAll(DriverWorld.All.Select(async kind =>
     {
         await using var world = kind.Make(Timeout);
         var probe = new FenceProbeDto("applejack", ["02:00:00:00:01:01"], HttpWorld.Host.Uuid, HttpWorld.Host.Serial, []);
@@ -40,6 +40,7 @@ public sealed class ReplayTests
         var text = JsonSerializer.Serialize(probe with { Plugs = [new("dev", kind.Driver, options, world.Plug, steps)] }, ApiContract.Json);
         Assert.DoesNotContain(HttpDeviceSimulator.UsualPassword, text);
         if (world is HttpWorld { Device: RedfishSimulator bmc }) Assert.All(bmc.Tokens, token => Assert.DoesNotContain(token, text));
+        File.WriteAllText($"/tmp/r/rec-{kind.Name}.json", text); //TEMP
         await ReplayAsync(text);
     }));
 
