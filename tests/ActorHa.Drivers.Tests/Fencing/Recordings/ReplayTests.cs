@@ -40,7 +40,6 @@ public sealed class ReplayTests
         var text = JsonSerializer.Serialize(probe with { Plugs = [new("dev", kind.Driver, options, world.Plug, steps)] }, ApiContract.Json);
         Assert.DoesNotContain(HttpDeviceSimulator.UsualPassword, text);
         if (world is HttpWorld { Device: RedfishSimulator bmc }) Assert.All(bmc.Tokens, token => Assert.DoesNotContain(token, text));
-        File.WriteAllText($"/tmp/r/rec-{kind.Name}.json", text); //TEMP
         await ReplayAsync(text);
     }));
 
