@@ -40,7 +40,8 @@ public sealed class LinkMonitorTests
     }
 
     [Fact]
-    public void A_new_agent_leaves_the_old_ones_route_until_it_knows_better() => Assert.Null(Beats(5));
+    public void A_member_that_hears_nobody_changes_no_route_and_reports_no_lost_link() =>
+        Assert.Equal((null, false), (Beats(5), _monitor.View.HasLostGuestLink));
 
     [Fact]
     public void A_heartbeat_that_is_played_again_does_not_keep_a_link_up() =>

@@ -58,11 +58,12 @@ public sealed partial class Audit
         _replacements.RemoveAll(r => disks.Has(r.Old));
     }
 
-    /// <summary>Only ActorHa's own start asks what a disk is.</summary>
+    /// <summary>Only ActorHa's own start asks what a disk is, and an unmanaged guest's is known only by name (docs/storage.md).</summary>
     private bool IsUnderTwoNames(SimProcess one, SimProcess other) => one.Definition.Length > 0 && other.Definition.Length > 0
         && world.Storage.DisksOf(one.Definition).Names.Select(SimStorage.RealName)
             .Intersect(world.Storage.DisksOf(other.Definition).Names.Where(world.Storage.DisksOf(other).Has).Select(SimStorage.RealName))
                 .Any()
+        && world.Journal.State.Config.Vms.ContainsKey(other.Vm)
         && !other.Guest.CameByMigration && !one.Guest.CameByMigration;
 
     /// <summary>What an entry means for the checks above.</summary>

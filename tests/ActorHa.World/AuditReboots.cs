@@ -5,7 +5,8 @@ namespace ActorHa.World;
 /// <summary>I9: a healthy guest is stopped or rebooted only on a person's order, or by a documented policy.</summary>
 public sealed partial class Audit
 {
-    private static readonly TimeSpan Recently = TimeSpan.FromSeconds(10);
+    /// <summary>An append that began before the majority was lost may be committed when that is back.</summary>
+    private static readonly TimeSpan Recently = TimeSpan.FromMinutes(2);
 
     private readonly HashSet<VmName> _stoppedByPerson = [];
     private readonly HashSet<VmName> _couldNotMigrate = [];

@@ -60,7 +60,8 @@ public sealed class LinkMonitor
             Routes = routes,
             WithoutGuestLink = without,
             HasGuestLinkSince = hasGuestLink ? View.HasGuestLinkSince ?? now : null,
-            HasLostGuestLink = guests.Count > 0 && !hasGuestLink,
+            // A member that hears nobody at all may only drop heartbeats.
+            HasLostGuestLink = guests.Count > 0 && !hasGuestLink && _tracks.Exists(track => track.IsHeard),
         };
         return true;
     }

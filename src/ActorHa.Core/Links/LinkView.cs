@@ -31,7 +31,7 @@ public sealed record LinkView
     /// <summary>Since when this member has heard somebody on the guests' link; null = it hears nobody there.</summary>
     public Instant? HasGuestLinkSince { get; init; }
 
-    /// <summary>It shares the guests' link with others, and hears none of them there.</summary>
+    /// <summary>It hears nobody on the guests' link, but somebody on another.</summary>
     public bool HasLostGuestLink { get; init; }
 
     /// <summary>What this member's heartbeats to a peer say of the links.</summary>
