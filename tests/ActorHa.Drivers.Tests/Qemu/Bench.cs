@@ -68,10 +68,10 @@ internal sealed class Bench : IAsyncDisposable
     }
 
     /// <summary>A program that is executed and never speaks QMP.</summary>
-    public string Mute()
+    public string Mute(string script = "#!/bin/sh\nwhile :; do sleep 1; done\n")
     {
         var path = Path.Combine(Dir, "qemu-system-mute");
-        File.WriteAllText(path, "#!/bin/sh\nwhile :; do sleep 1; done\n");
+        File.WriteAllText(path, script);
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return path;
     }

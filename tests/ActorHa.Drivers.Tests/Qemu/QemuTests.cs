@@ -218,8 +218,7 @@ public class QemuTests
     public async Task A_start_that_hangs_in_the_kernel_is_blocked_and_has_not_failed()
     {
         await using var bench = new Bench();
-        var program = bench.Mute();
-        await File.WriteAllTextAsync(program, $"""
+        var program = bench.Mute($"""
             #!/usr/bin/python3 -S
             import os
             os.mkfifo("{bench.Dir}/pipe")
