@@ -19,12 +19,12 @@ public sealed class NodeWatcherTests
         using var stage = new WatcherStage(asksPower: true);
         await stage.LaterAsync(LookAfter / 2);
         stage.Beat();
-        // Time to look after nothing was heard since the start: but something was.
-        Assert.Empty(await stage.LaterAsync<PowerWanted>(LookAfter / 2));
+        Assert.Empty(await stage.LaterAsync<PowerWanted>(LookAfter / 4));
+        // The early probe, and with it the early reading, which is not repeated while it is on its way.
+        Assert.Single(await stage.LaterAsync<PowerWanted>(LookAfter / 4));
         Assert.Empty(await stage.LaterAsync<PowerWanted>((LookAfter / 2) - TimeSpan.FromMilliseconds(2)));
-        // The early probe.
         Assert.Equal(1, stage.Probed);
-        Assert.Single(await stage.LaterAsync<PowerWanted>(TimeSpan.FromMilliseconds(2)));
+        Assert.Empty(await stage.LaterAsync<PowerWanted>(TimeSpan.FromMilliseconds(2)));
         Assert.Equal(2, stage.Probed);
     }
 

@@ -56,5 +56,6 @@ public sealed record DeviceQuirk(string Name, string Driver, string Source, Acti
 
     private static DeviceQuirk OldCipher(string name, TlsCipherSuite cipher) =>
         new(name, "redfish", "idrac_exporter issue 204, community.general issue 8555", device =>
-            (device.Certificate, device.OnlyCipher) = (RedfishSimulator.NewCertificate(isRsa: true), cipher)) { Key = "old-ciphers" };
+            (device.Certificate, device.OnlyCipher) = (RedfishSimulator.NewCertificate(isRsa: true), cipher))
+        { Key = "old-ciphers" };
 }
