@@ -51,6 +51,8 @@ package_of() {
     strace) echo strace ;;
     as | ld | objdump) echo binutils ;;
     dpkg-deb) echo dpkg ;;
+    apt-ftparchive) echo apt-utils ;;
+    gpg-agent) echo 'gpg gpg-agent gpgv' ;;
     ssh) echo openssh-client ;;
     mke2fs) echo e2fsprogs ;;
     promtool) echo prometheus ;;
