@@ -1,5 +1,5 @@
 # The small guest: does what ops/guest-init does, without an operating system, and is up within half a second.
-#   serial line:  "vm host epoch counter", 18 times a second
+#   serial line:  "vm host epoch counter", 18 times a second; with ah.slow a quarter as often
 #   disk:         every other line, in one 512-byte block at (epoch * 4096) modulo the disk's size
 # Names come from the kernel's command line: ah.vm= ah.host= ah.epoch=. The power button ends it, unless acpi=off stands there.
 #
@@ -49,7 +49,11 @@ start:  cld
         call parse_number
         call choose_block
 
-        mov bx, offset key_no_acpi
+        mov bx, offset key_slow
+        call find
+        jc 1f
+        mov byte ptr [ticks], 4
+1:      mov bx, offset key_no_acpi
         call find
         jnc tick
         mov dx, PM_ENABLE
@@ -72,8 +76,10 @@ tick:   inc dword ptr [counter]
         mov ax, 0x4300
         mov dl, 0x80
         int 0x13
-1:      sti
-        hlt
+1:      movzx cx, byte ptr [ticks]
+        sti
+2:      hlt
+        loop 2b
         mov dx, PM_STATUS
         in ax, dx
         test ax, POWER_BUTTON
@@ -188,6 +194,7 @@ send_line:
 key_vm:         .asciz "ah.vm="
 key_host:       .asciz "ah.host="
 key_epoch:      .asciz "ah.epoch="
+key_slow:       .asciz "ah.slow"
 key_no_acpi:    .asciz "acpi=off"
 
 # What changes is on a page of its own: QEMU checks its translated code whenever that code's page is written to.
@@ -198,5 +205,6 @@ packet:         .word 16, 1, line, 0    # size, blocks, buffer; then the block's
 counter:        .long 0
 areas:          .long 0
 counter_at:     .word 0
+ticks:          .byte 1                 # timer ticks between two lines
 geometry:       .word 26
                 .org 0x1600             # QEMU wants something to load behind the real-mode code

@@ -53,6 +53,28 @@ debian_root_with_storage() {
   printf '%s\n' "$root"
 }
 
+# debian_root_with_zfs: Debian 12 with its kernel and ZFS. Compiling the modules takes about ten minutes of one processor.
+debian_root_with_zfs() {
+  local root=$roots/debian-bookworm-zfs
+  if [ ! -e "$root/.complete" ]; then
+    rm -rf --one-file-system "$root"
+    cp -a "$(debian_root bookworm)" "$root"
+    rm "$root/.complete"
+    printf 'compiling ZFS\n' >&2
+    printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+    echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
+    sed -i 's/ main$/ main contrib/' "$root/etc/apt/sources.list"
+    unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" env DEBIAN_FRONTEND=noninteractive sh -ec '
+      apt-get update
+      apt-get install -y --no-install-recommends linux-image-amd64 linux-headers-amd64 tiny-initramfs busybox-static kmod nbdkit
+      apt-get install -y --no-install-recommends zfs-dkms zfsutils-linux
+      ls /lib/modules/*/updates/dkms/zfs.ko' >"$root.log" 2>&1 || fail "ZFS could not be installed: see $root.log"
+    rm -f "$root"/usr/sbin/policy-rc.d "$root"/var/cache/apt/archives/*.deb
+    touch "$root/.complete"
+  fi
+  printf '%s\n' "$root"
+}
+
 # arm64_libraries SUITE: prints a folder with Debian's essential packages for arm64, unpacked.
 arm64_libraries() {
   local root=$roots/debian-$1-arm64

@@ -21,13 +21,13 @@ start_libvirt() {
     virsh -q secret-set-value $ceph_secret --file key; rm key secret.xml /etc/ceph/ceph.client.vm.keyring"
 }
 
-# The guests send their serial lines to the referee, each from its own port.
+# The guests send their serial lines to the referee, each from its own port. Four of them at full speed would use up a host.
 qemu_vm() {
   local -A files=([nfs]=/srv/vms/nfs.img [lvm]=/dev/vms/lvm [drbd]=/dev/drbd0 [ceph]=rbd:rbd/ceph:id=vm)
   cat <<END
 definition = [
   "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-kernel", "/opt/guest/kernel"
-  "-append", "ah.vm={vm} ah.host={host} ah.epoch={epoch}", "-serial", "udp:192.0.2.1:9000"
+  "-append", "ah.vm={vm} ah.host={host} ah.epoch={epoch} ah.slow", "-serial", "udp:192.0.2.1:9000"
   "-drive", "file=${files[$1]},format=raw,if=virtio,cache=none,werror=stop" ]
 END
 }
@@ -44,7 +44,7 @@ driver = libvirt, definition = """
 <domain type='qemu'>
   <name>{vm}</name><memory unit='MiB'>32</memory>
   <os><type arch='x86_64' machine='q35'>hvm</type><kernel>/opt/guest/kernel</kernel>
-    <cmdline>ah.vm={vm} ah.host={host} ah.epoch={epoch}</cmdline></os>
+    <cmdline>ah.vm={vm} ah.host={host} ah.epoch={epoch} ah.slow</cmdline></os>
   <features><acpi/></features>
   <devices>
     <disk ${sources[$1]}
@@ -82,6 +82,8 @@ create_cluster() {
   mapfile -t joins < <(grep -o 'actorha join .*' "$lab/init.log")
   on applejack "${joins[0]}" 2>>"$lab/init.log"
   on rainbowdash "${joins[1]}" 2>>"$lab/init.log"
+  # On an emulated kernel QEMU can take longer than the default 10 s to load Ceph's libraries.
+  [ "$1" != qemu ] || on "${hosts[*]}" 'echo "member.qemu.start-timeout = 60s" >>/etc/actorha/actorha.conf; systemctl restart actorha-agent'
   until on witness 'actorha protect --yes' 2>>"$lab/init.log"; do
     [ $((SECONDS - began)) -lt 600 ] || fail "the cluster cannot be protected: see $lab/init.log"
     sleep 2
