@@ -78,6 +78,12 @@
 #ifndef EVICT_ONLY_WHILE_OFF
 #define EVICT_ONLY_WHILE_OFF 1          /* 24: a host's storage clients are evicted only after its proof, and before it may have power again */
 #endif
+#ifndef LOSS_IS_BOUNDED
+#define LOSS_IS_BOUNDED 1               /* 25: a replica is used only within its bound, unless an operator accepts the loss */
+#endif
+#ifndef KEEP_BEFORE_REPLICATING
+#define KEEP_BEFORE_REPLICATING 1       /* 26: no job sends to a host before its unsent writes are kept */
+#endif
 #ifndef HAND_OVER_BEFORE_RESUME
 #define HAND_OVER_BEFORE_RESUME 1       /* 22: the target of a migration resumes the guest only after it has committed the hand-over */
 #endif
