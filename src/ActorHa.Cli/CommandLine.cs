@@ -52,6 +52,7 @@ public sealed class CommandLine
         root.Subcommands.Add(ConfigCommands.Make(Act));
         root.Subcommands.Add(BackupCommand.Make(Act));
         root.Subcommands.Add(VmCommands.Make(Act, For("Resume them after this time (default: 1h)")));
+        root.Subcommands.Add(ReplicaCommands.Make(Act));
         root.Subcommands.Add(Maintenance());
         root.Subcommands.Add(Standby());
         root.Subcommands.Add(ClusterCommands.Make(Act, For("Start again after this time, even if no host has rebooted: 30m, 2h")));

@@ -127,6 +127,8 @@ public static class ConfigDiff
         ("with", Listed(v.With)), ("apart-from", Listed(v.ApartFrom)),
         ("prefer-with", Listed(v.PreferWith)), ("prefer-apart-from", Listed(v.PreferApartFrom)),
         ("failback", YesNo(v.Failback)), ("failback-after", Units.Print(v.FailbackAfter)),
+        ("max-data-loss", v.MaxDataLoss is { } loss ? Units.Print(loss) : "none"),
+        ("mixed-disks", YesNo(v.MixedDisks)), ("wait-for-host", Units.Print(v.WaitForHost)),
         ("driver", v.Driver),
         .. HealthReader.Show(v.Health),
     ];

@@ -25,7 +25,7 @@ internal static class DeviceReader
         foreach (var (name, section) in cluster.NamedEntries("devices", TemplateOf))
         {
             var written = section.Text("driver");
-            var driver = Words.Find(Drivers.Keys, written) ?? written;
+            var driver = Choices.Find(Drivers.Keys, written) ?? written;
             if (section.IsBad("driver")) section.AskAll();
             else if (!Drivers.TryGetValue(driver, out var read))
             {
@@ -47,7 +47,7 @@ internal static class DeviceReader
     }
 
     private static HoconObject? TemplateOf(HoconObject? entry) =>
-        entry?.Fields.GetValueOrDefault("driver")?.Value is HoconScalar written && Words.Find(Drivers.Keys, written.Text) is { } driver
+        entry?.Fields.GetValueOrDefault("driver")?.Value is HoconScalar written && Choices.Find(Drivers.Keys, written.Text) is { } driver
             ? Reference.Template("devices", driver)
             : null;
 
@@ -64,7 +64,7 @@ internal static class DeviceReader
         yield return ("auth", Word(section, "auth", "MD5", "SHA", "SHA-224", "SHA-256", "SHA-384", "SHA-512"));
         // Messages without authentication prove nothing: noAuthNoPriv is not offered.
         var level = section.Parsed("level", "authNoPriv or authPriv (unsigned answers cannot be trusted)",
-            t => Words.Find(["authNoPriv", "authPriv"], t)) ?? "";
+            t => Choices.Find(["authNoPriv", "authPriv"], t)) ?? "";
         yield return ("level", level);
         var privacy = Word(section, "privacy", "AES", "DES");
         if (level == "authPriv") yield return ("privacy", privacy);

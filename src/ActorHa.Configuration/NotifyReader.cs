@@ -27,7 +27,7 @@ internal static class NotifyReader
                 cluster.Refuse("notify", section.Origin, $"{name}, which is a fence device", "a name of its own", why);
             }
             var written = section.Text("by");
-            var by = Words.Find(Ways.Keys, written) ?? written;
+            var by = Choices.Find(Ways.Keys, written) ?? written;
             if (Ways.TryGetValue(by, out var read))
             {
                 var options = read(name, section, doubts).ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal static class NotifyReader
     private static HoconObject? TemplateOf(HoconObject? entry)
     {
         if (entry?.Fields.GetValueOrDefault("by")?.Value is not HoconScalar { Text: var by }) return null;
-        return Words.Find(Ways.Keys, by) is { } way ? Reference.Template("notify", way) : null;
+        return Choices.Find(Ways.Keys, by) is { } way ? Reference.Template("notify", way) : null;
     }
 
     private static IEnumerable<(string, string)> Mail(Section section, Doubts doubts)

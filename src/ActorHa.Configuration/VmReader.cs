@@ -37,7 +37,7 @@ internal static class VmReader
             OnHypervisorStop =
                 section.OneOf("on-hypervisor-stop", ("stay-off", HypervisorStopPolicy.StayOff), ("restart", HypervisorStopPolicy.Restart)),
         };
-        vm = PlacementKeys.Read(section, vm);
+        vm = ReplicationKeys.Read(section, PlacementKeys.Read(section, vm));
         CheckHome(section, vm);
         CheckRoom(section, vm, hosts);
         return vm;

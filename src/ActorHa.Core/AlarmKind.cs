@@ -185,6 +185,9 @@ public enum AlarmKind
     /// <summary>The hypervisor no longer has a managed VM.</summary>
     VmDestroyed,
 
+    /// <summary>A VM's replication does not work, or its replica would not do for a failover.</summary>
+    Replication,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -204,6 +207,6 @@ public static class AlarmKinds
     public static bool FailsStatus(this AlarmKind kind) => kind
         is AlarmKind.GuestStandsStill or AlarmKind.GuestFailed or AlarmKind.GuestUnchecked or AlarmKind.StorageLost
         or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
-        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed
+        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication
         or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded;
 }

@@ -188,6 +188,18 @@ public sealed record VmConfig(
     [Since("0.3.0")]
     public TimeSpan FailbackAfter { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>It may fail over to a replica that lacks the writes of at most this time; null = never to a replica.</summary>
+    [Since("0.4.0")]
+    public TimeSpan? MaxDataLoss { get; init; }
+
+    /// <summary>It may do so although it also has shared disks, which are then newer than the others.</summary>
+    [Since("0.4.0")]
+    public bool MixedDisks { get; init; }
+
+    /// <summary>Before it does so, its lost host is powered on, and has this long to come back.</summary>
+    [Since("0.4.0")]
+    public TimeSpan WaitForHost { get; init; }
+
     /// <summary>Whether its list of hosts allows this one.</summary>
     public bool MayRunOn(MemberName host) => Hosts.IsEmpty || Hosts.Contains(host);
 }

@@ -56,6 +56,8 @@ public static class ClusterDecider
         (OperationRules.Follow, Modes.Protected),
         (SearchRules.Search, Modes.Normal | Modes.Stopped),
         (SearchRules.Adopt, Modes.Normal | Modes.Stopped),
+        (ReplicationRules.End, Modes.All),
+        (ReplicaReports.Follow, Modes.All),
         (DiskRules.Pin, Modes.Protected),
         (GroupMoves.Follow, Modes.Normal),
         (MoveRules.Begin, Modes.Normal),
@@ -72,6 +74,7 @@ public static class ClusterDecider
         (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
         (VmRules.Take, Modes.Normal | Modes.Maintenance),
         (StartRules.Start, Modes.Normal | Modes.Maintenance),
+        (ReplicationRules.Begin, Modes.Normal | Modes.Stopped),
         (StartOrderRules.Follow, Modes.Normal | Modes.Maintenance),
         (DiskFactRules.Follow, Modes.All),
         (LinkRules.Reconnect, Modes.All),
@@ -93,6 +96,7 @@ public static class ClusterDecider
         (FailureWarnings.Say, Modes.Protected),
         (AffinityWarnings.Say, Modes.Protected),
         (DiskRules.Warn, Modes.Protected),
+        (ReplicaWarnings.Say, Modes.All),
         (MemberRules.Names, Modes.All),
     ];
 

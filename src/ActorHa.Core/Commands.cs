@@ -104,6 +104,8 @@ public static class CommandDecider
         RequestStart c => StartGrants.Decide(s, v, c),
         ClaimDisks c => DiskClaims.Decide(s, v, c),
         ClaimReplica c => DiskClaims.Decide(s, v, c),
+        DiscardCopy c => ReplicaCommands.Decide(s, c),
+        UseCopy c when s.Vm(c.Vm).Replication is { } r => ReplicaCommands.Decide(s, v, c, r),
         UseCopy c => DiskClaims.Decide(s, c),
         SetMaintenance c => Maintain(s, c),
         StopCluster c => ClusterStopRules.Decide(s, c),

@@ -19,6 +19,7 @@ internal sealed class Derived(ClusterState state)
     private MemberName[]? _witnesses;
     private VmName[]? _leaving;
     private VmName[]? _searched;
+    private VmName[]? _followedReplicas;
     private VmName[]? _operated;
     private KeyValuePair<VmName, VmState>[]? _failedGuests;
     private KeyValuePair<VmName, VmState>[]? _replicated;
@@ -94,6 +95,10 @@ internal sealed class Derived(ClusterState state)
     public KeyValuePair<VmName, VmState>[] Replicated => _replicated ??= Array.FindAll(Vms, vm =>
         vm.Value.Storage?.Replicas.IsEmpty == false && state.Config.Vms.GetValueOrDefault(vm.Key)?.Failover == true);
 
+    /// <summary>See <see cref="ReplicaHosts.AreFollowed"/>. The most important come first.</summary>
+    public VmName[] FollowedReplicas => _followedReplicas ??=
+        [.. state.Config.Vms.Keys.Where(vm => ReplicaHosts.AreFollowed(state, vm)).OrderByDescending(vm => state.Config.Vms[vm].Priority)];
+
     /// <summary>VMs that their owners are stopping.</summary>
     public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Key) == VmPhase.Stopping);
 
@@ -124,7 +129,7 @@ internal sealed class Derived(ClusterState state)
     public Refusal[] Waiting =>
         _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false })
             .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting
-                || (!state.IsOwned(vm.Key) && Replicas.OnlyHost(state, vm.Value) is not null))
+                || (!state.IsOwned(vm.Key) && (vm.Value.Replication?.Source ?? Replicas.OnlyHost(state, vm.Value)) is not null))
             .Select(vm => Placer.Tell(vm.Key, vm.Value.Waiting!))];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>

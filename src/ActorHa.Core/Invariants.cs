@@ -60,6 +60,11 @@ public static class Invariants
         VmAssigned a when a.Epoch.Number <= s.LastEpoch.Number => $"I2: epoch {a.Epoch} is not new",
         // I2: only the owner starts a VM, in its current boot and under its epoch.
         VmStarting t when s.Vm(t.Vm).Owner is not { } o || s.Vm(t.Vm).Epoch != t.Epoch || o.Incarnation != t.Incarnation || s.IsOver(o.Host, o.Incarnation) => $"I2: {t.Vm} is started without being owned",
+        // I8: a replicated VM starts only where its current data is, and a replica is used only after a proof.
+        VmStarting t when s.Vm(t.Vm).Replication is { } r && !s.Owns(r.Source, t.Vm) =>
+            $"I8: {t.Vm} is started, but its data is on {r.Source}",
+        ReplicationStepBegan { Step: { Action: ReplicationAction.TakeOver, Peer: { } source } } b when s.Host(source).IsLiving =>
+            $"I8: {b.Host} uses its replica of {b.Vm}, though {source} is not proven off",
         // I2: a host with a watchdog takes or starts a VM only while it is armed.
         VmAssigned a when Unarmed(s, a.Host) => $"I2: {a.Vm} is assigned to {a.Host}, whose watchdog is not armed",
         VmStarting t when Unarmed(s, s.Vm(t.Vm).Owner!.Host) => $"I2: {t.Vm} is started on {s.Vm(t.Vm).Owner!.Host}, whose watchdog is not armed",

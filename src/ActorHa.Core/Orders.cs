@@ -54,10 +54,16 @@ public sealed record Orders(
                     Math.Max(Math.Max(state.Search?.Index ?? 0, operation?.Index ?? 0), Math.Max(move?.Index ?? 0, restart?.Index ?? 0)),
                 IsPolled = move is not null || operation is { IsEnding: true } || operation?.Involves(s, v.Self) == true,
                 Migration = MigrationOrders.For(s, v, vm, state),
+                Replication = ReplicationFor(s, v, vm, state),
             };
         }
         return orders.ToImmutable();
     }
+
+    private static ReplicationOrder? ReplicationFor(ClusterState s, View v, VmName vm, VmState state) =>
+        state.Replication?.StepOf(s, v.Self) is { } open && v.Permits(open.Permission) && s.Config.Vms.TryGetValue(vm, out var config)
+            ? new(open.Permission.Index, open.Step, config.Driver, config.Definition)
+            : null;
 
     private static VmOrder OrderFor(ClusterState s, View v, VmName vm, VmState state)
     {
@@ -139,7 +145,8 @@ public sealed record Orders(
     /// Whether an agent authorises itself with this event. It becomes an order only when the append is acknowledged (rule 2).
     /// </summary>
     internal static bool IsPermission(Event e) =>
-        e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered or VmMigrationAdvanced or VmStartGranted;
+        e is VmStarting or VmStopping or VmStrayFound or FenceSwitching or PowerOnOrdered or VmMigrationAdvanced or VmStartGranted
+            or ReplicationStepBegan;
 
     private static bool Mine(View v, AgentRun? run, long? index) => run == v.Run && index is { } i && v.OwnEntries.Contains(i);
 }
@@ -170,6 +177,9 @@ public sealed record VmOrder(VmMode Mode, Epoch Epoch, long Index, string Defini
 
     /// <summary>This host's part in the VM's live migration; null = none.</summary>
     public MigrationOrder? Migration { get; init; }
+
+    /// <summary>This host's step with the VM's replicated disks; null = none.</summary>
+    public ReplicationOrder? Replication { get; init; }
 
     /// <summary>Memory that was saved on this host is current, and the start continues from it. Otherwise it must not be used.</summary>
     public bool RestoresMemory { get; init; }

@@ -14,4 +14,12 @@ public static class Spans
         if (time.Ticks >= TimeSpan.TicksPerMinute && time.Ticks % TimeSpan.TicksPerMinute == 0) return $"{(long)time.TotalMinutes} min";
         return string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###} s");
     }
+
+    /// <summary><c>45 s</c>, <c>4 min 10 s</c>, <c>26 h 3 min</c>: a measured time in two units, rounded up.</summary>
+    public static string Rounded(TimeSpan time)
+    {
+        var (seconds, minutes) = ((long)Math.Ceiling(time.TotalSeconds), (long)Math.Ceiling(time.TotalMinutes));
+        if (seconds < 60) return $"{seconds} s";
+        return seconds < 3600 ? $"{seconds / 60} min {seconds % 60} s" : $"{minutes / 60} h {minutes % 60} min";
+    }
 }

@@ -38,6 +38,9 @@ public sealed record View
     /// <summary>This member's clock.</summary>
     public Instant Now { get; init; }
 
+    /// <summary>Its wall clock. Only the age of a replica depends on it.</summary>
+    public DateTimeOffset Wall { get; init; }
+
     /// <summary>A majority recently accepted a write of this member, and it has read the journal up to that point.</summary>
     public bool Quorate { get; init; }
 

@@ -12,6 +12,9 @@ public interface IUsesStorage
     /// <exception cref="IOException">They are not known, as when the storage does not answer.</exception>
     Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel);
 
+    /// <summary>Lets another host use the disks of a VM that has no process here. What is open stays as it is.</summary>
+    Task ReleaseDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) => Task.CompletedTask;
+
     /// <summary>This host's copy of a DRBD resource; null = it has none.</summary>
     /// <exception cref="IOException">DRBD does not say.</exception>
     Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel);

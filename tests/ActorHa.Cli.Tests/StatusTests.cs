@@ -31,6 +31,21 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task Each_link_has_a_line()
+    {
+        await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /status"] = Samples.Well with
+        {
+            Links =
+                [new("main", "rainbowdash", false, false), new("main", "witness", true, true), new("direct", "rainbowdash", true, true)],
+        };
+        Assert.Contains(
+            "link main: rainbowdash DOWN, witness up\nlink direct: rainbowdash up (in use)\n",
+            (await Run.Plain(agent, "status")).Out,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_host_in_standby_is_named_with_who_has_set_it_and_is_well()
     {
         await using var agent = await FakeAgent.StartAsync();

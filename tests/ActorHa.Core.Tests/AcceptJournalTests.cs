@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>A person's word that the journal was put back on purpose begins a new line of it, and all others follow.</summary>
+/// <summary>An operator's confirmation that the journal was restored on purpose begins a new generation, and all members follow.</summary>
 public sealed class AcceptJournalTests
 {
     private static string Name => MindBench.Loaded().Mind.State.Config.Name;
@@ -19,7 +19,7 @@ public sealed class AcceptJournalTests
     private static AnswerCommand Answer(MindBench bench) => Assert.Single(bench.Effects.OfType<AnswerCommand>());
 
     [Fact]
-    public void Who_has_seen_more_accepts_it_and_goes_on()
+    public void A_member_that_has_seen_more_accepts_it_and_goes_on()
     {
         var bench = new MindBench(Line(), seen: new JournalHead(1, 9, "lost")).Quorate().Reads();
         Assert.NotNull(bench.Mind.ReadOnly);
@@ -33,16 +33,16 @@ public sealed class AcceptJournalTests
         Assert.Equal(2, bench.Sent!.Next.Lineage);
     }
 
-    /// <summary>Seed 5012050: put back twice, the second time to before the first; the new line had the number of the one that was lost.</summary>
+    /// <summary>Restored twice, the second time to before the first. The new generation must not get the number of the lost one.</summary>
     [Fact]
-    public void A_new_line_comes_after_every_line_that_is_known_of()
+    public void A_new_generation_comes_after_every_generation_that_is_known_of()
     {
         var seen = new MindBench(Line(), seen: new JournalHead(3, 9, "lost")).Quorate().Reads();
         Assert.Equal(4, seen.Hear(Accepts()).Sent!.Next.Lineage);
         var heard = new MindBench(Line()).Quorate().Reads().Commits();
         heard.Hear(new PeerSaid(B, Hears(Verdict.Silent, At(1)) with { JournalPosition = new JournalHead(5, 2, "").Position }));
         Assert.Equal(6, heard.Hear(Accepts()).Sent!.Next.Lineage);
-        // Who reads it takes a number that was left out as it is, and no earlier one.
+        // A reader accepts a number that was left out, and no earlier one.
         var bench = MindBench.AtRest();
         bench.Journal.Add(bench.Journal.Entry(W, new JournalRestored("operator")) with { Lineage = 7 });
         Assert.Null(bench.Reads().Mind.ReadOnly);
@@ -63,7 +63,7 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void Whose_newest_entries_are_not_in_the_new_line_starts_anew()
+    public void A_member_whose_newest_entries_are_not_in_the_new_generation_restarts()
     {
         var bench = new MindBench(Line(new MaintenanceEnded("x"), new MaintenanceEnded("y"))).Quorate().Reads();
         bench.Hear(new TailRead(new JournalHead(2, 2, "new"), []));
@@ -75,11 +75,11 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void Who_loses_the_race_accepts_what_won_it_and_is_answered_once()
+    public void The_loser_of_a_race_accepts_the_winners_entry_and_is_answered_once()
     {
         var bench = MindBench.AtRest();
         Assert.NotNull(bench.Hear(Accepts()).Sent);
-        // Ordered again meanwhile: the first who asked is told.
+        // It is ordered again meanwhile: the first caller gets the answer.
         Assert.Empty(bench.Hear(Accepts() with { Ticket = 8 }).Effects);
         Assert.Equal((8L, false), (Answer(bench.Hear(Accepts() with { Ticket = 9 })).Ticket, Answer(bench).Accepted));
         bench.Conflicts().Journal.Add(B, new MaintenanceEnded("x"));
@@ -91,7 +91,7 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void Also_where_the_new_line_has_grown_beyond_them()
+    public void Also_where_the_new_generation_has_grown_beyond_them()
     {
         var line = Line();
         var restored = line.Entry(W, new JournalRestored("operator")) with { Lineage = 2 };
@@ -104,7 +104,7 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void Who_had_not_seen_more_follows_without_a_new_start()
+    public void A_member_that_had_not_seen_more_follows_without_a_restart()
     {
         var bench = MindBench.AtRest();
         bench.Journal.Add(bench.Journal.Entry(W, new JournalRestored("operator")) with { Lineage = 2 });
@@ -114,7 +114,7 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void A_line_begins_with_its_own_entry_and_with_nothing_else()
+    public void A_generation_begins_with_its_own_entry_and_with_nothing_else()
     {
         var bench = MindBench.AtRest();
         bench.Journal.Add(bench.Journal.Entry(W, new MaintenanceEnded("x")) with { Lineage = 2 });
@@ -122,16 +122,16 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void A_head_of_a_later_line_is_newer_whatever_its_index()
+    public void A_head_of_a_later_generation_is_newer_whatever_its_index()
     {
         Assert.True(new JournalHead(2, 1, "").Position > new JournalHead(1, 1_000_000, "").Position);
         Assert.Equal(("25", "2:7"), (JournalHead.Name(25), JournalHead.Name(new JournalHead(2, 7, "").Position)));
-        // A journal that is put back into the line before is shorter than what was seen.
+        // A journal that is restored into the previous generation is shorter than what was seen.
         Assert.NotNull(new MindBench(Line(new MaintenanceEnded("x")), seen: new JournalHead(2, 1, "seen")).Quorate().Reads().Mind.ReadOnly);
     }
 
     [Fact]
-    public void An_append_that_was_committed_in_a_lost_line_is_no_permission_in_this_one()
+    public void An_append_that_was_committed_in_a_lost_generation_is_no_permission_in_this_one()
     {
         var bench = MindBench.AtRest();
         var sent = bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator"))).Sent!;
@@ -141,7 +141,7 @@ public sealed class AcceptJournalTests
     }
 
     [Fact]
-    public void Who_has_read_more_than_the_journal_holds_says_so_and_accepts_nothing()
+    public void A_member_that_has_read_more_than_the_journal_holds_says_so_and_accepts_nothing()
     {
         var bench = MindBench.AtRest();
         var end = bench.Mind.State.Index;

@@ -22,7 +22,7 @@ public sealed class AdoptionTests
     private static Case Configured(string driver = "libvirt", bool told = false) => TheSite().And(Brings(driver: driver, told: told));
 
     [Fact]
-    public void A_vm_that_runs_is_taken_over_as_it_runs()
+    public void A_vm_that_runs_is_adopted_without_a_restart()
     {
         var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
         c.Decides()
@@ -36,7 +36,7 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void What_was_taken_over_is_no_stray_also_for_the_next_agent()
+    public void An_adopted_vm_is_no_stray_also_for_the_next_agent()
     {
         var c = Configured().As(A).Sees(Wiki, VmCondition.Running);
         c.Settle();
@@ -50,7 +50,7 @@ public sealed class AdoptionTests
 
     /// <summary>It carries no epoch, as before: by its number it is known to be the one that was taken over.</summary>
     [Fact]
-    public void What_was_taken_over_goes_on_when_the_journal_is_put_back()
+    public void An_adopted_vm_keeps_running_when_the_journal_is_restored()
     {
         var c = Configured().And(new HostReported(A, I(1), [new ReportedVm(Wiki, E(9), 7) { Adopted = true }]));
         c.And(new JournalRestored("operator")).As(A).Sees(Wiki, VmCondition.Running);
@@ -86,7 +86,7 @@ public sealed class AdoptionTests
 
     /// <summary>People may have started it since it was seen last: a number of Proxmox VE's says nothing while no VM has it.</summary>
     [Fact]
-    public void What_was_seen_before_it_came_is_no_look()
+    public void An_observation_from_before_it_came_is_no_search()
     {
         var c = Configured("qemu").As(B).Sees(Wiki, VmCondition.Absent).And(Brings(3, "proxmox"));
         c.Decides().ThenRecordsNo<HostReported>().ThenSays("rainbowdash does not know yet whether wiki runs here");
@@ -147,7 +147,7 @@ public sealed class AdoptionTests
             .As(B).Sees(Wiki, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Vm == Wiki);
 
     [Fact]
-    public void What_has_left_the_cluster_is_peoples_own_to_start()
+    public void Operators_may_start_a_vm_that_has_left_the_cluster()
     {
         var c = TheSite().And(Configures(b => b.Vms.Remove(Lists), 2));
         c.As(B).Sees(Lists, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Vm == Lists);
@@ -156,7 +156,7 @@ public sealed class AdoptionTests
         c.Sees(Lists, VmCondition.Running, 1).Decides().ThenRecords<VmStrayFound>(s => s.Vm == Lists);
     }
 
-    /// <summary>A new life of a host says what it runs (seed 1066).</summary>
+    /// <summary>A new boot of a host reports what it runs.</summary>
     [Fact]
     public void Nor_is_it_stopped_when_its_host_reports()
     {
@@ -168,7 +168,7 @@ public sealed class AdoptionTests
 
     /// <summary>Numbers of processes are each host's own (seed 209).</summary>
     [Fact]
-    public void What_was_taken_over_is_known_by_its_number_on_its_own_host_alone()
+    public void An_adopted_vm_is_known_by_its_number_on_its_own_host_alone()
     {
         var c = Configured().And(new HostReported(A, I(1), [new ReportedVm(Wiki, E(9), 7) { Adopted = true }]), new HostReported(B, I(1), []));
         c.And(Configures(number: 3), new VmReleased(Wiki, E(9), false)).As(B).Sees(Wiki, VmCondition.Running);
@@ -176,7 +176,7 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void What_has_left_and_comes_back_is_taken_over_as_it_runs()
+    public void A_vm_that_has_left_and_comes_back_is_adopted_without_a_restart()
     {
         var c = Configured().And(new HostReported(A, I(1), []), new HostReported(B, I(1), [])).Runs(Wiki, A, 9);
         c.And(Configures(number: 3), new VmReleased(Wiki, E(9), false), Brings(4)).As(B).Sees(Wiki, VmCondition.Running);
@@ -197,7 +197,7 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void A_qemu_vm_that_nobody_of_ours_started_is_stopped_as_before() =>
+    public void A_qemu_vm_that_was_started_outside_the_cluster_is_stopped_as_before() =>
         Configured("qemu").As(A).Sees(Wiki, VmCondition.Running).Decides().ThenRecords<VmStrayFound>(s => s.Vm == Wiki);
 
     [Fact]
@@ -243,7 +243,7 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void What_a_person_must_do_at_the_hypervisor_is_an_alarm()
+    public void A_step_that_an_operator_must_take_at_the_hypervisor_is_an_alarm()
     {
         var c = Configured("proxmox").And(new HostReported(A, I(1), []), new HostReported(B, I(1), [])).Runs(Wiki, A, 9).As(A);
         Tells(c, new VmDescription(Wiki, 0, null, "Proxmox's own HA manages it, too"));
@@ -251,7 +251,7 @@ public sealed class AdoptionTests
     }
 
     [Fact]
-    public void What_is_wrong_on_one_host_is_said_there_whoever_runs_the_vm()
+    public void A_problem_of_one_host_is_reported_there_whoever_runs_the_vm()
     {
         var c = Configured().And(new HostReported(A, I(1), []), new HostReported(B, I(1), [])).Runs(Wiki, A, 9).As(B);
         Tells(c, new VmDescription(Wiki, 0, null, "libvirt does not answer"));

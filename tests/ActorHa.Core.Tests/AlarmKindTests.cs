@@ -22,7 +22,7 @@ public sealed class AlarmKindTests
         Says(TheSite().And(new VmReleased(Mail, E(1), false), new VmWaiting(Mail, reason)).As(W), page, $"mail {reason}");
 
     [Fact]
-    public void What_the_hypervisor_has_said_makes_no_other_page()
+    public void The_hypervisors_text_changes_nothing_else_in_the_output()
     {
         var sick = TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: read-only file system" });
         Says(sick, AlarmKind.Degraded, "rainbowdash is unhealthy: /proc: read-only file system: it takes no VM");

@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Who orders what is so already has what he wanted: scripts give the same order twice.</summary>
+/// <summary>A command whose result exists already succeeds, because scripts give the same command twice.</summary>
 public sealed class AlreadyTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class AlreadyTests
     }
 
     [Fact]
-    public void What_cannot_be_is_refused_as_ever()
+    public void An_impossible_command_is_refused_as_always()
     {
         var standby = new CommandReceived(1, new SetStandby(W, false, "operator"));
         var answer = Assert.Single(MindBench.AtRest().Hear(standby).Effects.OfType<AnswerCommand>());

@@ -13,7 +13,7 @@ public sealed class ArmingTests
     private static Case Disarmed() => TheSite().And(new FencingDisarmed(A, "another's slot")).Later(1);
 
     [Fact]
-    public void A_look_that_finds_all_well_arms_once()
+    public void A_check_that_succeeds_arms_once()
     {
         var c = Looks(Disarmed(), ready: true);
         c.Decides().ThenBecause("fencing of applejack is armed: as the device says").ThenRecords<FencingArmed>(a => a.Host == A && a.Fingerprint == Arming.Fingerprint(c.State, A));
@@ -22,7 +22,7 @@ public sealed class ArmingTests
     }
 
     [Fact]
-    public void A_look_that_finds_less_arms_nothing_and_is_an_alarm()
+    public void A_check_that_finds_a_problem_arms_nothing_and_is_an_alarm()
     {
         Looks(Disarmed(), ready: false).Decides().ThenNothing("applejack is not protected: as the device says", alarm: true);
         Looks(Disarmed(), ready: false, wrong: true).Decides().ThenRecordsNo<FencingDisarmed>().ThenNothing("applejack is not protected: as the device says");
@@ -30,21 +30,21 @@ public sealed class ArmingTests
     }
 
     [Fact]
-    public void A_look_of_the_same_moment_or_before_arms_and_disarms_nothing()
+    public void A_check_of_the_same_moment_or_earlier_neither_arms_nor_disarms()
     {
         Looks(TheSite(), ready: true).And(new FencingDisarmed(A, "another's slot")).Decides().ThenRecordsNo<FencingArmed>();
         Looks(TheSite(), ready: false, wrong: true).And(new FencingArmed(A, Arming.Fingerprint(TheSite().State, A), "")).Decides().ThenRecordsNo<FencingDisarmed>();
     }
 
     [Fact]
-    public void A_device_that_is_well_does_not_make_up_for_a_host_that_could_sleep()
+    public void A_working_device_does_not_make_up_for_a_host_that_could_suspend()
     {
         var c = TheSite().And(Joins(A, 2, canSleep: "suspend is not masked"), Admits(A, 2)).Later(1);
         Looks(c, ready: true).Decides().ThenSays("applejack is not protected: it could resume from sleep with its VMs running: suspend is not masked", alarm: true);
     }
 
     [Fact]
-    public void Armed_is_only_what_was_proven_of_these_plugs_and_addresses()
+    public void Only_these_proven_plugs_and_addresses_are_armed()
     {
         Assert.Equal("", Arming.WhyNot(TheSite().State, A));
         Assert.Equal("its slot or plug has not been verified yet", Arming.WhyNot(TheSite().And(new FencingArmed(A, "other addresses at other plugs", "")).State, A));

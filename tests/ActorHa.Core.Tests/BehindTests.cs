@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>
-/// A journal that was put back to an older state agrees with all that a member has seen which was away since: what others
+/// A journal that was restored to an older state agrees with all that a member has seen which was down since: what others
 /// say that they have seen is what keeps it from deciding on it (docs/decisions/0031).
 /// </summary>
 public sealed class BehindTests
@@ -13,7 +13,7 @@ public sealed class BehindTests
     private static PeerSaid Says(MemberName peer, Verdict verdict, long index) => new(peer, Hears(verdict, At(100)) with { JournalPosition = index });
 
     [Fact]
-    public void What_another_has_seen_beyond_the_journals_end_is_waited_for()
+    public void Entries_that_another_member_has_seen_beyond_the_journals_end_are_waited_for()
     {
         var bench = MindBench.AtRest();
         var end = bench.Mind.State.Index;
@@ -28,7 +28,7 @@ public sealed class BehindTests
     [InlineData(Verdict.Silent)]
     [InlineData(Verdict.PoweredOff)]
     [InlineData(Verdict.AgentSilent)]
-    public void Who_is_no_longer_heard_holds_nothing_up(Verdict verdict)
+    public void A_member_that_is_no_longer_heard_delays_nothing(Verdict verdict)
     {
         var bench = MindBench.AtRest();
         bench.Hear(Says(B, verdict, bench.Mind.State.Index + 1));
@@ -36,7 +36,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void It_is_said_when_it_lasts_and_commands_are_answered()
+    public void It_is_reported_when_it_lasts_and_commands_are_answered()
     {
         var bench = MindBench.AtRest();
         var end = bench.Mind.State.Index;
@@ -48,29 +48,29 @@ public sealed class BehindTests
         Assert.True(Assert.Single(bench.Mind.Refusals).Alarm);
         var answer = Assert.Single(bench.Effects.OfType<AnswerCommand>());
         Assert.Equal((7, false), (answer.Ticket, answer.Accepted));
-        // Said once, and taken back when the member itself says less: its agent was started anew on the old journal.
+        // Reported once, and withdrawn when the member itself reports less: its agent was restarted on the old journal.
         bench.Hear(Says(B, Verdict.Alive, end));
         Assert.DoesNotContain(bench.Refusals, r => r.Contains("has seen entry", StringComparison.Ordinal));
     }
 
     private static readonly JournalHead Later = new(2, 1, "later");
 
-    /// <summary>Seed 120060953: an executor that could only read the past sent a SET by an entry of a line that was lost.</summary>
+    /// <summary>An executor that can only read the past must not send a command by an entry of a lost generation.</summary>
     [Fact]
-    public void By_what_was_taken_before_a_later_line_began_nobody_is_quorate()
+    public void A_write_accepted_before_a_later_generation_began_gives_no_quorum()
     {
         var bench = MindBench.AtRest().Reads().Quorate();
         var before = bench.Now;
         Assert.False(bench.Hear(new PulseSettled(before + Sec(0.1), true, "", Later), 0.2).Mind.View.Quorate);
         Assert.Contains(bench.Refusals, r => r.Contains("a majority accepts its writes, but its reads of the journal are stale", StringComparison.Ordinal));
-        // An answer that was late is of before, too. It was put back once more: the majority holds our line.
+        // A late answer is from before, too. It was restored once more: the majority has our generation.
         Assert.False(bench.Hear(new PulseSettled(before, true, "", bench.Mind.Head)).Mind.View.Quorate);
         Assert.True(bench.Hear(new PulseSettled(bench.Now, true, "", bench.Mind.Head)).Mind.View.Quorate);
     }
 
-    /// <summary>Line 2 was lost as well: line 1 was put back, and a member that has seen line 2 goes on saying so.</summary>
+    /// <summary>Generation 2 was lost as well: generation 1 was restored, and a member that has seen 2 keeps saying so.</summary>
     [Fact]
-    public void A_line_that_is_lost_itself_holds_nobody_up_for_long()
+    public void A_generation_that_is_lost_itself_holds_nobody_up_for_long()
     {
         var bench = MindBench.AtRest().Reads().Quorate().Hear(Says(B, Verdict.Alive, Later.Position), 0.1);
         Assert.True(bench.Hear(new PulseSettled(bench.Now + Sec(0.1), true, "", bench.Mind.Head), 0.2).Mind.View.Quorate);
@@ -82,7 +82,7 @@ public sealed class BehindTests
     [InlineData(Verdict.Alive, false)]
     [InlineData(Verdict.Degraded, false)]
     [InlineData(Verdict.Silent, true)]
-    public void Whoever_is_heard_says_that_a_later_line_has_begun(Verdict verdict, bool quorate)
+    public void Any_heartbeat_shows_that_a_later_generation_has_begun(Verdict verdict, bool quorate)
     {
         var bench = MindBench.AtRest().Reads().Quorate().Hear(Says(B, verdict, Later.Position), 0.1);
         Assert.Equal(quorate, bench.Mind.View.Quorate);
@@ -91,7 +91,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void Who_has_just_started_reads_the_line_that_there_is()
+    public void A_member_that_has_just_started_reads_the_current_generation()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()));
         bench.Journal.Add(bench.Journal.Entry(W, new JournalRestored("operator")) with { Lineage = 2 });
@@ -115,7 +115,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void Without_quorum_nothing_can_be_appended_anyway_and_the_refusals_of_that_stand()
+    public void Without_quorum_nothing_can_be_appended_and_those_refusals_remain()
     {
         var bench = MindBench.AtRest();
         bench.Hear(Says(B, Verdict.Alive, bench.Mind.State.Index + 1), 30);
@@ -142,7 +142,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void It_listens_for_three_beats_and_no_longer()
+    public void It_listens_for_three_heartbeats_and_no_longer()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false).Quorate().Reads();
         Assert.Null(bench.Hear(new CommandReceived(1, Order), 0.29).Sent);
@@ -159,9 +159,9 @@ public sealed class BehindTests
         Assert.NotNull(bench.Hear(new MindTick(), 0.01).Sent);
     }
 
-    /// <summary>The graces of a host that was never heard begin then, too: one that boots last is not asked for because the journal could not be read before.</summary>
+    /// <summary>The graces of a host that was never heard begin then, too, so one that boots last is not fenced.</summary>
     [Fact]
-    public void What_was_never_heard_has_its_grace_since_then_and_no_entry_begins_it_anew()
+    public void A_host_that_was_never_heard_has_its_grace_since_then_and_no_entry_restarts_it()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
         var known = bench.Hear(new MindTick(), 0.9).Quorate().Reads().Now;
@@ -171,7 +171,7 @@ public sealed class BehindTests
     }
 
     /// <summary>
-    /// Pair "isolated", the journal put back as a start was recorded: the append met a head that had gone back, was refused, and
+    /// The journal is restored as a start is recorded: the append met a head that had gone back, was refused, and
     /// was waited for for ever when that head was there again.
     /// </summary>
     [Fact]
@@ -189,7 +189,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void A_beat_says_what_was_ever_seen()
+    public void A_heartbeat_carries_the_newest_journal_position_that_was_ever_seen()
     {
         var line = new JournalLine().Add(B, Configures());
         Assert.Equal(1, new MindBench(line).Reads().Mind.Newest);
@@ -197,7 +197,7 @@ public sealed class BehindTests
     }
 
     [Fact]
-    public void A_watcher_tells_what_the_newest_beat_says()
+    public void A_failure_detector_reports_the_contents_of_the_newest_heartbeat()
     {
         var bench = new WatchBench();
         bench.Hear(new BeatHeard(1, 1, TimeSpan.Zero, true, 1, bench.Now, null, JournalPosition: 7));

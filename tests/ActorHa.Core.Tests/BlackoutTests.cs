@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Hosts that lost their power together: who is up first does not switch off who still boots (decision 0035).</summary>
+/// <summary>Hosts that lost their power together: the first one up does not power off one that is still booting (decision 0035).</summary>
 public sealed class BlackoutTests
 {
     private const string Booting = "applejack was last heard before any host that could take its VMs came up: it may be booting, too, and has 60 s from then";
@@ -15,7 +15,7 @@ public sealed class BlackoutTests
     private static Case SeenUp(double ago) => TheSite().As(W).Sees(v => v with { Peers = v.Peers.SetItem(B, Hears(Verdict.Alive, v.Now) with { LifeLearned = v.Now - Sec(ago) }) });
 
     [Fact]
-    public void Who_came_up_after_it_was_last_heard_waits_for_the_startup_grace()
+    public void A_member_that_came_up_after_the_host_was_last_heard_waits_for_the_startup_grace()
     {
         Up(30).Sees(A, Verdict.Silent, 40).Decides().ThenNothing(Booting, alarm: false);
         SeenUp(30).Sees(A, Verdict.Silent, 40).Decides().ThenNothing(Booting, alarm: false);
@@ -25,7 +25,7 @@ public sealed class BlackoutTests
     }
 
     [Fact]
-    public void Who_has_heard_it_since_asks_at_once()
+    public void A_member_that_has_heard_it_since_requests_the_fence_at_once()
     {
         Up(30).Sees(A, Verdict.Silent, 20).Decides().ThenRecords<FenceRequested>();
         SeenUp(30).Sees(A, Verdict.Silent, 20).Decides().ThenRecords<FenceRequested>();
@@ -34,14 +34,14 @@ public sealed class BlackoutTests
     }
 
     [Fact]
-    public void Who_was_up_all_the_while_asks_at_once()
+    public void A_member_that_was_up_all_the_time_requests_the_fence_at_once()
     {
         TheSite().Sees(A, Verdict.Silent, 40).Decides().ThenRecords<FenceRequested>();
         TheSite().As(W).Sees(A, Verdict.Silent, 40).Decides().ThenRecords<FenceRequested>();
     }
 
     [Fact]
-    public void What_reads_off_boots_not() => Up(30).Sees(A, Verdict.PoweredOff, 40).Decides().ThenRecords<FenceRequested>();
+    public void A_host_that_reads_off_is_not_booting() => Up(30).Sees(A, Verdict.PoweredOff, 40).Decides().ThenRecords<FenceRequested>();
 
     [Fact]
     public void A_host_that_may_take_nothing_says_nothing_about_the_others()
@@ -65,7 +65,7 @@ public sealed class BlackoutTests
     }
 
     [Fact]
-    public void The_mind_knows_when_its_host_came_up_only_where_it_has_recorded_that_itself()
+    public void The_decision_loop_knows_when_its_host_came_up_only_where_it_has_recorded_that_itself()
     {
         Assert.Null(MindBench.Loaded(B).Mind.View.CameUp);
         var joined = MindBench.Loaded(B).Commits();

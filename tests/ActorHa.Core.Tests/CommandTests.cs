@@ -49,7 +49,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void What_is_wanted_already_is_tried_again_where_it_runs_nowhere_or_was_given_up_on()
+    public void A_start_command_for_a_wanted_vm_tries_again_if_it_runs_nowhere_or_has_failed_too_often()
     {
         TheSite().And(new VmReleased(Mail, E(1), false)).Commands(new WantVm(Mail, true, Op)).ThenRecords<VmWanted>();
         TheSite().And(new VmReleased(Mail, E(1), GaveUp: true)).Runs(Mail, B, 5).Commands(new WantVm(Mail, true, Op)).ThenRecords<VmWanted>();
@@ -96,7 +96,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Switching_a_host_off()
+    public void Powering_a_host_off()
     {
         static PowerHost Off(MemberName host, bool force = true) => new(host, false, force, Op);
         TheSite().Commands(Off(NoHost)).ThenNothing("there is no host nobody");
@@ -111,7 +111,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void A_member_that_is_not_admitted_switches_nobody_off()
+    public void A_member_that_is_not_admitted_powers_nobody_off()
     {
         var c = new MemberName("pinkiepie");
         TheSite(b => b.Hosts[c] = new HostConfig(64, [])).And(Joins(c), Admits(c), Joins(B, 2)).As(B, life: 2)
@@ -119,7 +119,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public void Switching_a_host_on()
+    public void Powering_a_host_on()
     {
         static PowerHost On(MemberName host) => new(host, true, false, Op);
         TheSite().Commands(On(NoHost)).ThenNothing("there is no host nobody");
@@ -145,23 +145,23 @@ public sealed class CommandTests
         foreach (var lives in new[] { Verdict.Alive, Verdict.Degraded, Verdict.AgentSilent, Verdict.Contradiction })
             Closed().Sees(A, lives, 100).Commands(Confirms(A)).ThenNothing($"applejack still answers ({lives})");
         Closed().Commands(Confirms(A)).ThenRecords<HostFenced>(f => f.Proof.Method == "person").ThenRecords<VmAssigned>(a => a.Vm == Mail && a.Host == B);
-        // A witness reads no device: where a host lives that does, it knows what the witness cannot.
+        // A witness reads no device, so a living host knows more than it.
         Closed().As(W).Sees(A, Verdict.Silent, 100).Sees(B, Verdict.Alive, 0).Commands(Confirms(A)).ThenNothing("witness does not read the fence device, rainbowdash does: confirm it there");
         Closed().As(W).Sees(A, Verdict.Silent, 100).Sees(B, Verdict.Silent, 100).Commands(Confirms(A)).ThenRecords<HostFenced>();
-        // A host reads it itself, whoever else lives.
+        // A host reads it itself, whichever others are alive.
         var c = new MemberName("pinkiepie");
         TheSite(b => b.Hosts[c] = new HostConfig(64, [])).And(Joins(c), Admits(c)).And(Asks(A, B)).And(Switches(A, B)).Later(100).Sees(A, Verdict.Silent, 100).Sees(c, Verdict.Alive, 0)
             .Commands(Confirms(A)).ThenRecords<HostFenced>();
     }
 
-    /// <summary>Commands are decided before the rules: a boot whose join is not recorded yet would take VMs for the life before.</summary>
+    /// <summary>Commands are decided before the rules: a boot without a recorded join would take VMs for the previous one.</summary>
     [Fact]
     public void A_confirmation_gives_nothing_to_a_boot_that_has_not_joined() =>
         TheSite().And(Asks(A, W)).Later(120).As(B, life: 2).Sees(v => v with { Started = v.Now - Sec(100) }).Sees(A, Verdict.Silent, 100)
             .Commands(new ConfirmFence(A, "applejack", Op)).ThenRecords<HostFenced>().ThenRecordsNo<VmAssigned>();
 
     [Fact]
-    public void A_host_is_not_confirmed_dead_at_itself_nor_by_one_who_has_just_begun_to_listen()
+    public void A_host_cannot_be_confirmed_off_on_itself_or_on_a_member_that_has_just_started()
     {
         Closed().As(A).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("applejack is this host");
         Closed().Sees(v => v with { Started = v.Now - Sec(30) }).Sees(A, Verdict.Silent, ever: false).Commands(new ConfirmFence(A, "applejack", Op)).ThenNothing("has listened for only 30 s");

@@ -14,7 +14,7 @@ public sealed class CutOffTests
         TheSite().Sees(v => v with { CutOffUntil = v.Now - Sec(ago) }).Sees(A, verdict, heardAgo);
 
     [Fact]
-    public void Who_was_cut_off_itself_gives_the_others_time_to_come_back()
+    public void A_member_that_was_cut_off_itself_gives_the_others_time_to_come_back()
     {
         Back(0.1).Decides().ThenNothing(Waits, alarm: false);
         Back(44.9).Decides().ThenNothing(Waits);
@@ -22,7 +22,7 @@ public sealed class CutOffTests
     }
 
     [Fact]
-    public void Whom_it_has_heard_since_or_whose_power_is_off_it_asks_for_at_once()
+    public void It_requests_the_fence_at_once_for_a_host_that_it_has_heard_since_or_whose_power_is_off()
     {
         Back(5, heardAgo: 4).Decides().ThenRecords<FenceRequested>();
         Back(5, heardAgo: 5).Decides().ThenRecords<FenceRequested>();
@@ -30,7 +30,7 @@ public sealed class CutOffTests
     }
 
     [Fact]
-    public void Cut_off_is_who_heard_nobody_for_the_time_after_which_others_are_suspected()
+    public void A_member_is_cut_off_when_it_has_heard_nobody_for_suspect_after()
     {
         var bench = MindBench.AtRest();
         MindBench Says(Verdict verdict, double after) => bench.Hear(new PeerSaid(B, Hears(verdict, bench.Now)), after);

@@ -37,7 +37,7 @@ public sealed class DecisionEngineTests
 
     /// <summary>A disk that syncs slower than an answer is waited for: the same was written again and again, to no effect.</summary>
     [Fact]
-    public void A_permission_whose_answer_came_too_late_is_known_again_and_not_written_anew()
+    public void A_permission_whose_answer_came_too_late_is_recognised_and_not_written_again()
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();
@@ -71,7 +71,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void An_unknown_append_is_void_when_head_has_moved_on_and_its_command_is_decided_anew()
+    public void An_unknown_append_is_void_when_head_has_moved_on_and_its_command_is_decided_again()
     {
         var bench = MindBench.AtRest().Hear(Wants(1, false));
         var first = MindBench.Entry(bench.Sent!);
@@ -98,7 +98,7 @@ public sealed class DecisionEngineTests
 
     /// <summary>It refuses within a millisecond, and each try is a write for every disk.</summary>
     [Fact]
-    public void What_a_full_store_refuses_is_sent_again_no_more_often_than_a_pulse()
+    public void An_entry_that_a_full_store_refuses_is_resent_no_more_often_than_a_quorum_probe()
     {
         var bench = MindBench.AtRest().Hear(Wants(1, false));
         var first = bench.Sent!;
@@ -155,7 +155,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void Entries_in_a_second_are_bounded_and_the_excess_is_said_loudly()
+    public void Entries_per_second_are_limited_and_an_excess_is_an_alarm()
     {
         var bench = MindBench.AtRest();
         var sent = 0;
@@ -171,9 +171,9 @@ public sealed class DecisionEngineTests
         Assert.NotNull(bench.Hear(new MindTick(), 1.5).Sent);
     }
 
-    /// <summary>etcd would refuse it, whoever asks, and the mind would send it again for ever.</summary>
+    /// <summary>etcd would refuse it from any member, and the decision loop would resend it for ever.</summary>
     [Fact]
-    public void What_the_journal_cannot_take_is_refused_and_keeps_nothing_else_waiting()
+    public void An_entry_that_the_journal_cannot_take_is_refused_and_blocks_nothing_else()
     {
         var bench = MindBench.AtRest();
         ApplyConfig Apply(int size) => new(new string('x', size), "sha", bench.Mind.State.Config, null, "operator");
@@ -198,9 +198,9 @@ public sealed class DecisionEngineTests
         Assert.True(bench.Quorate().Mind.View.Quorate);
     }
 
-    /// <summary>Seed 22022365: an executor that woke carried out an order of a line that was lost: its write was taken before it could read.</summary>
+    /// <summary>An executor that woke carried out an order of a line that was lost: its write was taken before it could read.</summary>
     [Fact]
-    public void A_write_that_stands_behind_what_is_not_read_yet_makes_quorate_when_it_is_read()
+    public void A_write_beyond_the_entries_read_so_far_gives_quorum_when_it_is_read()
     {
         var bench = MindBench.AtRest().Reads().Quorate().Passes(7);
         Assert.False(bench.Mind.View.Quorate);
@@ -228,9 +228,9 @@ public sealed class DecisionEngineTests
         Assert.False(bench.Hear(new MindTick(), 0.6).Mind.View.Quorate);
     }
 
-    /// <summary>The pulse was sent after the append, and its answer, which stands behind that entry, comes first.</summary>
+    /// <summary>The quorum probe was sent after the append, and its answer, which includes that entry, comes first.</summary>
     [Fact]
-    public void An_answer_to_an_earlier_append_sets_nothing_back()
+    public void An_answer_to_an_earlier_append_reverts_nothing()
     {
         var bench = MindBench.AtRest().Reads().Quorate().Hear(Wants(1, false));
         var append = bench.Sent!;
@@ -242,7 +242,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void A_refused_pulse_makes_nobody_quorate() => Assert.False(
+    public void A_refused_quorum_probe_makes_nobody_quorate() => Assert.False(
         new MindBench(new JournalLine().Add(B, Configures())).Reads().Hear(new PulseSettled(At(100), false, "")).Mind.View.Quorate);
 
     [Fact]
@@ -301,7 +301,7 @@ public sealed class DecisionEngineTests
     public void Another_state_than_its_author_had_makes_it_read_only() => IsReadOnly(ReadsInstead(e => e with { StateAfter = new string('0', 64) }), "different versions of the rules");
 
     [Fact]
-    public void What_is_not_believed_is_not_taken_in()
+    public void An_entry_that_is_not_trusted_is_not_applied()
     {
         Assert.Equal(2, ReadsInstead(e => e with { Previous = new string('0', 64) }).Mind.State.Index);
         Assert.Equal(2, ReadsInstead(e => e with { StateAfter = new string('0', 64) }).Mind.State.Index);
@@ -312,7 +312,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void Who_is_read_only_takes_nothing_more_in()
+    public void A_read_only_member_applies_no_more_entries()
     {
         var bench = MindBench.AtRest();
         bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, []));
@@ -336,7 +336,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void A_first_read_that_was_only_stale_is_got_over()
+    public void A_first_read_that_was_only_stale_is_recovered_from()
     {
         var line = new JournalLine().Add(B, Configures());
         var longer = new JournalLine().Add(B, Configures()).Add(B, Joins(B));
@@ -362,7 +362,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void Who_lost_the_race_decides_only_on_what_won_it()
+    public void The_loser_of_a_race_decides_only_on_the_winners_entry()
     {
         var bench = MindBench.AtRest().Hear(Wants(1, false)).Conflicts();
         Assert.Contains(bench.Effects, e => e is ReadTail);
@@ -380,7 +380,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void A_journal_that_extends_what_was_seen_is_believed()
+    public void A_journal_that_extends_what_was_seen_is_trusted()
     {
         var line = new JournalLine().Add(B, Configures());
         var seen = line.Head;
@@ -389,7 +389,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void Another_journal_of_equal_length_put_back_under_a_running_mind_makes_it_read_only()
+    public void Another_journal_of_equal_length_that_is_restored_under_a_running_agent_makes_it_read_only()
     {
         var bench = MindBench.AtRest();
         IsReadOnly(bench.Hear(new TailRead(bench.Journal.Head with { Hash = new string('0', 64) }, [])), "head at entry 2 differs");
@@ -440,7 +440,7 @@ public sealed class DecisionEngineTests
     }
 
     [Fact]
-    public void The_stamps_of_a_switching_are_taken_with_its_append()
+    public void The_timestamps_of_a_power_off_entry_are_taken_with_its_append()
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded();

@@ -47,7 +47,7 @@ public sealed class DiskRuleTests
     }
 
     [Fact]
-    public void What_an_earlier_ownership_had_on_this_host_is_not_followed() => Has(Site(), "@older", epoch: 0).Decides().ThenQuiet();
+    public void A_process_of_an_earlier_ownership_on_this_host_is_not_followed() => Has(Site(), "@older", epoch: 0).Decides().ThenQuiet();
 
     [Fact]
     public void A_running_vm_does_not_undo_the_new_disk_that_a_file_gives_it()
@@ -102,6 +102,15 @@ public sealed class DiskRuleTests
         var c = Followed();
         c.After(File(c, "@overlay")).Commands(File(c, "@base")).ThenNothing("--allow-old-disks mail");
         c.Commands(FileWith(c, Defined("libvirt", (Mail, "@overlay"), (Lists, "@base")))).ThenNothing("--allow-old-disks lists");
+    }
+
+    [Fact]
+    public void A_disk_that_a_block_copy_may_have_replaced_is_not_given_to_another_vm()
+    {
+        var c = Site().And(new VmDisksUnsettled(Mail, Copying));
+        var file = FileWith(c, Defined("libvirt", (Lists, "@base")) + (b => b.Vms.Remove(Mail)));
+        c.Commands(file).ThenNothing("the file gives lists a disk that mail may have left for a newer one");
+        c.Commands(file with { AllowOldDisks = [Lists] }).ThenRecords<ConfigurationApplied>();
     }
 
     [Fact]
@@ -182,4 +191,20 @@ public sealed class DiskRuleTests
     public void A_host_that_took_it_before_the_disk_was_known_gives_it_back() => SiteOf("proxmox")
         .And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, B, I(1), E(5)), new VmPinned(Mail, new(A, "scsi0 is on tank")))
         .As(B).Decides().ThenBecause("mail is stopped on rainbowdash: it has a disk that only applejack has");
+
+    [Fact]
+    public void The_disks_of_a_copy_that_waits_for_its_adoption_are_followed()
+    {
+        var c = Site().As(B).Sees(A, Verdict.Unheard).Sees(Mail, VmCondition.Running)
+            .And(new VmExited(Mail, E(1), false), new VmSearchBegan(Mail, false), new VmSearched(Mail, B, I(1), 7));
+        Assert.Contains(Has(c, "@overlay", epoch: 0).Settle(), e => e is VmDisksChanged);
+    }
+
+    [Fact]
+    public void After_a_second_copy_is_gone_the_last_disks_of_the_owners_process_count_again()
+    {
+        var c = Site().And(new InventoryChanged(B, I(1), [], []) { Processes = [Mail] }, new InventoryChanged(B, I(1), [], []));
+        c.Settle();
+        Has(c.Sees(Mail, VmCondition.Stopping, epoch: 1), "@overlay").Decides().ThenRecords<VmDisksChanged>();
+    }
 }

@@ -4,8 +4,8 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>
-/// A host that woke under an unanswered SET may not refute (kernel rule 13). It says in the journal that it lives, so that
-/// nobody switches it who does not hear it (docs/decisions/0033).
+/// A host that woke during an unanswered power-off command may not refute (rule 13). It records that it is alive, so that
+/// no member that does not hear it powers it off (docs/decisions/0033).
 /// </summary>
 public sealed class DisputeTests
 {
@@ -16,7 +16,7 @@ public sealed class DisputeTests
     private static Case Switched(string? person = null) => TheSite().And(Asks(A, B, person: person)).AndMine(Switches(A, B));
 
     [Fact]
-    public void Who_may_not_refute_yet_says_that_it_lives_once_to_each_who_asks()
+    public void A_host_that_may_not_refute_yet_reports_itself_alive_once_to_each_requester()
     {
         var woke = Switched().As(A);
         woke.Decides().ThenBecause("applejack is alive: request e5 of rainbowdash stays open while a power-off command may still take effect; no other is sent without a new challenge").ThenRecords<FenceDisputed>(d => d.Host == A && d.Request == E(5));
@@ -24,19 +24,19 @@ public sealed class DisputeTests
         woke.And(Again).Decides().ThenRecords<FenceDisputed>();
         woke.And(Lives).Decides().ThenRecordsNo<FenceDisputed>();
         woke.And(Switches(A, W)).Decides().ThenRecords<FenceDisputed>();
-        // When no SET can strike any more it refutes.
+        // It refutes once no command can take effect any more.
         woke.And(Lives).Later(181).Decides().ThenRecords<FenceWithdrawn>(f => f.ByAnswer == false);
     }
 
     [Fact]
-    public void Who_is_not_well_or_is_switched_off_by_a_person_says_nothing()
+    public void A_host_that_is_unhealthy_or_is_powered_off_by_an_operator_says_nothing()
     {
         Switched().As(A).Sees(v => v with { Well = false }).Decides().ThenNothing("applejack is unhealthy, so it does not contest");
         Switched("operator").As(A).Decides().ThenNothing("is being powered off at the request of operator");
     }
 
     [Fact]
-    public void The_order_to_switch_it_is_taken_back_and_comes_with_a_new_entry_only()
+    public void The_power_off_order_is_withdrawn_and_returns_only_with_a_new_entry()
     {
         var c = Switched();
         Assert.True(c.Orders().Fences.ContainsKey(A));
@@ -44,12 +44,12 @@ public sealed class DisputeTests
         Assert.Empty(c.Orders().Fences);
         c.AndMine(Switches(A, B));
         Assert.Equal(c.Index, c.Orders().Fences[A].Switch);
-        // A person's order is no question whether it lives.
+        // An operator's order does not depend on whether it is alive.
         Assert.True(Switched("operator").And(Lives).Orders().Fences.ContainsKey(A));
     }
 
     [Fact]
-    public void Who_has_said_that_it_lives_is_challenged_anew_before_it_is_switched_again()
+    public void A_host_that_reported_itself_alive_is_challenged_again_before_another_power_off()
     {
         // Heard since, and silent again: it is asked at once.
         var c = Switched().And(Lives).Later(5).Sees(A, Verdict.Silent, 2);
@@ -63,12 +63,12 @@ public sealed class DisputeTests
     }
 
     [Fact]
-    public void Who_has_said_that_it_lives_and_reads_off_is_switched_at_once_and_the_entry_says_why() =>
+    public void A_host_that_reported_itself_alive_and_reads_off_is_powered_off_at_once_and_the_entry_says_why() =>
         Switched().And(Lives).Later(5).Sees(A, Verdict.PoweredOff, 2).Decides()
             .ThenBecause("applejack reported that it is alive, but is silent and reports power off: rainbowdash powers it off").ThenRecords<FenceSwitching>();
 
     [Fact]
-    public void Who_has_not_heard_it_since_waits_before_it_asks_again()
+    public void A_member_that_has_not_heard_it_since_waits_before_another_request()
     {
         var deaf = Switched().And(Lives).Later(14.9).Sees(A, Verdict.Silent, 60);
         deaf.Decides().ThenNothing("rainbowdash receives no heartbeats from applejack, which reports that it is alive: not challenged again yet");
@@ -79,14 +79,14 @@ public sealed class DisputeTests
     }
 
     [Fact]
-    public void What_the_device_reads_off_is_switched_and_proven_at_once()
+    public void A_host_that_the_device_reads_as_off_gets_its_command_and_its_proof_at_once()
     {
         Switched().And(Lives).Sees(A, Verdict.PoweredOff).Decides().ThenRecords<FenceSwitching>();
         Switched("operator").And(Lives).And(new FenceEnded(E(5), A, 0, true, "")).Sees(A, Verdict.Silent).Decides().ThenRecordsNo<FenceDisputed>();
     }
 
     [Fact]
-    public void What_it_said_of_a_request_before_says_nothing_of_the_next()
+    public void A_report_about_an_earlier_request_says_nothing_of_the_next()
     {
         var again = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Lives).And(new FenceWithdrawn(E(5), A, A, ByAnswer: false)).AndMine(Asks(A, B, 6)).Later(1).Sees(A, Verdict.Silent, 60);
         Assert.Equal(FencePhase.Challenged, again.State.Host(A).Request!.Phase(again.State.Host(A)));
@@ -98,7 +98,7 @@ public sealed class DisputeTests
     }
 
     [Fact]
-    public void Nobody_is_sent_to_confirm_the_death_of_one_that_says_that_it_lives()
+    public void No_operator_is_asked_to_confirm_a_host_that_reports_itself_alive()
     {
         var c = Switched().And(Lives).Later(20).Sees(A, Verdict.Alive, 0);
         c.Decides().ThenSays("applejack reports in the journal that it is alive; its fence stays pending while a power-off command may still take effect", alarm: true).ThenSaysNo("fence confirm");

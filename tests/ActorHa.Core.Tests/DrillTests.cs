@@ -86,7 +86,7 @@ public sealed class DrillTests
     }
 
     [Fact]
-    public void Its_executor_ends_it_after_its_patience_and_another_member_only_later()
+    public void Its_executor_ends_it_after_its_timeout_and_another_member_only_later()
     {
         Case Off() => Began(out var a).And(new HostFenced(a.Request, B, I(1), Seen), new PowerOnOrdered(B, W, RunOf(W), Op), new PowerOnEnded(B, true, "")).Later(1201);
         Off().Decides().ThenBecause("drill of rainbowdash: failed: it did not join within 20 min");
@@ -95,7 +95,7 @@ public sealed class DrillTests
     }
 
     [Fact]
-    public void Only_its_executor_switches_on() =>
+    public void Only_its_executor_powers_on() =>
         Began(out var a).And(new HostFenced(a.Request, B, I(1), Seen)).As(A).Sees(B, Verdict.PoweredOff).Decides().ThenRecordsNo<PowerOnOrdered>();
 
     [Fact]

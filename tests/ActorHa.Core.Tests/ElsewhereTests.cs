@@ -8,7 +8,7 @@ public sealed class ElsewhereTests
     private static readonly PowerHost Off = new(A, false, true, "operator");
 
     [Fact]
-    public void A_host_that_is_to_switch_itself_off()
+    public void A_host_that_is_to_power_itself_off()
     {
         Assert.True(Answer(MindBench.Loaded(A).Commits(), Off).Elsewhere);
         Assert.True(Answer(MindBench.Loaded(A).Commits(), new DrillHost(A, "operator")).Elsewhere);
@@ -34,7 +34,7 @@ public sealed class ElsewhereTests
     }
 
     [Fact]
-    public void What_the_cluster_refuses_is_refused_by_each()
+    public void Each_member_refuses_what_the_cluster_refuses()
     {
         Assert.False(Answer(MindBench.AtRest(), new WantVm(new("nothing"), true, "operator")).Elsewhere);
         Assert.False(Answer(MindBench.AtRest(), Off with { Force = false }).Elsewhere);

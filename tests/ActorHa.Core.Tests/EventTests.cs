@@ -11,7 +11,7 @@ public sealed class EventTests
     private static VmState MailOf(Case c) => c.State.Vm(Mail);
 
     [Fact]
-    public void A_life_joins_once_and_in_order_and_resolves_only_requests_against_older_ones()
+    public void A_boot_joins_once_and_in_order_and_resolves_only_requests_against_older_ones()
     {
         Assert.Equal(BootOf(A, 1), HostA(TheSite().And(Joins(A, 1) with { Boot = BootOf(A, 3) })).Boot);
         Assert.Equal(I(2), HostA(TheSite().And(Joins(A, 2), Joins(A, 1))).Joined);
@@ -19,9 +19,9 @@ public sealed class EventTests
         Assert.True(HostA(TheSite().And(Joins(A, 2), Asks(A, B, life: 2), Joins(A, 2))).IsClosed);
     }
 
-    /// <summary>Rule 13 asks only about the request that is refuted; a SET of one before may still be on its way.</summary>
+    /// <summary>Rule 13 covers only the refuted request; a command of an earlier one may still be on its way.</summary>
     [Fact]
-    public void A_request_that_is_refuted_before_it_was_switched_closes_no_switching_of_another()
+    public void A_request_that_is_refuted_before_its_power_off_does_not_end_another_ones()
     {
         var open = TheSite().And(Asks(A, B), Switches(A, B), Joins(A, 2), Asks(A, B, request: 6, life: 2));
         Assert.NotEmpty(HostA(open).OpenSwitches);
@@ -30,7 +30,7 @@ public sealed class EventTests
     }
 
     [Fact]
-    public void Only_the_newest_life_is_admitted_or_leaves()
+    public void Only_the_newest_boot_is_admitted_or_leaves()
     {
         Assert.Equal(I(1), HostA(TheSite().And(Joins(A, 2), Admits(A, 1))).Admitted);
         Assert.Equal(I(2), HostA(TheSite().And(Joins(A, 2), Admits(A, 2))).Admitted);
@@ -72,7 +72,7 @@ public sealed class EventTests
     }
 
     [Fact]
-    public void What_an_operator_wants_changes_what_it_must()
+    public void An_operators_command_changes_only_what_it_must()
     {
         Case Failed() => TheSite().And(new VmFailed(Mail, E(1), "killed"), new VmMoveOrdered(Mail, B, "operator"), new VmWaiting(Mail, "waits"));
         var on = MailOf(Failed().And(new VmWanted(Mail, true, "operator")));
@@ -85,7 +85,7 @@ public sealed class EventTests
     }
 
     [Fact]
-    public void Only_who_wants_it_running_gives_it_another_try_where_it_failed_too_often()
+    public void Only_a_start_command_gives_it_another_try_where_it_failed_too_often()
     {
         Case GivenUp() => TheSite().And(new VmReleased(Mail, E(1), GaveUp: true));
         Assert.Equal([A], MailOf(GivenUp().And(new VmWanted(Mail, false, "operator"))).GaveUpOn);
@@ -93,14 +93,14 @@ public sealed class EventTests
     }
 
     [Fact]
-    public void What_was_given_up_or_waits_is_not_active()
+    public void A_vm_that_was_released_or_waits_is_not_active()
     {
         Assert.False(MailOf(TheSite().And(new VmReleased(Mail, E(1), false))).Active);
         Assert.False(MailOf(TheSite().And(Asks(A, B), Fenced(A), new VmWaiting(Mail, "waits"))).Active);
     }
 
     [Fact]
-    public void What_nobody_decided_about_is_wanted() => Assert.True(new VmState().Wanted);
+    public void A_vm_should_run_by_default() => Assert.True(new VmState().Wanted);
 
     [Fact]
     public void A_stray_ends_on_its_own_host() =>

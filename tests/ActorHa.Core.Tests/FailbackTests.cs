@@ -24,7 +24,7 @@ public sealed class FailbackTests
     }
 
     [Fact]
-    public void A_break_in_the_hosts_health_begins_the_wait_anew_and_a_missed_heartbeat_does_not()
+    public void A_break_in_the_hosts_health_begins_the_wait_again_and_a_missed_heartbeat_does_not()
     {
         Hears(Verdict.Degraded).Decides().ThenNothing("healthy for less");
         Hears(Verdict.Looking).Decides().ThenRecords<VmFailbackBegan>();

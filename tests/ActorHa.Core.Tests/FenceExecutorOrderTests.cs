@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>The order in which a fencer sets, reads and listens: one question and one SET at a time, whatever comes in between.</summary>
+/// <summary>The order in which a fencer sends, reads and listens: one reading and one command at a time.</summary>
 public sealed class FenceExecutorOrderTests
 {
     private static WalkBench Ordered(int levels = 1) => new WalkBench(levels).Hear(new FenceOrdered(WalkBench.Order()));
@@ -14,7 +14,7 @@ public sealed class FenceExecutorOrderTests
     private static WalkBench Tick(WalkBench walk) => walk.Hear(new FenceTick());
 
     [Fact]
-    public void A_second_unanswered_set_does_not_make_up_for_the_first()
+    public void A_second_unanswered_command_does_not_make_up_for_the_first()
     {
         var walk = Ordered().Unanswered();
         for (var i = 0; i < 3; i++) walk.Later(0.3).Reads(Power.On);
@@ -25,7 +25,7 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void An_order_that_waited_for_a_set_comes_once()
+    public void An_order_that_waited_for_a_command_comes_once()
     {
         var walk = Ordered().Hear(new FenceOrdered(WalkBench.Order(switching: 30))).Answered();
         Assert.Contains(new SendPowerOff(0, 30), walk.Effects);
@@ -35,7 +35,7 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void The_refusal_of_an_earlier_set_does_not_end_the_order_that_waited_for_it()
+    public void The_refusal_of_an_earlier_command_does_not_end_the_order_that_waited_for_it()
     {
         var walk = Ordered().Hear(new FenceOrdered(WalkBench.Order(switching: 30))).Hear(new SetDone(true, true, "outside the time window"));
         Assert.Equal(20L, Assert.Single(walk.Said).Switch);
@@ -43,11 +43,11 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void The_same_order_said_again_during_its_set_is_read_after_it() =>
+    public void The_same_order_repeated_during_its_command_is_read_after_it() =>
         Assert.Equal([new ReadPower(0)], Ordered().Hear(new FenceOrdered(WalkBench.Order())).Answered().Effects);
 
     [Fact]
-    public void Without_an_order_and_after_the_end_of_one_nothing_is_asked_or_said()
+    public void Without_an_order_and_after_the_end_of_one_nothing_is_read_or_reported()
     {
         Assert.Empty(Tick(new WalkBench()).Effects);
         var walk = Ordered().Answered().Off().Later(0.3).Off();
@@ -61,7 +61,7 @@ public sealed class FenceExecutorOrderTests
     {
         var walk = Ordered().Answered();
         Assert.Empty(Tick(walk.Later(1)).Effects);
-        // Asked before the new order's SET: its answer is waited for.
+        // Requested before the new order's command: its answer is waited for.
         walk.Hear(new FenceOrdered(WalkBench.Order(switching: 30)));
         Assert.DoesNotContain(walk.Answered().Effects, e => e is ReadPower);
     }
@@ -81,7 +81,7 @@ public sealed class FenceExecutorOrderTests
     [InlineData(Power.On)]
     [InlineData(Power.Unknown)]
     [InlineData(Power.Standby)]
-    public void What_the_watcher_read_in_the_gap_and_was_not_off_is_no_first_reading(Power power)
+    public void An_earlier_reading_that_was_not_off_is_no_first_reading(Power power)
     {
         var walk = new WalkBench().Reads(power).Later(0.3).Hear(new FenceOrdered(WalkBench.Order())).Answered().Off();
         Assert.Empty(walk.Said);
@@ -109,43 +109,43 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void What_reads_off_while_it_is_listened_for_is_not_proven_before_a_set() =>
+    public void A_host_that_reads_off_during_the_wait_is_not_proven_before_a_command() =>
         Assert.Empty(Tick(OrderedLate(WalkBench.Order()).Later(0.2)).Off().Later(0.3).Off().Later(0.3).Off().Said);
 
     [Fact]
-    public void What_is_heard_while_it_is_listened_for_is_not_set()
+    public void A_host_that_is_heard_during_the_wait_gets_no_command()
     {
         var walk = OrderedLate(WalkBench.Order()).Later(0.5);
         walk.Sees(Verdict.Alive, walk.Now);
         Assert.Equal((FencerOutcome.StoodDown, 0), (walk.Said[0].Outcome, walk.Sets));
     }
 
-    /// <summary>Seed 90156126: decided on a false "off" before the executor slept, and committed as it woke.</summary>
+    /// <summary>Decided on a false "off" before the executor slept, and committed as it woke.</summary>
     [Fact]
-    public void What_answers_while_it_is_listened_for_is_not_set()
+    public void A_host_that_answers_during_the_wait_gets_no_command()
     {
         var walk = OrderedLate(WalkBench.Order()).Later(0.5).Sees(Verdict.AgentSilent, Now(-3));
         Assert.Equal((FencerOutcome.StoodDown, 0, true), (walk.Said[0].Outcome, walk.Sets, walk.Said[0].AllAnswered));
         walk = new WalkBench().Sees(Verdict.AgentSilent, Now(-3)).Hear(new FenceOrdered(WalkBench.Order()));
         Assert.Equal((FencerOutcome.StoodDown, 0), (walk.Said[0].Outcome, walk.Sets));
-        // What a person orders off is switched whatever answers; so is what has had its SET.
+        // An operator's order is executed whatever answers, and so is one whose first command was sent.
         Assert.Equal([new SendPowerOff(0, 20)], new WalkBench().Sees(Verdict.AgentSilent, Now(-3)).Hear(new FenceOrdered(WalkBench.Order(standDown: false))).Effects);
         Assert.Empty(Ordered().Unanswered().Later(0.5).Sees(Verdict.AgentSilent, Now(-3)).Said);
     }
 
-    /// <summary>Seed 130273244: its own mind had heard the target; what the fencer was told of it lay behind the order.</summary>
+    /// <summary>The decision loop has heard the target, but that message to the fencer is queued behind the order.</summary>
     [Fact]
-    public void A_sign_of_life_that_lies_behind_the_order_is_heard_before_it()
+    public void A_sign_of_life_that_is_queued_behind_the_order_counts_before_it()
     {
         var walk = new WalkBench();
         var alive = Hears(Verdict.Alive, walk.Now);
         walk.Hear(new FenceOrdered(WalkBench.Order()), newest: alive);
         Assert.Equal((FencerOutcome.StoodDown, 0), (Assert.Single(walk.Said).Outcome, walk.Sets));
-        // Before a later first SET, too.
+        // Before a later first command, too.
         walk = OrderedLate(WalkBench.Order()).Later(2.1);
         walk.Hear(new FenceTick(), newest: Hears(Verdict.Alive, walk.Now));
         Assert.Equal((FencerOutcome.StoodDown, 0), (Assert.Single(walk.Said).Outcome, walk.Sets));
-        // A letter that is older than what was seen sets nothing back, and nothing new is no news.
+        // A message that is older than the current view reverts nothing, and an unchanged one is not reported.
         walk = new WalkBench().Hear(new TargetSeen(Hears(Verdict.Silent, Now(-5))), newest: alive).Hear(new FenceOrdered(WalkBench.Order()));
         Assert.Equal(0, walk.Sets);
         var silent = Hears(Verdict.Silent, Now(-5));
@@ -155,7 +155,7 @@ public sealed class FenceExecutorOrderTests
     [Theory]
     [InlineData(-14.9, false)]
     [InlineData(-15.1, true)]
-    public void Where_lost_agents_are_fenced_what_answers_has_the_grace_of_its_agent(double heard, bool switched)
+    public void Where_lost_agents_are_fenced_a_host_that_answers_has_the_grace_of_its_agent(double heard, bool switched)
     {
         var walk = new WalkBench(agentLost: true).Sees(Verdict.AgentSilent, Now(heard)).Hear(new FenceOrdered(WalkBench.Order()));
         Assert.Equal(switched ? 1 : 0, walk.Sets);
@@ -163,20 +163,20 @@ public sealed class FenceExecutorOrderTests
         walk = new WalkBench(agentLost: true);
         walk.Hear(new TargetSeen(Hears(Verdict.AgentSilent, Now(-30)) with { ReachedAt = Now(heard) })).Hear(new FenceOrdered(WalkBench.Order()));
         Assert.Equal(switched ? 1 : 0, walk.Sets);
-        // Never heard, it is its life's age that counts.
+        // If it was never heard, the age of its boot counts.
         walk = new WalkBench(agentLost: true).Later(-heard).Sees(Verdict.AgentSilent, null).Hear(new FenceOrdered(WalkBench.Order()));
         Assert.Equal(switched ? 1 : 0, walk.Sets);
     }
 
     [Fact]
-    public void Only_what_a_sign_of_life_may_stop_is_listened_for()
+    public void Only_an_order_that_a_sign_of_life_may_stop_waits_for_one()
     {
         Assert.Equal([new SendPowerOff(0, 20)], OrderedLate(WalkBench.Order(standDown: false)).Effects);
         Assert.Equal([new SendPowerOn(0)], OrderedLate(WalkBench.Order(on: true)).Effects);
     }
 
     [Fact]
-    public void A_later_level_has_more_patience_and_a_failed_one_does_no_more()
+    public void A_later_level_has_a_longer_timeout_and_a_failed_one_does_no_more()
     {
         var walk = Ordered(levels: 2).Answered().Later(21).Reads(Power.Unknown);
         Assert.Equal(FencerOutcome.LevelFailed, Assert.IsType<SayFence>(Assert.Single(walk.Effects)).Report.Outcome);
@@ -187,7 +187,7 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void What_is_heard_soon_after_an_answered_set_does_not_stop_the_next()
+    public void A_heartbeat_soon_after_an_answered_command_does_not_stop_the_next()
     {
         var walk = Ordered().Answered().Later(0.5);
         walk.Sees(Verdict.Alive, walk.Now);
@@ -205,21 +205,21 @@ public sealed class FenceExecutorOrderTests
     }
 
     [Fact]
-    public void A_sign_that_is_not_life_yet_stops_nothing_after_an_unanswered_set()
+    public void A_weak_sign_of_life_stops_nothing_after_an_unanswered_command()
     {
         var walk = Ordered().Later(2).Unanswered().Later(0.5);
         walk.Sees(Verdict.Looking, walk.Now);
         Assert.Empty(walk.Said);
     }
 
-    /// <summary>Seeds 6007778, 410018684: quorum was lost and came back before the end was recorded, which then said nothing of the new SET.</summary>
+    /// <summary>Quorum is lost and returns before the end is recorded, which would then say nothing of a new command.</summary>
     [Theory]
     [InlineData(FencerOutcome.StoodDown, true)]
     [InlineData(FencerOutcome.StoodDown, false)]
     [InlineData(FencerOutcome.Proven, true)]
     [InlineData(FencerOutcome.Proven, false)]
     [InlineData(FencerOutcome.LevelFailed, true)]
-    public void What_was_told_under_an_order_is_told_again_when_it_comes_again_and_nothing_is_sent(FencerOutcome outcome, bool answered)
+    public void A_report_is_repeated_when_its_order_comes_again_and_nothing_is_sent(FencerOutcome outcome, bool answered)
     {
         var walk = Ordered().Hear(new SetDone(answered, false, ""));
         if (outcome == FencerOutcome.Proven) walk.Off().Later(0.3).Off();
@@ -228,13 +228,13 @@ public sealed class FenceExecutorOrderTests
         Assert.Equal((1, outcome, answered), (walk.Sets, walk.Said[0].Outcome, walk.Said[0].AllAnswered));
         Assert.Equal([walk.Said[0], walk.Said[0]], walk.Said);
         Assert.Empty(Tick(walk.Later(1)).Effects);
-        // Another switching begins anew.
+        // Another power-off entry starts from nothing.
         walk.Hear(new FenceOrdered(WalkBench.Order(switching: 30))).Answered().Off().Later(0.3).Off();
         Assert.Equal((30L, true), (walk.Said[^1].Switch, walk.Said[^1].AllAnswered));
     }
 
     [Fact]
-    public void A_next_level_goes_on_and_has_not_forgotten_the_unanswered_sets_of_the_one_before()
+    public void A_next_level_goes_on_and_has_not_forgotten_the_unanswered_commands_of_the_one_before()
     {
         var walk = Ordered(levels: 2).Unanswered().Later(21).Reads(Power.Unknown);
         walk.Hear(new FenceOrdered(null)).Hear(new FenceOrdered(WalkBench.Order(level: 1)));
@@ -245,7 +245,7 @@ public sealed class FenceExecutorOrderTests
 
     /// <summary>Without a majority the tries are numbered from one again each time it is lost.</summary>
     [Fact]
-    public void An_order_to_switch_on_that_comes_again_is_carried_out_again()
+    public void An_order_to_power_on_that_comes_again_is_carried_out_again()
     {
         var on = new FenceOrdered(WalkBench.Order(switching: -1, on: true));
         var walk = new WalkBench().Hear(on).Answered().Reads(Power.On).Hear(new FenceOrdered(null)).Hear(on);

@@ -52,7 +52,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void The_second_is_asked_after_the_set_ended()
+    public void The_second_reading_is_requested_after_the_command_has_ended()
     {
         var walk = new WalkBench().Off().Later(0.5).Hear(new FenceOrdered(WalkBench.Order()));
         var asked = walk.Now;
@@ -62,7 +62,8 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void An_answer_while_the_set_is_out_proves_nothing() => Assert.Null(Outcome(Ordered().Off().Later(1).Off().Later(1).Off()));
+    public void A_reading_while_the_command_is_in_flight_proves_nothing() =>
+        Assert.Null(Outcome(Ordered().Off().Later(1).Off().Later(1).Off()));
 
     [Fact]
     public void The_watchers_reading_in_the_gap_may_be_the_first()
@@ -117,7 +118,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void An_echo_of_what_was_sent_after_the_reading_shows_that_the_device_lies()
+    public void An_echo_of_a_heartbeat_sent_after_the_reading_shows_that_the_device_is_wrong()
     {
         var walk = Ordered().Answered().Later(0.1).Off().Later(0.1);
         walk.Sees(Verdict.Looking, walk.Now, hearsUs: walk.Now);
@@ -147,7 +148,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void After_three_rounds_that_are_not_off_it_is_set_again_then_after_twice_as_many()
+    public void After_three_rounds_that_are_not_off_the_command_is_repeated_then_after_twice_as_many()
     {
         var walk = Ordered().Unanswered();
         for (var i = 0; i < 3; i++) walk.Later(0.3).Reads(Power.On);
@@ -159,7 +160,7 @@ public sealed class FenceExecutorTests
         Assert.Equal(3, walk.Sets);
     }
 
-    /// <summary>A chassis may cut the power seconds after its answer: another order would strike after the proof.</summary>
+    /// <summary>A chassis may cut the power seconds after its answer: another command would take effect after the proof.</summary>
     [Fact]
     public void An_order_that_was_answered_is_given_time_before_another_follows()
     {
@@ -172,9 +173,9 @@ public sealed class FenceExecutorTests
             (report.Outcome, report.Sent, report.StrikesFor, report.Proof!.Visible));
     }
 
-    /// <summary>The first was dark 7.1 s after its answer: the second may be, too.</summary>
+    /// <summary>The first took effect 7.1 s after its answer, and so may the second.</summary>
     [Fact]
-    public void After_several_orders_the_report_says_for_how_long_one_may_strike()
+    public void After_several_commands_the_report_says_for_how_long_one_may_take_effect()
     {
         var walk = Ordered().Answered();
         for (var i = 0; i < 17; i++) walk.Later(0.3).Reads(Power.On);
@@ -184,7 +185,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void In_the_first_second_after_a_set_it_reads_again_soon_then_once_per_settle()
+    public void In_the_first_second_after_a_command_it_reads_again_soon_then_once_per_settle()
     {
         var walk = Ordered().Later(0.1).Answered().Reads(Power.On);
         Assert.Equal([new WakeFencer(Sec(0.05))], walk.Effects);
@@ -202,7 +203,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void Readings_closer_than_settle_are_one_round_and_bring_no_set_nearer()
+    public void Readings_closer_than_settle_are_one_round_and_bring_no_command_nearer()
     {
         var walk = Ordered().Unanswered();
         // 8 readings in 0.35 s: two rounds.
@@ -217,7 +218,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void A_level_fails_after_its_patience_and_the_next_one_is_set()
+    public void A_level_fails_after_its_timeout_and_the_next_one_gets_a_command()
     {
         var walk = Ordered(levels: 2).Answered().Later(21).Reads(Power.Unknown);
         Assert.Equal(FencerOutcome.LevelFailed, Outcome(walk));
@@ -226,7 +227,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void Unanswered_then_alive_stands_down_and_says_that_a_set_may_still_take_effect()
+    public void A_host_that_is_alive_after_an_unanswered_command_is_left_on_and_the_report_says_that_it_may_still_take_effect()
     {
         var walk = Ordered().Later(2).Unanswered().Later(0.5);
         walk.Sees(Verdict.Alive, walk.Now);
@@ -237,7 +238,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void Alive_before_the_first_set_stands_down_without_sending()
+    public void A_host_that_is_alive_before_the_first_command_gets_none()
     {
         var walk = new WalkBench();
         walk.Sees(Verdict.Alive, walk.Now).Hear(new FenceOrdered(WalkBench.Order()));
@@ -256,7 +257,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void A_refused_set_stands_down_for_a_new_entry_with_a_new_stamp()
+    public void A_refused_command_needs_a_new_entry_with_a_new_timestamp()
     {
         var walk = Ordered().Hear(new SetDone(true, true, "outside the time window"));
         Assert.Equal((FencerOutcome.StoodDown, true), (walk.Said[0].Outcome, walk.Said[0].AllAnswered));
@@ -267,7 +268,7 @@ public sealed class FenceExecutorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void An_order_cancelled_while_the_set_is_out_ends_when_the_set_ends(bool answered)
+    public void An_order_cancelled_while_the_command_is_in_flight_ends_with_that_command(bool answered)
     {
         var walk = Ordered().Hear(new FenceOrdered(null));
         Assert.Empty(walk.Said);
@@ -279,21 +280,21 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void An_order_cancelled_between_readings_ends_at_once_and_remembers_unanswered_sets()
+    public void An_order_cancelled_between_readings_ends_at_once_and_remembers_unanswered_commands()
     {
         var walk = Ordered().Later(2).Unanswered().Hear(new FenceOrdered(null));
         Assert.Equal((FencerOutcome.StoodDown, false, 20L), (walk.Said[0].Outcome, walk.Said[0].AllAnswered, walk.Said[0].Switch));
     }
 
     [Fact]
-    public void A_proof_after_an_unanswered_set_does_not_say_that_all_were_answered()
+    public void A_proof_after_an_unanswered_command_does_not_say_that_all_were_answered()
     {
         var walk = Ordered().Later(2).Unanswered().Off().Later(0.3).Off();
         Assert.Equal((FencerOutcome.Proven, false), (walk.Said[0].Outcome, walk.Said[0].AllAnswered));
     }
 
     [Fact]
-    public void A_new_switching_starts_from_nothing()
+    public void A_new_power_off_entry_starts_from_nothing()
     {
         var walk = Ordered().Later(2).Unanswered().Hear(new FenceOrdered(WalkBench.Order(switching: 30)));
         Assert.Contains(new SendPowerOff(0, 30), walk.Effects);
@@ -310,7 +311,7 @@ public sealed class FenceExecutorTests
     }
 
     [Fact]
-    public void Switching_on_is_done_when_it_reads_on()
+    public void Powering_on_is_done_when_it_reads_on()
     {
         var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(on: true, standDown: false)));
         Assert.Equal([new SendPowerOn(0)], walk.Effects);

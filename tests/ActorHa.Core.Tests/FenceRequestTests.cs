@@ -3,11 +3,11 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>From silence to the switching entry: who may ask, who may execute, and when.</summary>
+/// <summary>From silence to the power-off entry: which member may request a fence, which may execute it, and when.</summary>
 public sealed class FenceRequestTests
 {
     [Fact]
-    public void Silence_is_a_challenge_not_yet_a_switching() =>
+    public void Silence_leads_to_a_challenge_and_not_yet_to_a_power_off() =>
         TheSite().Sees(A, Verdict.Silent).Decides().ThenBecause("applejack is silent and we are quorate: fence requested (e5)").ThenRecordsNo<FenceSwitching>();
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void A_stalled_executor_is_taken_over_ever_more_slowly()
+    public void A_stalled_executor_is_replaced_after_growing_pauses()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).As(W).Sees(A, Verdict.Silent);
         c.Later(4.9).Decides().ThenNothing("applejack is being fenced by rainbowdash");
@@ -46,7 +46,7 @@ public sealed class FenceRequestTests
     [InlineData(Verdict.Looking)]
     [InlineData(Verdict.AgentSilent)]
     [InlineData(Verdict.Contradiction)]
-    public void What_is_not_gone_is_neither_asked_for_nor_switched(Verdict verdict)
+    public void A_host_that_is_not_lost_gets_neither_a_request_nor_a_command(Verdict verdict)
     {
         TheSite().Sees(A, verdict, 100).Decides().ThenRecordsNo<FenceRequested>();
         TheSite().And(Asks(A, B)).And(Switches(A, W)).Sees(A, verdict, 100).Later(60).Decides().ThenRecordsNo<FenceSwitching>();
@@ -60,7 +60,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void Maintenance_stops_requests_and_switching()
+    public void Maintenance_stops_requests_and_power_offs()
     {
         TheSite().And(new MaintenanceBegan("operator", null)).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it is not fenced because maintenance is on");
         var c = TheSite().AndMine(Asks(A, B)).AndMine(Switches(A, B)).And(new MaintenanceBegan("operator", null)).Sees(A, Verdict.Silent);
@@ -77,7 +77,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void Who_hears_nobody_waits_but_the_devices_off_needs_no_ears()
+    public void A_member_that_hears_nobody_waits_unless_the_device_reads_off()
     {
         TheSite().Sees(A, Verdict.Silent, 2).Sees(W, Verdict.Silent).Decides().ThenNothing("receives no heartbeats from any member: the fault may be its own");
         TheSite().Sees(A, Verdict.Silent, 16).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
@@ -85,20 +85,20 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void A_refuted_asker_asks_no_more_before_it_hears_its_target_again()
+    public void After_a_refutation_a_member_requests_no_fence_until_it_hears_its_target_again()
     {
         var c = TheSite().And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, A)).Later(100);
         c.Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack was alive at the last fence request of rainbowdash, which receives no heartbeats from it");
         c.Sees(A, Verdict.PoweredOff, 200).Decides().ThenRecords<FenceRequested>();
         c.Sees(A, Verdict.Silent, 50).Decides().ThenRecords<FenceRequested>();
-        // A new agent has not been deaf yet (found by the simulation: nobody asked for a host that had died since).
+        // A new agent has not been deaf yet.
         c.And(new AgentStarted(W, RunOf(W), "")).Sees(A, Verdict.Silent, 200).Decides().ThenNothing("applejack was alive at the last fence request of rainbowdash");
         c.And(new AgentStarted(B, RunOf(B), "")).Sees(A, Verdict.Silent, 200).Decides().ThenRecords<FenceRequested>();
         c.And(new AgentStarted(B, RunOf(B), "")).Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
     }
 
     [Fact]
-    public void What_was_never_seen_alive_is_not_fenced_in_the_startup_grace()
+    public void A_host_that_was_never_seen_alive_is_not_fenced_in_the_startup_grace()
     {
         var c = TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false);
         c.Decides().ThenNothing("it does not fence a host that it has never seen alive");
@@ -106,7 +106,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void What_is_not_armed_is_asked_for_but_never_switched()
+    public void An_unarmed_host_gets_a_fence_request_but_is_never_powered_off()
     {
         var unarmed = TheSite().And(new FencingDisarmed(A, "another's slot")).Sees(A, Verdict.PoweredOff);
         unarmed.Decides().ThenRecords<FenceRequested>().ThenRecordsNo<FenceSwitching>();
@@ -117,7 +117,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void What_owns_nothing_that_may_move_is_left_alone() =>
+    public void A_host_that_owns_no_vm_that_may_move_is_left_alone() =>
         Case.TheSite().And(new VmReleased(Mail, E(1), false), new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false))
             .Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it has no VMs to fail over");
 
@@ -125,7 +125,7 @@ public sealed class FenceRequestTests
     public void Not_quorate_asks_nothing() => TheSite().Sees(v => v with { Quorate = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("not quorate");
 
     [Fact]
-    public void The_executor_that_stood_down_says_so_once()
+    public void An_executor_that_gives_up_says_so_once()
     {
         var c = TheSite().And(Asks(A, B)).AndMine(Switches(A, B));
         var report = Reports(c.Index, FencerOutcome.StoodDown, allAnswered: false);
@@ -146,7 +146,7 @@ public sealed class FenceRequestTests
     }
 
     [Fact]
-    public void A_host_whose_life_was_declared_over_kills_all_its_vms()
+    public void A_host_whose_boot_was_declared_ended_kills_all_its_vms()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Fenced(A)).As(A);
         Assert.True(c.Orders().KillAll);

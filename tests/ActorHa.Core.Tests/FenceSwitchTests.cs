@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Who takes a request back, who switches, when again, and what stands in the proof's entry.</summary>
+/// <summary>Which member withdraws a request, which powers off, when again, and what the proof's entry contains.</summary>
 public sealed class FenceSwitchTests
 {
     private static readonly MemberName C = new("pinkiepie");
@@ -29,7 +29,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void A_refutation_ends_all_sets_a_withdrawal_by_others_none()
+    public void A_refutation_ends_all_commands_and_a_withdrawal_by_others_none()
     {
         HostState After(MemberName by, bool? byAnswer = null)
         {
@@ -46,7 +46,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void What_ends_a_switching_with_unanswered_sets_leaves_them_open()
+    public void The_end_of_a_power_off_entry_leaves_unanswered_commands_open()
     {
         var c = TheSite().And(Asks(A, B), Switches(A, B));
         var switching = c.Index;
@@ -65,7 +65,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void The_proof_s_entry_ends_the_switching_only_where_all_sets_were_answered()
+    public void The_proofs_entry_ends_the_power_off_only_if_all_commands_were_answered()
     {
         var c = TheSite().Sees(A, Verdict.PoweredOff).And(Asks(A, B)).AndMine(Switches(A, B));
         c.Sees(A, Reports(c.Index, FencerOutcome.Proven)).Decides().ThenRecords<HostFenced>().ThenRecords<FenceEnded>(e => e.AllAnswered && e.Switch == c.Index && e.Request == E(5));
@@ -73,13 +73,13 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void Who_stands_down_names_the_request() =>
+    public void An_executor_that_gives_up_names_the_request() =>
         Stalled(out var c).Sees(A, Reports(c.Index, FencerOutcome.StoodDown)).Decides().ThenRecords<FenceEnded>(e => e.Request == E(5));
 
     private static Case Stalled(out Case c) => c = TheSite().AndMine(Asks(A, B)).AndMine(Switches(A, B)).Sees(A, Verdict.Silent);
 
     [Fact]
-    public void A_switching_that_brings_no_proof_is_an_alarm_after_a_while()
+    public void A_power_off_that_brings_no_proof_is_an_alarm_after_a_while()
     {
         Stalled(out var c).Later(5).Decides().ThenSaysNo("still not proven off");
         c.Later(0.1).Decides().ThenNothing("applejack is still not proven off by its fence device (level 1; power Unknown): its VMs wait for that", alarm: true);
@@ -108,7 +108,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void What_reads_off_or_is_ordered_by_a_person_is_not_challenged()
+    public void A_host_that_reads_off_or_whose_power_off_an_operator_orders_is_not_challenged()
     {
         TheSite().AndMine(Asks(A, B)).Sees(A, Verdict.PoweredOff).Decides().ThenRecords<FenceSwitching>();
         TheSite().AndMine(Asks(A, B, person: "operator")).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
@@ -124,16 +124,16 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void Who_is_not_admitted_does_not_execute_and_says_so() =>
+    public void A_member_that_is_not_admitted_does_not_execute_and_says_so() =>
         TheSite().And(Asks(A, W), Joins(B, 2)).As(B, life: 2).Sees(A, Verdict.Silent, 100).Later(60).Decides().ThenNothing("rainbowdash cannot fence: it is not admitted, or has a fence pending");
 
     [Fact]
-    public void What_is_not_armed_waits_and_is_an_alarm() =>
+    public void An_unarmed_host_waits_and_is_an_alarm() =>
         TheSite().And(new FencingDisarmed(A, "")).And(Asks(A, B)).Sees(A, Verdict.PoweredOff).Decides()
             .ThenNothing("its slot or plug has not been verified yet; its VMs wait for it, or for an operator", alarm: true);
 
     [Fact]
-    public void A_witness_switches_a_host_off_whose_agent_is_lost_only_for_another_host_or_a_person()
+    public void A_witness_powers_off_a_host_whose_agent_is_lost_only_for_another_host_or_an_operator()
     {
         Case Asked(string? person) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B, person: person)).As(W).Later(100).Sees(A, Verdict.AgentSilent, 100);
         Asked(null).Decides().ThenRecords<FenceSwitching>();
@@ -144,7 +144,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void Who_is_late_listens_before_it_switches_but_not_against_a_person_s_order()
+    public void A_late_member_listens_before_a_power_off_but_not_against_an_operators_order()
     {
         Case Late(string? person) => TheSite().And(Asks(A, B, person: person)).Later(1).Sees(A, Verdict.Silent).Sees(v => v with { LateAt = v.Now - Sec(0.5) });
         Late(null).Decides().ThenNothing("rainbowdash was stalled or is behind: it waits for heartbeats before it powers applejack off");
@@ -153,11 +153,11 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void Late_it_asks_for_nobody_either() =>
+    public void A_late_member_requests_no_fence_either() =>
         TheSite().Sees(A, Verdict.Silent).Sees(v => v with { LateAt = v.Now }).Decides().ThenNothing("it waits for heartbeats before it requests fencing of applejack", alarm: false);
 
     [Fact]
-    public void What_is_odd_about_a_host_is_an_alarm()
+    public void An_irregularity_of_a_host_is_an_alarm()
     {
         TheSite().Sees(A, Verdict.Contradiction).Decides().ThenNothing("applejack responds although its fence device reports power off: the device is not trusted", alarm: true);
         TheSite().Sees(A, Verdict.AgentSilent, 16).Decides().ThenNothing("its VMs are not monitored", alarm: true);
@@ -167,7 +167,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void What_is_only_waited_for_is_no_alarm()
+    public void A_mere_wait_is_no_alarm()
     {
         TheSite().And(new AgentStopAnnounced(A, Sec(30))).Sees(A, Verdict.Silent).Later(29).Decides().ThenNothing("announced that its agent stops", alarm: false);
         TheSite().Sees(v => v with { Started = v.Now - Sec(59) }).Sees(A, Verdict.Silent, ever: false).Decides().ThenNothing("it does not fence a host that it has never seen alive", alarm: false);
@@ -181,7 +181,7 @@ public sealed class FenceSwitchTests
     }
 
     [Fact]
-    public void The_startup_grace_is_only_for_what_was_never_heard_and_does_not_read_off()
+    public void The_startup_grace_is_only_for_a_host_that_was_never_heard_and_does_not_read_off()
     {
         static View Young(View v) => v with { Started = v.Now - Sec(10) };
         TheSite().Sees(Young).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
@@ -194,7 +194,7 @@ public sealed class FenceSwitchTests
             .Decides().ThenRecordsNo<FenceRequested>().ThenSays("applejack is silent and reports power off; it has no VMs to fail over, so it is not fenced");
 
     [Fact]
-    public void A_lost_agent_has_its_grace_from_its_last_beat() =>
+    public void A_lost_agent_has_its_grace_from_its_last_heartbeat() =>
         TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).Sees(A, Verdict.AgentSilent, 14).Decides().ThenRecordsNo<FenceRequested>();
 
     [Fact]

@@ -8,7 +8,7 @@ public sealed class ForesightTests
 {
     /// <summary>rainbowdash has 256 MiB: mail and lists fit, tickets does not.</summary>
     [Fact]
-    public void What_finds_no_room_elsewhere_is_told_before_its_host_is_lost()
+    public void A_vm_that_would_find_no_memory_elsewhere_is_reported_before_its_host_is_lost()
     {
         var site = TheSite();
         var waits = Assert.Single(Foresight.IfLost(site.State, site.View, A));
@@ -18,7 +18,7 @@ public sealed class ForesightTests
 
     /// <summary>That no host is left is an alarm of its own.</summary>
     [Fact]
-    public void Where_no_host_is_left_nothing_is_said_of_each_vm()
+    public void Where_no_host_is_left_there_is_no_message_for_each_vm()
     {
         var site = TheSite().As(A).Sees(B, Verdict.Silent);
         Assert.Empty(Foresight.IfLost(site.State, site.View, A));

@@ -6,9 +6,9 @@ namespace ActorHa.Core.Tests;
 /// <summary>Orders of events that nobody had thought of: random faults in the simulated world led to them.</summary>
 public sealed class FoundBySimulationTests
 {
-    /// <summary>Seed 22: the refusal said "actorha vm start gives it to another", and it did not: the old life still stood as the owner.</summary>
+    /// <summary>The refusal recommends "actorha vm start", which must work while the old boot is still the owner.</summary>
     [Fact]
-    public void An_operators_start_gives_a_frozen_vm_away_from_a_host_whose_old_life_still_stands_as_its_owner()
+    public void An_operators_start_takes_a_frozen_vm_from_a_host_whose_old_boot_is_still_its_owner()
     {
         var site = TheSite(b => b.Policies = b.Policies with { Shutdown = ShutdownPolicy.Freeze })
             .And(Joins(A, 2)).Sees(A, Verdict.Silent, 100).As(B);
@@ -18,9 +18,9 @@ public sealed class FoundBySimulationTests
         site.Sees(Mail, VmCondition.Absent).Decides().ThenRecords<VmAssigned>(a => a.Vm == Mail && a.Host == B);
     }
 
-    /// <summary>Pair 4961: the device answers before the power is gone; a host that rebooted in between was admitted, and then went dark.</summary>
+    /// <summary>The device answers before the power is gone, so a host that rebooted in between must not be admitted.</summary>
     [Fact]
-    public void An_answered_set_is_waited_for_before_a_host_is_admitted()
+    public void An_answered_command_is_waited_for_before_a_host_is_admitted()
     {
         var site = TheSite().And(Asks(A, B)).And(Switches(A, B)).Later(10);
         var switching = site.Index;
@@ -31,9 +31,9 @@ public sealed class FoundBySimulationTests
         site.Decides().ThenRecords<HostAdmitted>();
     }
 
-    /// <summary>Seed 19010338: a host that had just joined, and held a copy by hand, was switched off unasked: "reads off" was said of its life before.</summary>
+    /// <summary>An off reading of the previous boot must not power off a host that has just joined.</summary>
     [Fact]
-    public void What_a_watcher_says_of_the_life_before_counts_for_nothing_once_the_join_is_read()
+    public void A_verdict_about_the_previous_boot_is_void_once_the_join_is_read()
     {
         var bench = MindBench.Loaded(W, Joins(A));
         PeerSaid Of(int life) => new(A, Hears(Verdict.PoweredOff, bench.Now) with { Life = BootKeys.Of(BootOf(A, life)) });
@@ -41,13 +41,13 @@ public sealed class FoundBySimulationTests
         bench.Conflicts();
         bench.Journal.Add(A, Joins(A, 2));
         Assert.Equal(Verdict.Unheard, bench.Reads().Mind.View.Peer(A).Verdict);
-        // Its letter was on its way.
+        // Its message was on its way.
         Assert.Equal(Verdict.Unheard, bench.Hear(Of(1)).Mind.View.Peer(A).Verdict);
         Assert.Equal(Verdict.PoweredOff, bench.Hear(Of(2)).Mind.View.Peer(A).Verdict);
     }
 
     [Fact]
-    public void A_watcher_says_of_which_life_it_speaks()
+    public void A_failure_detector_names_the_boot_of_its_verdict()
     {
         var host = new PeerFailureDetector(A, isHost: true, new Timers(), At(100));
         Assert.Equal(7UL, host.Receive(new LifeKnown(7, new Timers()), At(100)).News?.Life);
@@ -55,16 +55,16 @@ public sealed class FoundBySimulationTests
         Assert.Null(new WatchBench(isHost: false).Beat(boot: 7).View.Life);
     }
 
-    /// <summary>Pair 4811: a host that had joined went dark before it was admitted; it owned nothing, but a stray there held a VM for ever.</summary>
+    /// <summary>A host loses its power between its join and its admission. It owns nothing, but a stray there blocks a VM.</summary>
     [Fact]
-    public void A_host_that_owns_nothing_is_asked_for_when_a_stray_there_holds_a_vm()
+    public void A_host_that_owns_nothing_is_fenced_when_a_stray_there_blocks_a_vm()
     {
         var site = TheSite().And(Joins(A, 2)).And(new VmStrayFound(Mail, A, I(2), RunOf(A), 3)).As(B).Sees(A, Verdict.PoweredOff);
         site.Decides().ThenRecords<FenceRequested>(r => r.Host == A && r.Incarnation == I(2));
         site.And(new VmStrayStopped(Mail, A)).Decides().ThenRecordsNo<FenceRequested>();
     }
 
-    /// <summary>Seed 760027223: a copy of a VM that may not move was migrated to the other host, which went dark for good: it never ran at its home again.</summary>
+    /// <summary>A copy of a VM that may not move was migrated to the other host, which then loses its power for good.</summary>
     [Fact]
     public void A_stray_of_a_vm_that_may_not_move_holds_it_from_its_home_but_not_from_elsewhere()
     {
@@ -74,7 +74,7 @@ public sealed class FoundBySimulationTests
         home.Sees(v => v with { Vms = v.Vms.Clear(), Well = false }).Sees(A, Verdict.PoweredOff).Decides().ThenNothing("it has no VMs to fail over");
     }
 
-    /// <summary>Seed 10145: a stop that its own process knew only by reading was carried out by nobody; wanted again, the VM ran unrecorded for ever.</summary>
+    /// <summary>A stop that its own process knew only by reading was carried out by nobody; wanted again, the VM ran unrecorded for ever.</summary>
     [Fact]
     public void A_vm_that_runs_on_after_a_stop_that_nobody_carries_out_is_active_again()
     {
@@ -93,9 +93,9 @@ public sealed class FoundBySimulationTests
         site.Decides().ThenRecordsNo<VmActive>();
     }
 
-    /// <summary>Seed 18: of two members one had looked before the cables were put right, and each overruled the other, forty times a second.</summary>
+    /// <summary>Of two members one had looked before the cables were put right, and each overruled the other, forty times a second.</summary>
     [Fact]
-    public void A_look_that_is_older_than_the_newest_arming_overrules_nothing()
+    public void A_check_that_is_older_than_the_newest_arming_overrules_nothing()
     {
         var site = TheSite().Later(10);
         var wrong = new Protection(false, true, Arming.Fingerprint(site.State, A), "the slot is another's", site.View.Now);
@@ -104,9 +104,9 @@ public sealed class FoundBySimulationTests
         site.Sees(v => v with { Protections = v.Protections.SetItem(A, wrong with { At = v.Now }) }).Decides().ThenRecords<FencingDisarmed>(d => d.Host == A);
     }
 
-    /// <summary>Pair 1512: its SETs were answered and ignored; eight seconds after it had woken it was switched off by one more.</summary>
+    /// <summary>Its commands were answered and ignored. Eight seconds after it has woken, it must not get another.</summary>
     [Fact]
-    public void A_target_that_is_alive_long_after_answered_sets_is_not_set_again()
+    public void A_target_that_is_alive_long_after_answered_commands_gets_no_further_one()
     {
         var timers = new Timers();
         var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: true))).Answered().Later(timers.DevicePatience.TotalSeconds + 1);

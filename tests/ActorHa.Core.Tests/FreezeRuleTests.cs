@@ -19,7 +19,7 @@ public sealed class FreezeRuleTests
     public void Without_a_limit_they_wait_for_as_long_as_it_takes() => Frozen(null).Later(1_000_000).Decides().ThenRecordsNo<VmWanted>();
 
     [Fact]
-    public void Nobody_says_so_who_could_not_take_them()
+    public void A_host_that_could_not_take_them_does_not_report_it()
     {
         Frozen(Sec(60)).As(W).Later(61).Decides().ThenRecordsNo<VmWanted>();
         Frozen(Sec(60)).Later(61).And(new MaintenanceBegan("operator", null)).Decides().ThenRecordsNo<VmWanted>();

@@ -12,7 +12,7 @@ public sealed class HardwareTests
         Assert.Null(HardwareRules.Report(State("modular-server"), ViewOf(A), new()));
 
     [Fact]
-    public void A_host_describes_its_hardware_once_and_another_machine_is_armed_anew()
+    public void A_host_describes_its_hardware_once_and_another_machine_is_armed_again()
     {
         var s = State("redfish");
         Assert.Equal(new HardwareReported(A, Own), Assert.Single(HardwareRules.Report(s, ViewOf(A), new())!.Events));
@@ -23,7 +23,7 @@ public sealed class HardwareTests
     }
 
     [Fact]
-    public void What_two_hosts_share_does_not_identify_either()
+    public void An_identifier_that_two_hosts_share_identifies_neither()
     {
         var s = With(State("redfish"), new HardwareReported(A, Own), new HardwareReported(B, Own with { Uuid = "uuid-b" }));
         Assert.Equal(Own with { Serial = "" }, HardwareRules.Distinguishing(s, A));

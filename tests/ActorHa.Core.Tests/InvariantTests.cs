@@ -12,7 +12,7 @@ public sealed class InvariantTests
     private static Case Free() => TheSite().And(new VmReleased(Mail, E(1), false));
 
     [Fact]
-    public void A_vm_goes_only_to_a_host_that_may_own_it_in_its_life_under_a_new_epoch()
+    public void A_vm_goes_only_to_a_host_that_may_own_it_in_its_boot_under_a_new_epoch()
     {
         Assert.Equal("", Breach(Free().State, new VmAssigned(Mail, B, I(1), E(5))));
         Assert.Contains("which may not own VMs", Breach(Free().State, new VmAssigned(Mail, B, I(2), E(5))), StringComparison.Ordinal);
@@ -23,7 +23,7 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void A_start_belongs_to_the_owner_in_its_life_under_its_epoch()
+    public void A_start_belongs_to_the_owner_in_its_boot_under_its_epoch()
     {
         Assert.Equal("", Breach(TheSite().State, new VmStarting(Mail, E(1), I(1), RunOf(A))));
         Assert.Contains("started without being owned", Breach(Free().State, new VmStarting(Mail, E(1), I(1), RunOf(A))), StringComparison.Ordinal);
@@ -33,14 +33,14 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void What_stands_before_in_the_same_entry_counts()
+    public void Earlier_events_of_the_same_entry_count()
     {
         Assert.Equal("", Breach(Free().State, new VmAssigned(Mail, B, I(1), E(5)), new VmStarting(Mail, E(5), I(1), RunOf(B))));
         Assert.Contains("while rainbowdash owns it", Breach(Free().State, new VmAssigned(Mail, B, I(1), E(5)), new VmAssigned(Mail, A, I(1), E(6))), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Nothing_is_switched_or_proven_without_its_open_request()
+    public void Nothing_is_powered_off_or_proven_without_its_open_request()
     {
         var asked = TheSite().And(Asks(A, B)).State;
         Assert.Equal("", Breach(asked, Switches(A, B)));
@@ -52,7 +52,7 @@ public sealed class InvariantTests
     }
 
     [Fact]
-    public void Where_two_proofs_are_required_one_frees_nothing_but_a_person_s_word_does()
+    public void Where_two_proofs_are_required_one_frees_nothing_but_an_operators_confirmation_does()
     {
         var c = TheSite(b => b.Policies = b.Policies with { RequireTwoProofs = true }).And(Asks(A, B));
         Assert.Contains("by one proof, two are required", Breach(c.State, Fenced(A)), StringComparison.Ordinal);
@@ -68,7 +68,7 @@ public sealed class InvariantTests
     [InlineData(4, 1)]
     [InlineData(5, 2)]
     [InlineData(7, 3)]
-    public void Of_so_many_hosts_so_many_may_be_closed_at_once(int hosts, int closed)
+    public void The_number_of_hosts_limits_how_many_may_have_a_fence_pending(int hosts, int closed)
     {
         var names = Enumerable.Range(0, hosts).Select(i => new MemberName($"host{i}")).ToArray();
         var c = TheSite(b => { b.Hosts.Clear(); b.Vms.Clear(); foreach (var h in names) b.Hosts[h] = new HostConfig(64, []); });

@@ -55,6 +55,12 @@ public sealed class JournalLeaves
         new VmClientsRecorded(Mail, [new("nfs", "192.0.2.14:2049", "Linux NFSv4.2 applejack") { IsOfAnyBoot = true }]),
         new VmDelayRecorded(Mail, A, new(TimeSpan.FromSeconds(92), "the lease", "the remedy")),
         new ReplicaRecorded("r0", A, PeerCopy.Current),
+        new VmReplicationBegan(Mail, A, DateTimeOffset.UnixEpoch), new VmReplicationEnded(Mail), new VmTakeoverDropped(Mail),
+        new VmSourceEnded(Mail, new(I(1), false, DateTimeOffset.UnixEpoch) { AcceptedOn = B }), new VmSourceMoved(Mail, B),
+        new VmSourceChanged(Mail, B, DateTimeOffset.UnixEpoch, new("run", DateTimeOffset.UnixEpoch), Sec(9)),
+        new VmReplicaReported(Mail, B, new(I(1), ReplicaUse.Move, "too old", null), [new("20270114-120000", new(["pool/kept"]), 7)]),
+        new ReplicationStepBegan(Mail, B, RunOf(B), new(ReplicationAction.TakeOver) { Peer = A, RollsBackFrom = DateTimeOffset.MaxValue }),
+        new ReplicationStepEnded(Mail, B, "too old"), new KeptCopyGivenUp(Mail, A, "20270114-120000", "ann"),
         new HostSilencesRecorded(A, TimeSpan.FromMilliseconds(500), 1),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
@@ -88,7 +94,7 @@ public sealed class JournalLeaves
 
     /// <summary>ReplayTests go on from such states; here it stands what reads them, and what refuses.</summary>
     [Fact]
-    public void A_state_is_read_back_and_what_is_none_is_refused()
+    public void A_state_is_read_back_and_anything_else_is_refused()
     {
         var state = Case.TheSite().And(Asks(A, B), Switches(A, B)).State;
         var back = JournalCodec.DecodeState(JournalCodec.Encode(state));
@@ -117,7 +123,7 @@ public sealed class JournalLeaves
     [InlineData("{}")]
     [InlineData("not an entry")]
     [InlineData("null")]
-    public void What_is_no_entry_is_refused_as_unknown(string text) =>
+    public void Data_that_is_no_entry_is_refused_as_unknown(string text) =>
         Assert.Throws<UnknownEntryException>(() => JournalCodec.Decode(System.Text.Encoding.UTF8.GetBytes(text)));
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed partial class KernelRules
     // (1) compare head
 
     [Fact]
-    public void Rule_1_compare_head_what_met_another_head_is_decided_anew_and_never_sent_again()
+    public void Rule_1_an_append_that_met_another_head_is_decided_again_and_never_resent()
     {
         var bench = MindBench.Loaded();
         var first = bench.Sent!;
@@ -156,7 +156,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_4_proof_a_late_answer_of_an_older_switching_starts_nothing()
+    public void Rule_4_a_late_answer_for_an_older_power_off_entry_starts_nothing()
     {
         var c = TheSite().Sees(A, Verdict.PoweredOff).And(Asks(A, B)).AndMine(Switches(A, B));
         var old = c.Index;
@@ -174,7 +174,7 @@ public sealed partial class KernelRules
     // (5) proof per incarnation
 
     [Fact]
-    public void Rule_5_proof_per_incarnation_an_old_proof_does_not_end_a_new_life()
+    public void Rule_5_an_old_proof_does_not_end_a_new_boot()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Fenced(A)).And(Joins(A, 2), Admits(A, 2)).Runs(Mail, A, 6, life: 2);
         Assert.True(c.State.IsOver(A, I(1)));
@@ -184,7 +184,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_5_proof_per_incarnation_a_proof_about_another_life_than_the_requests_is_void()
+    public void Rule_5_a_proof_about_another_boot_than_the_requests_is_void()
     {
         var c = TheSite().And(Joins(A, 2), Admits(A, 2)).And(Asks(A, B, life: 2)).And(Switches(A, B)).And(Fenced(A, life: 1));
         Assert.True(c.State.Host(A).IsClosed);
@@ -192,14 +192,14 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_5_proof_per_incarnation_a_request_about_an_older_life_closes_nobody()
+    public void Rule_5_a_request_about_an_older_boot_blocks_no_host()
     {
         var c = TheSite().And(Joins(A, 2), Admits(A, 2)).And(Asks(A, B, life: 1));
         Assert.False(c.State.Host(A).IsClosed);
     }
 
     [Fact]
-    public void Rule_5_proof_per_incarnation_what_a_former_life_owned_is_free_and_gives_no_permission_to_the_new_one()
+    public void Rule_5_the_vms_of_a_former_boot_are_free_and_give_no_permission_to_the_new_one()
     {
         var c = TheSite().And(Joins(A, 2), Admits(A, 2)).As(A, life: 2);
         Assert.False(c.State.IsOwned(Mail));
@@ -224,7 +224,7 @@ public sealed partial class KernelRules
     // (7) reboot only by own join entry
 
     [Fact]
-    public void Rule_7_reboot_only_by_own_join_entry_beats_of_another_boot_are_no_life_and_prove_nothing()
+    public void Rule_7_heartbeats_of_another_boot_are_no_sign_of_life_and_prove_nothing()
     {
         var watch = new WatchBench();
         watch.Beat().Later(3);
@@ -237,7 +237,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_7_reboot_only_by_own_join_entry_the_join_ends_the_old_life_and_resolves_the_request()
+    public void Rule_7_the_join_ends_the_old_boot_and_resolves_the_request()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Joins(A, 2));
         Assert.True(c.State.IsOver(A, I(1)));
@@ -256,13 +256,13 @@ public sealed partial class KernelRules
     // (8) one closed host
 
     [Fact]
-    public void Rule_8_one_closed_host_a_closed_host_asks_nothing()
+    public void Rule_8_a_host_with_a_fence_pending_requests_nothing()
     {
         TheSite().And(Asks(B, A)).Sees(A, Verdict.PoweredOff).Sees(v => v with { Well = false }).Decides().ThenRecordsNo<FenceRequested>();
     }
 
     [Fact]
-    public void Rule_8_one_closed_host_of_five_a_closed_one_asks_nothing_though_the_brake_would_let_it()
+    public void Rule_8_of_five_hosts_one_with_a_fence_pending_requests_nothing_though_the_brake_would_allow_it()
     {
         MemberName[] more = [new("pinkiepie"), new("rarity"), new("fluttershy")];
         var c = TheSite(b => { foreach (var h in more) b.Hosts[h] = new HostConfig(64, []); });
@@ -273,21 +273,21 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_8_one_closed_host_nobody_asks_for_the_second_one()
+    public void Rule_8_nobody_requests_the_fence_of_a_second_host()
     {
         var c = TheSite().And(Asks(B, A)).And(Switches(B, A)).As(W).Sees(A, Verdict.PoweredOff, 30).Sees(B, Verdict.Silent);
         c.Decides().ThenNothing("applejack may not be fenced: only 0 other host(s) eligible to take over, 1 needed");
     }
 
     [Fact]
-    public void Rule_8_one_closed_host_a_host_whose_life_is_over_is_no_survivor()
+    public void Rule_8_a_host_whose_boot_has_ended_is_no_survivor()
     {
         var c = TheSite().And(Asks(B, A)).And(Switches(B, A)).And(Fenced(B)).As(W).Sees(A, Verdict.PoweredOff, 30);
         c.Decides().ThenNothing("applejack may not be fenced");
     }
 
     [Fact]
-    public void Rule_8_one_closed_host_of_three_a_majority_stays()
+    public void Rule_8_of_three_hosts_a_majority_stays()
     {
         var c = new MemberName("pinkiepie");
         var three = TheSite(b => b.Hosts[c] = new HostConfig(256, [])).And(Joins(c), Admits(c));
@@ -296,23 +296,23 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_8_one_closed_host_an_entry_against_the_second_one_is_a_breach()
+    public void Rule_8_an_entry_against_a_second_host_is_a_breach()
     {
         var c = TheSite().And(Asks(B, A));
         var entry = new JournalLine().Entry(W, Asks(A, W, 6));
         Assert.StartsWith("I4", Invariants.Breach(c.State, entry, c.State.Evolve(entry)), StringComparison.Ordinal);
     }
 
-    // (9) switching entry before SET
+    // (9) a power-off entry before the command
 
     [Fact]
-    public void Rule_9_switching_entry_before_set_a_request_alone_orders_no_set()
+    public void Rule_9_a_request_alone_orders_no_command()
     {
         Assert.Empty(TheSite().AndMine(Asks(A, B)).Orders().Fences);
     }
 
     [Fact]
-    public void Rule_9_switching_entry_before_set_an_entry_that_was_only_read_orders_no_set()
+    public void Rule_9_an_entry_that_was_only_read_orders_no_command()
     {
         var c = TheSite().AndMine(Asks(A, B)).And(Switches(A, B));
         Assert.Empty(c.Orders().Fences);
@@ -322,7 +322,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_9_switching_entry_before_set_the_executor_is_one_member_and_one_agent()
+    public void Rule_9_the_executor_is_one_member_and_one_agent()
     {
         Assert.Empty(TheSite().AndMine(Asks(A, W)).AndMine(Switches(A, W)).Orders().Fences);
         Assert.Empty(TheSite().AndMine(Asks(A, B)).AndMine(Switches(A, B, run: 0)).Orders().Fences);
@@ -331,7 +331,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_9_switching_entry_before_set_the_fencer_sends_nothing_without_an_order()
+    public void Rule_9_the_fencer_sends_nothing_without_an_order()
     {
         var walk = new WalkBench();
         walk.Hear(new TargetSeen(Hears(Verdict.Silent, null))).Hear(new FenceTick());
@@ -363,17 +363,17 @@ public sealed partial class KernelRules
         c.Sees(W, Verdict.Alive).Decides().ThenRecords<HostAdmitted>();
     }
 
-    // (11) withdrawal only by the target after switching
+    // (11) after the power-off entry only the target withdraws
 
     [Fact]
-    public void Rule_11_withdrawal_before_switching_by_anybody_who_sees_it()
+    public void Rule_11_before_the_power_off_any_member_that_hears_the_host_withdraws_the_request()
     {
         TheSite().And(Asks(A, B)).As(W).Later(0.1).Sees(A, Verdict.Alive).Decides().ThenRecords<FenceWithdrawn>(f => f.By == W);
         TheSite().And(Asks(A, B)).As(W).Later(0.1).Sees(A, Verdict.Silent).Decides().ThenRecordsNo<FenceWithdrawn>();
     }
 
     [Fact]
-    public void Rule_11_withdrawal_only_by_the_target_after_switching()
+    public void Rule_11_after_the_power_off_only_the_target_withdraws_the_request()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).Later(1000);
         foreach (var other in new[] { B, W }) c.As(other).Sees(A, Verdict.Alive).Decides().ThenRecordsNo<FenceWithdrawn>();
@@ -391,7 +391,7 @@ public sealed partial class KernelRules
     // (12) no admission under a set
 
     [Fact]
-    public void Rule_12_no_admission_under_a_set_before_it_is_older_than_it_can_live()
+    public void Rule_12_no_admission_before_a_command_has_expired()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
         c.Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect");
@@ -402,7 +402,7 @@ public sealed partial class KernelRules
     // (13) no withdrawal under a set
 
     [Fact]
-    public void Rule_13_no_withdrawal_under_a_set_after_switching()
+    public void Rule_13_no_withdrawal_while_a_command_can_take_effect()
     {
         var c = TheSite().And(Asks(A, B)).And(Switches(A, B)).As(A).Later(179);
         c.Decides().ThenRecords<FenceDisputed>();
@@ -415,7 +415,7 @@ public sealed partial class KernelRules
     // (14) stamp before the append
 
     [Fact]
-    public void Rule_14_stamp_before_the_append_a_switching_that_is_sent_again_keeps_its_first_stamps()
+    public void Rule_14_a_power_off_entry_that_is_sent_again_keeps_its_first_timestamps()
     {
         var c = Case.TheSite();
         var bench = MindBench.Loaded(W, Joins(A), Admits(A), Joins(B), Admits(B), new FencingArmed(A, c.State.Host(A).Armed, "")).Commits();

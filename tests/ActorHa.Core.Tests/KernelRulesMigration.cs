@@ -56,6 +56,14 @@ public sealed partial class KernelRules
     }
 
     [Fact]
+    public void Rule_22_a_source_that_has_given_the_guest_up_cancels_nothing()
+    {
+        var c = Copying(A).Enter(new VmMigrationFailed(Mail, "too late", false), Advances(A, MigrationPhase.Cancelling));
+        Answered(c, MigrationStep.Finish, MigrationAnswer.Done with { HasLeft = true }).Settle();
+        Assert.True(c.State.OperationOf(Mail)!.Migration is { Phase: MigrationPhase.Sent, Failure: null });
+    }
+
+    [Fact]
     public void Rule_22_a_cancellation_excludes_the_hand_over()
     {
         var c = HasArrived(Copying(B)).And(Advances(A, MigrationPhase.Sent))

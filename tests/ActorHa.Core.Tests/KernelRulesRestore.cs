@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Rules 16 to 19: the journal was put back to an older state, and a person has accepted that (case 35).</summary>
+/// <summary>Rules 16 to 19: the journal was restored to an older state, and an operator has accepted that (case 35).</summary>
 public sealed partial class KernelRules
 {
     private static readonly JournalRestored PutBack = new("operator");
@@ -14,7 +14,7 @@ public sealed partial class KernelRules
     private static Case Looked(Case c) => c.State.Vms.Keys.Aggregate(c, (k, vm) => k.Sees(vm, VmCondition.Absent));
 
     [Fact]
-    public void Rule_16_nothing_starts_before_all_reported_also_not_what_the_journal_calls_its_own()
+    public void Rule_16_nothing_starts_before_all_reported_not_even_a_vm_that_the_journal_assigns()
     {
         var c = Looked(TheSite().And(PutBack).As(A)).And(Tells(A)).Later(200).Sees(B, Verdict.Alive);
         c.Decides().ThenRecords<HostAdmitted>();
@@ -34,7 +34,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_16_nothing_starts_before_all_reported_or_proven_off_and_who_owns_nothing_is_asked_for_as_well()
+    public void Rule_16_nothing_starts_before_all_reported_or_are_proven_off_and_a_host_without_vms_is_fenced_too()
     {
         var c = TheSite().And(PutBack).And(Tells(B), Admits(B)).Sees(A, Verdict.Silent);
         Assert.Equal(A, HostReports.Awaited(c.State));
@@ -52,9 +52,9 @@ public sealed partial class KernelRules
         Assert.Contains("rainbowdash is admitted, and has not reported", Breach(Admits(B)));
     }
 
-    /// <summary>Out of the configuration, out of mind: what it runs by the line that was lost would be started beside it.</summary>
+    /// <summary>If it left the configuration, the VMs that it runs by the lost generation would be started a second time.</summary>
     [Fact]
-    public void Rule_16_nothing_starts_before_all_reported_so_who_is_waited_for_stays_configured()
+    public void Rule_16_an_awaited_host_stays_configured()
     {
         var without = new ApplyConfig("text 2", "sha2", World.Site.Config(b => b.Hosts.Remove(A)), 1, "operator");
         var c = TheSite().And(PutBack).And(Tells(B));
@@ -62,9 +62,9 @@ public sealed partial class KernelRules
         c.And(Tells(A)).Commands(without).ThenRecords<ConfigurationApplied>();
     }
 
-    /// <summary>Seed 610043560 of a trial: the host that was to look was gone, owned nothing, and nobody asked for it.</summary>
+    /// <summary>The host that has to search is gone and owns nothing. Its fence must still be requested.</summary>
     [Fact]
-    public void Rule_16_who_is_to_look_for_a_vm_and_is_silent_is_fenced()
+    public void Rule_16_a_silent_host_that_has_to_search_for_a_vm_is_fenced()
     {
         Case After(Action<World.Site.Builder> change) => TheSite().And(new VmReleased(Mail, E(1), false), new VmReleased(Lists, E(2), false)).And(PutBack).And(Tells(A), Tells(B), Admits(A), Admits(B))
             .And(Configures(change, 2)).And(Tells(B)).Later(200).As(B).Sees(A, Verdict.Silent);
@@ -72,7 +72,7 @@ public sealed partial class KernelRules
         After(_ => { }).Decides().ThenRecordsNo<FenceRequested>();
     }
 
-    /// <summary>It was configured, and started, after the state that was put back: no report has named it.</summary>
+    /// <summary>It was configured and started after the restored state, so no report has named it.</summary>
     [Fact]
     public void Rule_16_nothing_starts_before_all_reported_again_where_a_configuration_brings_it_back()
     {
@@ -82,11 +82,11 @@ public sealed partial class KernelRules
         c.Decides().ThenBecause("applejack reports its running VMs");
         c.And(Tells(A)).Decides().ThenRecords<VmWaiting>(w => w.Vm == wiki && w.Reason.StartsWith("waits for rainbowdash to look for it", StringComparison.Ordinal)).ThenRecordsNoAssignment(wiki);
         Assert.Contains("rainbowdash has not looked for it", Invariants.Breach(c.State, new JournalLine().Entry(A, new VmAssigned(wiki, A, I(1), E(2_000_000))), c.State));
-        // Who is proven off has nothing to look for.
+        // A host that is proven off has nothing to search for.
         var off = TheSite().And(PutBack).And(Tells(A)).And(added).And(Asks(B, A, request: 1_000_050), Fenced(B, request: 1_000_050));
         Assert.Null(HostReports.Unlooked(off.And(Tells(A)).State, wiki));
         c.And(Tells(B)).Decides().ThenRecords<VmAssigned>(a => a.Vm == wiki);
-        // In a journal that was never put back nobody is waited for.
+        // In a journal that was never restored no host is waited for.
         Assert.Equal(0, TheSite().And(added).State.Vm(wiki).Added);
     }
 
@@ -116,7 +116,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void What_a_host_does_not_report_it_does_not_own_any_more()
+    public void A_host_no_longer_owns_a_vm_that_it_does_not_report()
     {
         var s = TheSite().And(new VmReleased(Lists, E(2), false), new VmAssigned(Lists, A, I(1), E(9))).And(PutBack).And(Tells(A, new ReportedVm(Mail, E(1), 7))).State;
         Assert.True(s.Owns(A, Mail));
@@ -124,14 +124,14 @@ public sealed partial class KernelRules
         Assert.Equal(s.Index, s.Vm(Lists).Since);
     }
 
-    /// <summary>Found by the simulation (seed 14028688): where it had never joined nobody could say that it is off, and all waited for ever.</summary>
+    /// <summary>Where it had never joined nobody could say that it is off, and all waited for ever.</summary>
     [Fact]
-    public void Rule_16_a_host_that_is_waited_for_and_never_joined_is_asked_for_and_a_person_may_confirm()
+    public void Rule_16_an_awaited_host_that_never_joined_gets_a_fence_request_and_an_operator_may_confirm()
     {
         var c = Given(Configures(), Joins(B), Admits(B)).And(PutBack).And(Tells(B), Admits(B), new AgentStarted(B, RunOf(B), "1")).As(B).Later(200).Sees(A, Verdict.Silent, ever: false).Sees(W, Verdict.Alive);
         c.Decides().ThenRecords<FenceRequested>(r => r.Host == A && r.Incarnation == Incarnation.None);
         c.And(new FenceRequested(E(2_000_000), A, Incarnation.None, B, null));
-        // No device may be switched whose plug was never proven to be its own.
+        // No command goes to a plug that was never proven to be the host's.
         c.Later(30).Sees(A, Verdict.PoweredOff, ever: false).Decides().ThenSays("it never joined; its VMs wait for it, or for an operator (actorha fence confirm applejack)", alarm: true).ThenRecordsNo<FenceSwitching>();
         c.Later(60).Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>(f => f.Host == A && f.Proof.Method == Proof.Person);
         Assert.Null(HostReports.Awaited(c.And(new HostFenced(E(2_000_000), A, Incarnation.None, new Proof(Proof.Person, []))).State));
@@ -147,7 +147,7 @@ public sealed partial class KernelRules
         var c = TheSite().And(PutBack).And(Tells(A)).And(Joins(B, 2));
         Assert.Equal(B, HostReports.Awaited(c.State));
         Looked(c.As(B, life: 2)).And(new AgentStarted(B, RunOf(B), "1")).Decides().ThenBecause("rainbowdash reports its running VMs: nothing").ThenRecords<HostReported>(r => r.Incarnation == I(2));
-        // What a life says is not said of the next one.
+        // A boot's report does not apply to the next one.
         Assert.Equal(B, HostReports.Awaited(c.And(Tells(B)).State));
     }
 
@@ -175,15 +175,15 @@ public sealed partial class KernelRules
         c.Sees(Mail, VmCondition.Running).Decides().ThenRecords<HostReported>(r => r.Running.IsEmpty).ThenRecords<VmStrayFound>(t => t.Vm == Mail);
     }
 
-    /// <summary>Found by the simulation (seed 13035031): the later of two reports took a VM away from where it runs.</summary>
+    /// <summary>The later of two reports took a VM away from where it runs.</summary>
     [Fact]
-    public void Rule_18_what_another_host_has_reported_is_taken_away_by_a_newer_ownership_only()
+    public void Rule_18_a_vm_that_another_host_has_reported_is_taken_away_only_by_a_newer_ownership()
     {
         var c = TheSite().And(PutBack).And(Tells(A, new ReportedVm(Mail, E(7), 7))).As(B);
         foreach (var epoch in new[] { 6, 7 })
             Looked(c).Sees(Mail, VmCondition.Running, epoch).Decides().ThenRecords<HostReported>(r => r.Running.IsEmpty).ThenRecords<VmStrayFound>(t => t.Vm == Mail && t.Host == B);
         Looked(c).Sees(Mail, VmCondition.Running, 8).Decides().ThenRecords<HostReported>(r => r.Running.Single().Epoch == E(8)).ThenRecordsNo<VmStrayFound>();
-        // Who has not reported yet, or whose life is over, stands in nobody's way.
+        // A host that has not reported yet, or whose boot has ended, blocks nobody.
         Looked(TheSite().And(PutBack).As(B)).Sees(Mail, VmCondition.Running, 1).Decides().ThenRecords<HostReported>(r => r.Running.Single().Vm == Mail);
         Looked(c.And(Joins(A, 2))).Sees(Mail, VmCondition.Running, 7).Decides().ThenRecords<HostReported>(r => r.Running.Single().Vm == Mail);
     }
@@ -205,7 +205,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_19_no_admission_under_a_lost_set()
+    public void Rule_19_no_admission_under_a_lost_command()
     {
         var c = TheSite().And(PutBack).And(Tells(A), Tells(B)).As(A);
         c.Later(179).Sees(B, Verdict.Alive).Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
@@ -213,7 +213,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Who_was_over_may_live_in_what_was_lost_and_nothing_else_of_before_goes_on()
+    public void An_ended_boot_may_be_alive_in_the_lost_entries_and_nothing_else_of_before_goes_on()
     {
         var s = TheSite().And(Asks(A, B), Switches(A, B), Fenced(A), new AgentStopAnnounced(B, Sec(30)), new HostLeaving(B, I(1)), new VmMoveOrdered(Lists, B, "operator"), new VmStrayFound(Mail, B, I(1), RunOf(B), 7)).And(PutBack).State;
         Assert.All([A, B], h => Assert.True(s.Host(h) is { IsLiving: true, IsClosed: false, IsFit: false, Announced: null, Leaving: false, SwitchedOff: null, Watchdog: null, PowerOn: null, Drill: null }));

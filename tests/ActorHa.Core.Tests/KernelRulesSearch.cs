@@ -35,7 +35,7 @@ public sealed partial class KernelRules
     }
 
     [Fact]
-    public void Rule_20_what_ended_while_no_agent_watched_is_searched_for()
+    public void Rule_20_a_vm_that_ended_while_no_agent_watched_is_searched_for()
     {
         static Case NewAgent(Case c) => c.And(new AgentStarted(A, RunOf(A, 2), "1")).As(A, run: 2).Sees(Mail, VmCondition.Absent);
         NewAgent(TheSite()).Decides().ThenRecords<VmSearchBegan>().ThenRecordsNo<VmStarting>();

@@ -62,11 +62,11 @@ public sealed class LargerSiteTests
         Assert.Equal([B, D, C], TargetsAfterTheLoss(FourHosts(Anywhere)));
 
     [Fact]
-    public void Beside_an_older_host_they_go_to_the_first_host_that_has_room() =>
+    public void Beside_an_older_host_they_go_to_the_first_host_with_enough_memory() =>
         Assert.Equal([B, B, D], TargetsAfterTheLoss(FourHosts(Anywhere).And(OlderHost)));
 
     [Fact]
-    public void With_two_hosts_they_go_to_the_first_host_that_has_room()
+    public void With_two_hosts_they_go_to_the_first_host_with_enough_memory()
     {
         var c = TheSite(b =>
         {
@@ -77,7 +77,7 @@ public sealed class LargerSiteTests
     }
 
     [Fact]
-    public void A_VM_leaves_the_last_room_to_a_more_important_one_whose_host_is_failing_too_but_not_for_long()
+    public void A_VM_leaves_the_last_memory_to_a_more_important_one_whose_host_is_failing_too_but_not_for_long()
     {
         var minor = new VmName("minor");
         var c = FourHosts(b => b.Vms[minor] = Site.Builder.Vm(1, 256, [D, B])).Runs(minor, D, 10).And(Asks(D, B, 20), Fenced(D, 20));

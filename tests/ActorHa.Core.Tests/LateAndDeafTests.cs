@@ -4,7 +4,7 @@ using static ActorHa.Core.Tests.Cast;
 namespace ActorHa.Core.Tests;
 
 /// <summary>
-/// A member that slept, is behind, or is deaf believes that others are silent. What keeps it from switching a host off for
+/// A member that was paused, is behind, or hears nobody takes others for silent. What keeps it from powering a host off for
 /// that (docs/decisions/0030).
 /// </summary>
 public sealed class LateAndDeafTests
@@ -15,7 +15,7 @@ public sealed class LateAndDeafTests
         c.Sees(v => v with { Peers = v.Peers.SetItem(host, Hears(verdict, v.Now - Sec(60)) with { AnsweredAt = v.Now - Sec(answeredAgo) }) });
 
     [Fact]
-    public void Who_was_late_listens_before_it_asks_or_switches()
+    public void A_member_that_was_late_listens_before_a_request_or_a_power_off()
     {
         Late(TheSite().Sees(A, Verdict.Silent), 1.9).Decides().ThenNothing("rainbowdash was stalled or is behind: it waits for heartbeats before it requests fencing of applejack");
         Late(TheSite().Sees(A, Verdict.PoweredOff), 1.9).Decides().ThenRecordsNo<FenceRequested>();
@@ -33,7 +33,7 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void A_letter_that_waited_too_long_makes_the_mind_late()
+    public void A_message_that_waited_too_long_marks_the_decision_loop_as_late()
     {
         var mind = MindBench.Loaded().Mind;
         var now = mind.View.Now;
@@ -45,9 +45,9 @@ public sealed class LateAndDeafTests
         Assert.False(mind.View.IsLate(new Timers()));
     }
 
-    /// <summary>Seed 6004085: a witness decided to take over just before it was isolated; the entry was committed as its links healed.</summary>
+    /// <summary>A witness decided to take over just before it was isolated; the entry was committed as its links healed.</summary>
     [Fact]
-    public void What_is_committed_before_anybody_was_heard_for_long_enough_is_carried_out_after_listening()
+    public void An_order_committed_before_anybody_was_heard_for_long_enough_is_executed_after_a_wait()
     {
         var bench = MindBench.AtRest();
         var (deaf, heard) = (Decided(bench, 1), Decided(bench.Hear(Heard, 0.1), 2));
@@ -60,7 +60,7 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void Who_was_alone_without_quorum_listens_for_what_it_had_ordered_before_as_well()
+    public void A_member_that_was_alone_without_quorum_also_listens_before_its_earlier_order()
     {
         var bench = MindBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
         var entry = Decided(bench, 1);
@@ -75,7 +75,7 @@ public sealed class LateAndDeafTests
 
     /// <summary>All processes of it stood still between its decision and the answer, or while it was ordered: its target may have woken since.</summary>
     [Fact]
-    public void Who_slept_listens_before_it_carries_out_what_it_had_decided()
+    public void A_member_that_was_paused_listens_before_it_executes_its_earlier_decision()
     {
         var bench = MindBench.AtRest().Hear(Heard).Passes(2.1).Quorate();
         var sent = bench.Hear(new CommandReceived(1, new WantVm(Mail, false, "operator"))).Sent!;
@@ -93,7 +93,7 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void An_order_of_one_that_was_deaf_is_listened_for_before_its_first_set()
+    public void An_order_of_a_member_that_heard_nobody_waits_for_heartbeats_before_its_first_command()
     {
         var walk = new WalkBench().Hear(new FenceOrdered(WalkBench.Order(listen: true)));
         Assert.Equal(0, walk.Sets);
@@ -107,12 +107,12 @@ public sealed class LateAndDeafTests
         var walk = new WalkBench(levels: 2).Hear(new FenceOrdered(WalkBench.Order(listen: true)));
         for (var i = 0; i < 8 && walk.Sets == 0; i++) walk.Later(0.5).Hear(new FenceTick()).Hear(new PowerRead(walk.Now, new PowerReading(Power.On, "on", "chassis")));
         Assert.Equal(1, walk.Sets);
-        // As after a first SET that was not waited for: three rounds, then the next.
+        // As after a first command without a wait: three rounds, then the next.
         walk.Unanswered();
         for (var i = 0; i < 2; i++) walk.Hear(new PowerRead(walk.Now, new PowerReading(Power.On, "on", "chassis"))).Later(1).Hear(new FenceTick());
         Assert.Equal(1, walk.Sets);
         Assert.Equal(2, walk.Hear(new PowerRead(walk.Now, new PowerReading(Power.On, "on", "chassis"))).Sets);
-        // The next level of the same switching.
+        // The next level of the same power-off entry.
         walk.Answered().Hear(new FenceOrdered(WalkBench.Order(level: 1, listen: true)));
         Assert.Equal(3, walk.Sets);
         Assert.Equal(1, new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: false, listen: true))).Sets);
@@ -128,16 +128,16 @@ public sealed class LateAndDeafTests
     private static readonly PeerSaid Heard = new(B, Hears(Verdict.Alive, At(100)));
 
     [Fact]
-    public void A_mind_that_slept_is_late_whatever_wakes_it()
+    public void A_decision_loop_that_was_paused_is_late_whatever_wakes_it()
     {
         var bench = MindBench.Loaded();
         Assert.False(bench.Hear(new WellSaid(true, ""), 0.9).Mind.View.IsLate(new Timers()));
         Assert.True(bench.Hear(new WellSaid(true, ""), 1.1).Mind.View.IsLate(new Timers()));
     }
 
-    /// <summary>Seed 110489: a starved host asked for one whose agent alone was away; the witness, which it answered, stood by.</summary>
+    /// <summary>A starved host requests the fence of one whose agent alone is down. The witness gets its answers, and must act.</summary>
     [Fact]
-    public void Whom_a_process_answers_withdraws_the_request_where_only_the_agent_is_away()
+    public void A_member_that_gets_a_probes_answer_withdraws_the_request_if_only_the_agent_is_down()
     {
         var asked = TheSite().And(Asks(A, B)).Later(1).As(W);
         Answering(asked, A, 0.5).Decides().ThenBecause("applejack responds to witness, only its agent is down").ThenRecords<FenceWithdrawn>(f => f.By == W && f.ByAnswer == true);
@@ -149,9 +149,9 @@ public sealed class LateAndDeafTests
         Answering(fenced, A, 0.5).Decides().ThenRecordsNo<FenceWithdrawn>();
     }
 
-    /// <summary>Seed 1985: a watcher asks each 0.4 s, which is as long as the challenge; its answer came too late to withdraw.</summary>
+    /// <summary>A watcher asks each 0.4 s, which is as long as the challenge; its answer came too late to withdraw.</summary>
     [Fact]
-    public void A_host_that_is_asked_for_is_looked_at_at_once()
+    public void A_host_with_a_fence_request_is_probed_at_once()
     {
         var watch = new WatchBench().Beat().Later(1).Hear(new WatchTick()).Probe(true);
         Assert.Equal(WatchAsk.None, watch.Later(0.1).Hear(new WatchTick()).Ask);
@@ -160,9 +160,9 @@ public sealed class LateAndDeafTests
         Assert.Equal(WatchAsk.None, watch.Hear(new LifeKnown(1, new Timers())).Ask);
     }
 
-    /// <summary>Seed 900239: the witness's watch was silent, and it learned of the request when it had been switched.</summary>
+    /// <summary>The witness's watch is silent, and it learns of the request only after the power-off entry.</summary>
     [Fact]
-    public void Where_the_agent_was_away_before_others_are_given_the_time_to_learn_of_it()
+    public void Where_the_agent_was_down_before_others_are_given_time_to_learn_of_it()
     {
         var asked = TheSite().AndMine(Asks(A, B));
         Answering(asked.Later(3.3), A, 5, Verdict.Silent).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
@@ -170,9 +170,9 @@ public sealed class LateAndDeafTests
         TheSite().AndMine(Asks(A, B)).Later(0.5).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
     }
 
-    /// <summary>Seed 540085553: it heard nobody while the agent crashed, could not know that, and switched before the witness had read the request.</summary>
+    /// <summary>It heard nobody while the agent crashed, so it must wait until the witness has read the request.</summary>
     [Fact]
-    public void Who_has_been_deaf_since_it_last_heard_a_host_gives_others_that_time_as_well()
+    public void A_member_that_heard_nobody_since_it_last_heard_a_host_gives_others_that_time_as_well()
     {
         var asked = TheSite().AndMine(Asks(A, B)).Later(3.3).Sees(A, Verdict.Silent, 20);
         asked.Sees(v => v with { HearsSince = null }).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
@@ -183,7 +183,7 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void An_answer_of_a_host_that_is_asked_for_is_told_at_once()
+    public void An_answer_of_a_host_with_a_fence_request_is_reported_at_once()
     {
         var watch = new WatchBench().Beat().Later(1).Hear(new WatchTick()).Probe(true);
         Assert.Null(watch.Later(0.1).Probe(true).News);
@@ -192,7 +192,7 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void Who_asked_and_heard_no_answer_itself_asks_no_more_before_it_does()
+    public void A_requester_that_heard_no_answer_itself_requests_no_more_until_it_does()
     {
         var withdrawn = TheSite().And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, W, ByAnswer: true)).Later(10);
         withdrawn.Sees(A, Verdict.Silent, 60).Decides().ThenNothing("which receives no heartbeats from it: no new request until it does");
@@ -212,21 +212,21 @@ public sealed class LateAndDeafTests
         Answering(site.Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenRecords<FenceRequested>();
     }
 
-    /// <summary>Seed 2026488: who hears nobody was deaf before the agent was lost, and took the whole silence for its absence.</summary>
+    /// <summary>A member that heard nobody since before the agent was lost must not count that whole silence.</summary>
     [Fact]
-    public void Who_hears_nobody_gives_a_lost_agent_its_grace_from_the_question()
+    public void A_member_that_hears_nobody_gives_a_lost_agent_its_grace_from_the_request()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Sees(v => v with { HearsSince = null });
         Answering(asked.Later(14).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
         Answering(asked.Later(1.1).Sees(W, Verdict.AgentSilent, 60), A, 0.1).Decides().ThenRecords<FenceSwitching>();
-        // Who hears another is not deaf: the grace was over before it asked.
+        // It hears another member, so the grace was over before its request.
         var heard = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(0.5);
         Answering(heard, A, 0.1).Decides().ThenRecords<FenceSwitching>();
     }
 
-    /// <summary>Seed 15013866: it was deaf while the agent was lost, and switched as soon as it heard the witness again.</summary>
+    /// <summary>It heard nobody while the agent was lost, and must not power it off as soon as it hears the witness again.</summary>
     [Fact]
-    public void Who_was_deaf_a_moment_ago_gives_a_lost_agent_its_grace_from_the_question_as_well()
+    public void A_member_that_heard_nobody_a_moment_ago_gives_a_lost_agent_its_grace_from_the_request_as_well()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).AndMine(Asks(A, B)).Later(10);
         Answering(asked.Sees(v => v with { HearsSince = v.Now - Sec(14.9) }), A, 0.1).Decides().ThenNothing("applejack is challenged (request e5): not powered off yet");
@@ -235,9 +235,9 @@ public sealed class LateAndDeafTests
         asked.Sees(v => v with { HearsSince = v.Now }).Sees(A, Verdict.Silent).Decides().ThenRecords<FenceSwitching>();
     }
 
-    /// <summary>Seed 22007454: the asker's link was cut one way, and the witness, which the host answered, had long been deaf to its beats.</summary>
+    /// <summary>The requester's link is cut one way, and the witness gets the host's answers but not its heartbeats.</summary>
     [Fact]
-    public void Who_heard_nobody_takes_a_request_against_a_lost_agent_back_once()
+    public void A_member_that_heard_nobody_withdraws_a_request_against_a_lost_agent_once()
     {
         var asked = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B)).As(W);
         Answering(asked.Later(0.1), A, 0).Decides().ThenRecordsNo<FenceWithdrawn>();
@@ -250,9 +250,9 @@ public sealed class LateAndDeafTests
         Answering(again.Later(1.1), A, 0).Decides().ThenRecords<FenceWithdrawn>();
     }
 
-    /// <summary>Nobody has heard its new life yet, and we have listened for hours: that is no silence of hours.</summary>
+    /// <summary>Nobody has heard its new boot yet, and we have listened for hours: that is no silence of hours.</summary>
     [Fact]
-    public void A_life_that_has_just_joined_has_its_graces_from_its_join()
+    public void A_boot_that_has_just_joined_has_its_graces_from_its_join()
     {
         Case Joined(MemberName at, Verdict verdict, double ago) => TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).As(at)
             .Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(verdict, null, ever: false) with { LifeLearned = v.Now - Sec(ago) }) });
@@ -265,13 +265,13 @@ public sealed class LateAndDeafTests
     }
 
     [Fact]
-    public void The_mind_knows_since_when_it_hears()
+    public void The_decision_loop_knows_since_when_it_hears_heartbeats()
     {
         var bench = MindBench.AtRest();
         Assert.Null(bench.Mind.View.HearsSince);
         bench.Hear(Heard, 1).Hear(Heard, 1);
         Assert.Equal(bench.Now - Sec(1), bench.Mind.View.HearsSince);
-        // Who sleeps hears nobody, whatever it hears first as it wakes; one letter that waits is no sleep.
+        // A paused member has heard nobody, whatever it hears first afterwards; one queued message is no pause.
         bench.Passes(5).Mind.Receive(new MindTick(), bench.Now, DateTimeOffset.UnixEpoch, waited: Sec(2));
         Assert.Equal(bench.Now - Sec(6), bench.Mind.View.HearsSince);
         bench.Hear(Heard, 1.1);
@@ -281,9 +281,9 @@ public sealed class LateAndDeafTests
         Assert.Null(bench.Hear(new MindTick(), 1.1).Mind.View.HearsSince);
     }
 
-    /// <summary>Seed 2019479: a deaf host asked, was refuted, and asked again as soon as another process answered: two entries each 0.4 s.</summary>
+    /// <summary>A deaf host asked, was refuted, and asked again as soon as another process answered: two entries each 0.4 s.</summary>
     [Fact]
-    public void An_agent_that_refutes_is_not_lost_before_its_grace_is_over_again()
+    public void An_agent_that_refutes_is_not_lost_before_another_grace_has_passed()
     {
         var refuted = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, A, ByAnswer: false));
         Answering(refuted.Later(14), A, 0.1).Decides().ThenRecordsNo<FenceRequested>();
@@ -292,7 +292,7 @@ public sealed class LateAndDeafTests
         var withdrawn = TheSite(b => b.Policies = b.Policies with { FenceWhenAgentLost = true }).And(Asks(A, B)).And(new FenceWithdrawn(E(5), A, W, ByAnswer: true));
         Answering(withdrawn.Later(1.9), A, 0.1).Decides().ThenNothing("rainbowdash's last fence request was just withdrawn", alarm: false);
         Answering(withdrawn.Later(0.2), A, 0.1).Decides().ThenRecords<FenceRequested>();
-        // A new life has refuted nothing.
+        // A new boot has refuted nothing.
         Assert.Equal(0, refuted.And(new HostJoined(A, new(2), new("boot-2"), [], "")).State.Host(A).Spoke);
     }
 
@@ -304,7 +304,7 @@ public sealed class LateAndDeafTests
         Answering(TheSite().As(W), A, 8, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
     }
 
-    /// <summary>Seed 179118: the executor had stood down for a host that woke; a witness that heard nobody took over.</summary>
+    /// <summary>The executor had stood down for a host that woke; a witness that heard nobody took over.</summary>
     [Fact]
     public void A_witness_takes_nothing_over_where_it_hears_no_other_host()
     {
@@ -312,13 +312,13 @@ public sealed class LateAndDeafTests
             .And(Asks(A, B)).And(Switches(A, B)).Later(60).As(W).Sees(A, Verdict.AgentSilent, 60);
         stalled.Decides().ThenRecords<FenceSwitching>(f => f.Executor == W);
         stalled.Sees(B, Verdict.AgentSilent, 60).Decides().ThenNothing("no other host is alive to take its VMs, or witness receives no heartbeats");
-        // A host that does not even answer is gone, whoever hears it: switched off, it waits for the other host's agent no longer than that does.
+        // A host that does not even answer is lost, whoever hears it, and waits for the other host's agent no longer than that does.
         stalled.Sees(A, Verdict.Silent, 60).Decides().ThenRecords<FenceSwitching>(f => f.Executor == W);
     }
 
-    /// <summary>Seed 700468: an executor that was cut off shot on at a host that was with the majority again, and could not refute.</summary>
+    /// <summary>An executor that was cut off shot on at a host that was with the majority again, and could not refute.</summary>
     [Fact]
-    public void Without_quorum_nothing_is_switched_off_also_not_what_was_ordered_with_it()
+    public void Without_quorum_nothing_is_powered_off_also_not_what_was_ordered_with_it()
     {
         var ordered = TheSite().AndMine(Asks(A, B)).AndMine(Switches(A, B));
         Assert.False(ordered.Orders().Fences[A].SwitchOn);
@@ -343,7 +343,7 @@ public sealed class LateAndDeafTests
         Assert.NotNull(Off(bench));
     }
 
-    /// <summary>Seed 155319: an executor slept for forty seconds and woke to a level whose time was over.</summary>
+    /// <summary>An executor slept for forty seconds and woke to a level whose time was over.</summary>
     [Fact]
     public void A_fencer_that_was_late_only_reads_until_it_has_listened()
     {
@@ -357,7 +357,7 @@ public sealed class LateAndDeafTests
         Assert.NotEqual(FencerOutcome.Proven, Assert.Single(walk.Said).Outcome);
     }
 
-    /// <summary>Seed 182234: the order itself waited five seconds in the mailbox of a starved fencer.</summary>
+    /// <summary>The order itself waited five seconds in the mailbox of a starved fencer.</summary>
     [Fact]
     public void An_order_that_waited_too_long_is_carried_out_after_listening()
     {
@@ -382,7 +382,7 @@ public sealed class LateAndDeafTests
         Assert.Equal(FencerOutcome.Proven, Assert.Single(walk.Said).Outcome);
     }
 
-    /// <summary>A directed story: the watcher's "off", then an echo of a stuck mind's beats, then order, SET and the second "off".</summary>
+    /// <summary>The detector's "off", then a stalled agent's echo, then the order, the command and the second "off".</summary>
     [Fact]
     public void An_echo_voids_a_reading_also_before_there_is_an_order()
     {
@@ -396,7 +396,7 @@ public sealed class LateAndDeafTests
     public void A_persons_order_is_carried_out_though_it_waited() =>
         Assert.Equal(1, new WalkBench().Hear(new FenceOrdered(WalkBench.Order(standDown: false)), waited: 5).Sets);
 
-    /// <summary>Seed 101309: "waits for memory" left out the host on which it had failed, and the way out.</summary>
+    /// <summary>"waits for memory" left out the host on which it had failed, and the way out.</summary>
     [Fact]
     public void A_vm_that_waits_for_memory_says_where_it_failed_too_often_and_what_to_do()
     {

@@ -30,7 +30,7 @@ public sealed class LayeringTests
     [Theory]
     [InlineData(nameof(Eligibility))]
     [InlineData(nameof(Copies))]
-    public void What_answers_the_rules_calls_none_of_them(string type) => Assert.DoesNotContain(Reached(type), Decides);
+    public void An_input_that_only_answers_the_rules_runs_none_of_them(string type) => Assert.DoesNotContain(Reached(type), Decides);
 
     [Fact]
     public void Only_the_capabilities_name_a_hypervisors_driver()

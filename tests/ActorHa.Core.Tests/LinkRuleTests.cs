@@ -37,9 +37,37 @@ public sealed class LinkRuleTests
         Assert.False(Records<FenceRequested>(Seeing(Isolated(c).Later(121), 600, 600)));
     }
 
+    [Theory]
+    [InlineData("maintenance")]
+    [InlineData("cluster stop")]
+    [InlineData("observe mode")]
+    public void Outside_the_normal_mode_a_host_is_neither_isolated_nor_fenced(string mode)
+    {
+        Event began = mode switch
+        {
+            "maintenance" => new MaintenanceBegan("ann", null),
+            "cluster stop" => new ClusterStopBegan("ann", true, null),
+            _ => new ProtectionEnded("ann"),
+        };
+        Assert.DoesNotContain(Seeing(Site().And(began), 600, 600).Settle(), e => e is HostIsolated);
+        Assert.DoesNotContain(Seeing(Isolated(Site()).And(began).Later(121), 600, 600).Settle(), e => e is FenceRequested);
+    }
+
     [Fact]
-    public void It_is_not_fenced_under_maintenance() =>
-        Assert.False(Records<FenceRequested>(Seeing(Isolated(Site()).After(new SetMaintenance(true, null, "ann")).Later(121), 600, 600)));
+    public void A_backup_does_not_keep_unreachable_VMs_there_beyond_the_limit()
+    {
+        var c = Site();
+        c.And([.. c.State.Vms.Keys.Where(vm => c.State.Owns(A, vm)).Select(vm => new VmOperationBegan(vm, A, I(1), Backup))]);
+        Assert.True(Records<FenceRequested>(Seeing(Isolated(c).Later(121), 600, 600)));
+    }
+
+    [Fact]
+    public void A_link_cannot_be_added_beside_an_older_member()
+    {
+        var add = new ApplyConfig("text 2", "sha2", Site().State.Config, null, "ann");
+        Case.TheSite().Commands(add).ThenRecords<ConfigurationApplied>();
+        Case.TheSite().And(OlderWitness).With(s => s with { Needs = null }).Commands(add).ThenNothing("0.4.0");
+    }
 
     [Fact]
     public void An_isolated_host_is_no_target()

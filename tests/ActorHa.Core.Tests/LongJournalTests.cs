@@ -18,7 +18,7 @@ public sealed class LongJournalTests
     /// The hash of a state is about all of it: worked out for each entry it would take a member of a thousand VMs half a minute to begin.
     /// </summary>
     [Fact]
-    public void What_is_read_at_once_is_folded_without_a_look_at_each_whole_state()
+    public void Entries_that_are_read_together_are_applied_without_a_check_of_each_whole_state()
     {
         var few = Weight(vms: 4);
         var many = Weight(vms: 1000);
@@ -48,7 +48,7 @@ public sealed class LongJournalTests
     [InlineData(4)]
     [InlineData(9)]
     [InlineData(20)]
-    public void Who_comes_to_another_state_amid_what_is_read_says_at_which_entry_and_goes_no_further(int other)
+    public void A_member_that_computes_another_state_names_the_entry_and_stops_reading(int other)
     {
         var bench = MindBench.AtRest();
         while (bench.Journal.Head.Index < 20)
@@ -62,7 +62,7 @@ public sealed class LongJournalTests
     }
 
     [Fact]
-    public void What_cannot_be_read_amid_a_long_tail_ends_it_there()
+    public void An_unreadable_entry_in_a_long_tail_ends_the_tail_there()
     {
         var bench = MindBench.AtRest();
         for (var i = 0; i < 5; i++) bench.Journal.Add(B, new VmWanted(Mail, i % 2 == 0, "operator"));
@@ -94,7 +94,7 @@ public sealed class LongJournalTests
     }
 
     [Fact]
-    public void What_was_learned_at_one_moment_is_one_mark()
+    public void Entries_learned_at_one_moment_share_one_timestamp()
     {
         var learned = LearnedAt.Nothing.Add(1, At(1)).Add(2, At(1)).Add(7, At(1)).Add(8, At(2));
         Assert.Equal(2, learned.Marks.Length);

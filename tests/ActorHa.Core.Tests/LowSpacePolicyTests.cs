@@ -11,7 +11,7 @@ public sealed class LowSpacePolicyTests
     private static Case NearlyFull() => TheSite().Sees(v => v with { NearlyFull = "etcd's database on witness uses 83 % of its quota" });
 
     [Fact]
-    public void What_can_wait_is_refused_with_the_reason()
+    public void A_command_that_can_wait_is_refused_with_the_reason()
     {
         const string why = "etcd's database on witness uses 83 % of its quota: "
             + "until there is room only fences, assignments, starts and stops are recorded";
@@ -31,7 +31,7 @@ public sealed class LowSpacePolicyTests
     }
 
     [Fact]
-    public void Full_it_is_said_and_not_that_a_voter_is_missing()
+    public void A_full_journal_is_reported_as_such_and_not_as_a_missing_voter()
     {
         var full = TheSite().Sees(v => v with { Quorate = false, NotQuorateSince = v.Now, Full = true });
         full.Decides().ThenNothing(

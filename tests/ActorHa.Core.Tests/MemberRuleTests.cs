@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>A member about itself: who it is, when it is admitted, what it says of others and of maintenance, when its fences are forgotten.</summary>
+/// <summary>A member about itself: its identity, its admission, its reports, and when its fences expire.</summary>
 public sealed class MemberRuleTests
 {
     private static View Hears(View v, double ago, Verdict verdict = Verdict.Alive, bool direct = true) => v with
@@ -14,7 +14,7 @@ public sealed class MemberRuleTests
     private static Case Joined() => TheSite().And(Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2);
 
     [Fact]
-    public void Who_is_in_no_configuration_says_so_and_who_is_starts_its_agent()
+    public void An_unconfigured_member_says_so_and_a_configured_one_starts_its_agent()
     {
         TheSite().As(new MemberName("nobody")).Decides().ThenNothing("nobody is not in configuration 1", alarm: true);
         TheSite().As(W, run: 2).Decides().ThenBecause("the agent of witness started").ThenRecords<AgentStarted>(a => a.Run == RunOf(W, 2)).ThenRecordsNo<HostJoined>();
@@ -22,7 +22,7 @@ public sealed class MemberRuleTests
     }
 
     [Fact]
-    public void Who_runs_as_something_else_than_the_configuration_says_does_not_join()
+    public void A_member_whose_role_differs_from_the_configuration_does_not_join()
     {
         TheSite().As(A, life: 2).Sees(v => v with { IsHost = false }).Decides().ThenNothing("applejack is a host in configuration 1, its own file says member.role = witness: it does not join", alarm: true);
         TheSite().As(W, run: 2).Sees(v => v with { IsHost = true }).Decides().ThenNothing("witness is a witness in configuration 1, its own file says member.role = host: it does not join", alarm: true);
@@ -37,7 +37,7 @@ public sealed class MemberRuleTests
     }
 
     [Fact]
-    public void What_keeps_a_life_from_being_admitted_is_an_alarm()
+    public void A_reason_against_a_boots_admission_is_an_alarm()
     {
         TheSite().And(Asks(A, B), Fenced(A)).As(A).Decides().ThenNothing("applejack is recorded as fenced but is still running", alarm: true);
         TheSite().And(Asks(A, B), Switches(A, B), Joins(A, 2)).And(new AgentStarted(A, RunOf(A), "1")).As(A, life: 2).Decides().ThenNothing("gets no VMs yet: an earlier power-off command could still take effect", alarm: true);
@@ -47,7 +47,7 @@ public sealed class MemberRuleTests
     }
 
     [Fact]
-    public void A_set_can_take_effect_for_its_whole_lifetime_and_an_answered_one_for_five_seconds()
+    public void A_command_can_take_effect_for_its_whole_lifetime_and_an_answered_one_for_five_seconds()
     {
         var c = TheSite().And(Asks(A, B), Switches(A, B));
         Assert.False(MemberRules.Quiet(c.State, c.Later(180).View, A));
@@ -56,7 +56,7 @@ public sealed class MemberRuleTests
         answered.And(new FenceEnded(E(5), A, answered.Index, true, ""));
         Assert.False(MemberRules.Quiet(answered.State, answered.Later(5).View, A));
         Assert.True(MemberRules.Quiet(answered.State, answered.Later(0.1).View, A));
-        // Two switchings: each for itself.
+        // Two power-off entries count separately.
         var two = TheSite().And(Asks(A, B), Switches(A, B)).Later(181).And(Switches(A, W));
         Assert.False(MemberRules.Quiet(two.State, two.Later(100).View, A));
     }

@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>What one turn of the mind asks of its shell and tells: each thing once, and nothing again while its answer is awaited.</summary>
+/// <summary>The effects of one run of the decision loop: each once, and none again while its answer is awaited.</summary>
 public sealed class MindTurnTests
 {
     private static CommandReceived Wants(long ticket, bool running, VmName? vm = null) =>
@@ -21,7 +21,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void No_pulse_follows_before_its_time_or_before_the_last_one_is_settled()
+    public void No_quorum_probe_follows_before_its_time_or_before_the_last_one_is_settled()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false).Quorate().Reads();
         Assert.Equal(0, Count<SendPulse>(bench.Hear(new MindTick(), 3)));
@@ -30,7 +30,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void The_clock_calls_more_often_while_a_host_is_asked_for_and_not_proven_off()
+    public void Ticks_are_more_frequent_while_a_host_has_a_fence_request_and_is_not_proven_off()
     {
         Assert.Null(new MindBench(new JournalLine()).Mind.NextTurn);
         Assert.Equal(Sec(0.2), Rest(MindBench.AtRest()));
@@ -45,7 +45,7 @@ public sealed class MindTurnTests
 
     /// <summary>Beats bring such signs several times a second: nothing follows from them that the clock's turn would not find.</summary>
     [Fact]
-    public void A_later_sign_of_life_is_kept_and_thought_about_when_the_clock_calls()
+    public void A_later_sign_of_life_is_kept_and_evaluated_at_the_next_tick()
     {
         var bench = MindBench.AtRest();
         PeerSaid Heard(double seconds) => new(A, bench.Mind.View.Peer(A) with { HeardAt = bench.Now + Sec(seconds) });
@@ -81,7 +81,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void An_entry_is_told_with_whether_it_is_this_member_s_own()
+    public void An_entry_is_reported_with_whether_it_is_this_members_own()
     {
         var bench = MindBench.AtRest().Hear(Wants(1, false)).Commits();
         Assert.True(Assert.Single(bench.Effects.OfType<EntryLearned>()).Own);
@@ -99,7 +99,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void Orders_are_told_when_any_of_them_changes()
+    public void Orders_are_sent_when_any_of_them_changes()
     {
         var bench = MindBench.Loaded(A, Joins(A), Admits(A), new VmAssigned(Mail, A, I(1), E(1)));
         while (bench.Sent is not null) bench.Commits();
@@ -110,7 +110,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void Refusals_are_told_when_they_change()
+    public void Refusals_are_reported_when_they_change()
     {
         var bench = new MindBench(new JournalLine().Add(B, Configures()), listens: false);
         var unread = Assert.Single(Assert.Single(bench.Hear(new MindTick()).Effects.OfType<RefusalsChanged>()).Refusals);
@@ -119,7 +119,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void A_command_that_is_decided_anew_comes_before_those_that_waited_behind_it()
+    public void A_command_that_is_decided_again_comes_before_those_that_waited_behind_it()
     {
         var bench = MindBench.AtRest().Hear(Wants(1, false)).Hear(Wants(2, false, Lists)).Hear(Wants(3, false, Tickets));
         bench.Journal.Add(B, Joins(B));
@@ -138,7 +138,7 @@ public sealed class MindTurnTests
     }
 
     [Fact]
-    public void The_last_check_of_a_fence_device_that_found_all_well_is_remembered()
+    public void The_last_successful_check_of_a_fence_device_is_remembered()
     {
         var bench = MindBench.AtRest().Hear(new ProtectionSaid(A, new Protection(true, false, "mac", "", At(50)))).Hear(new ProtectionSaid(B, new Protection(false, false, "", "no answer", At(51))));
         bench.Hear(new ProtectionSaid(A, new Protection(false, false, "", "no answer", At(60))));

@@ -84,7 +84,7 @@ public sealed class ModeCommandTests
     }
 
     [Fact]
-    public void A_disk_that_changes_hands_in_observe_mode_is_not_written_by_two_vms_afterwards()
+    public void A_disk_that_passes_to_another_vm_in_observe_mode_is_not_written_by_two_vms_afterwards()
     {
         var c = SiteOf("qemu", (Mail, "@one"), (Lists, "@two")).After(Unprotect);
         c.And(new HostGaveBack(A, [], []), new HostGaveBack(B, [], []), Observed.Runs(A, Mail), Observed.Runs(B));

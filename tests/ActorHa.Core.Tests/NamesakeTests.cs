@@ -16,7 +16,7 @@ public sealed class NamesakeTests
     }
 
     [Fact]
-    public void Who_reads_a_newer_run_of_its_own_name_records_nothing_more()
+    public void A_member_that_reads_a_newer_run_of_its_own_name_records_nothing_more()
     {
         var bench = Twinned(W, new AgentStarted(W, RunOf(W, 2), "1"));
         Assert.Equal("another machine is called witness: its agent has started while this one is running", bench.Mind.ReadOnly);
@@ -66,7 +66,7 @@ public sealed class NamesakeTests
     }
 
     [Fact]
-    public void Everybody_is_told_while_the_other_machine_pulses()
+    public void All_members_are_alerted_while_the_other_machine_sends_quorum_probes()
     {
         var bench = MindBench.AtRest();
         MindBench Pulses(string sign, double after)
@@ -88,7 +88,7 @@ public sealed class NamesakeTests
     }
 
     [Fact]
-    public void It_pulses_under_a_name_that_no_member_can_have()
+    public void It_sends_quorum_probes_under_a_name_that_no_member_can_have()
     {
         static MemberName? As(MindBench bench) =>
             bench.Passes(5).Effects.OfType<SendPulse>().Select(p => (MemberName?)p.As).FirstOrDefault();

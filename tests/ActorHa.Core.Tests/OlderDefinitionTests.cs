@@ -3,11 +3,11 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>A new definition counts from the next start: until then it is known who runs with the old one.</summary>
+/// <summary>A new definition counts from the next start: until then it is known which VM runs with the old one.</summary>
 public sealed class OlderDefinitionTests
 {
     [Fact]
-    public void It_is_noted_until_the_vm_is_started_anew()
+    public void It_is_noted_until_the_vm_is_started_again()
     {
         var site = TheSite();
         Apply(site, "-m 128");
@@ -18,7 +18,7 @@ public sealed class OlderDefinitionTests
 
     /// <summary>A change that is taken back leaves nothing to do; two changes are one.</summary>
     [Fact]
-    public void What_is_as_it_was_is_noted_no_more()
+    public void An_unchanged_state_is_not_noted_again()
     {
         var site = TheSite();
         var before = site.State.Config.Vms[Mail].Definition;

@@ -4,8 +4,8 @@ using ActorHa.Core.Tests.Wire;
 namespace ActorHa.Core.Tests;
 
 /// <summary>
-/// What earlier versions have written is read as they meant it: an upgrade turns no member read-only. The journals and beats are
-/// theirs, written by the members of a played story: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae, of 0.2.0 in
+/// What earlier versions have written keeps its meaning: an upgrade turns no member read-only. The journals and heartbeats are
+/// theirs, written by the members of a scenario: Journals/4426986.jsonl, those of 0.1.0 in Journals/ec627ae, of 0.2.0 in
 /// Journals/6682365 and of 0.3.0 in Journals/23b8adf4. There any-order holds every kind of event several times, on states that rules would
 /// never reach.
 /// </summary>
@@ -23,7 +23,7 @@ public sealed class OlderJournalTests
 
     [Theory]
     [MemberData(nameof(Journals))]
-    public void What_an_earlier_version_wrote_leads_to_the_states_that_it_recorded(string journal)
+    public void Entries_of_an_earlier_version_lead_to_the_states_that_it_recorded(string journal)
     {
         var (state, rules) = (ClusterState.Empty, !journal.EndsWith("any-order.jsonl", StringComparison.Ordinal));
         foreach (var line in Lines(journal))
@@ -49,7 +49,7 @@ public sealed class OlderJournalTests
 
     /// <summary>Line by line: without sightings, with two, with eight.</summary>
     [Fact]
-    public void The_beat_keeps_its_bytes()
+    public void The_heartbeat_keeps_its_bytes()
     {
         var lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Wire", "beats.txt"));
         Assert.Equal(lines, new[] { 0, 2, 8 }.Select(sightings => Convert.ToHexStringLower(Beats.Bytes(Beats.Of("applejack", sightings)))));

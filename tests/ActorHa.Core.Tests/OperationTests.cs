@@ -108,7 +108,7 @@ public sealed class OperationTests
     [Theory]
     [InlineData(null)]
     [InlineData(1L)]
-    public void What_a_rollback_starts_keeps_running_whichever_epoch_it_has(long? epoch)
+    public void A_vm_that_a_rollback_starts_keeps_running_whichever_epoch_it_has(long? epoch)
     {
         var rollback = new HypervisorTask(OperationKind.Rollback, "ann", "task4");
         var c = EndedBy(SiteOf("libvirt"), rollback).Sees(Mail, seen => seen with { Activity = new() { IsBusy = true } });

@@ -103,7 +103,7 @@ public sealed class OrderTests
         Assert.DoesNotContain(Tickets, Stops(ShuttingDown(Ordered(Mail).Moved(Mail, B))));
 
     [Fact]
-    public void A_stuck_guest_is_waited_for_only_until_its_grace_and_its_kill_are_over()
+    public void A_stuck_guest_is_waited_for_only_until_its_grace_and_its_kill_have_ended()
     {
         var c = ShuttingDown(Ordered());
         Assert.DoesNotContain(Tickets, Stops(c).Concat(Stops(c.Later(39))));

@@ -9,7 +9,7 @@ public sealed class OrdersTests
     private static VmOrder Of(Case c, VmName vm) => c.Orders().Vms[vm];
 
     [Fact]
-    public void Only_a_host_whose_own_life_is_over_kills_all()
+    public void Only_a_host_whose_own_boot_has_ended_kills_all_vms()
     {
         Assert.True(TheSite().And(Asks(A, B), Fenced(A)).As(A).Orders().KillAll);
         Assert.False(TheSite().As(A).Orders().KillAll);
@@ -42,7 +42,7 @@ public sealed class OrdersTests
     }
 
     [Fact]
-    public void A_start_is_of_what_is_owned_and_configured_on_an_open_host()
+    public void Only_an_owned_and_configured_vm_starts_and_only_on_an_admitted_host()
     {
         Case Starts(Case c) => c.AndMine(new VmStarting(Mail, E(1), I(1), RunOf(A)));
         var c = Starts(TheSite().As(A));
@@ -53,7 +53,7 @@ public sealed class OrdersTests
     }
 
     [Fact]
-    public void Who_switches_off_has_the_request_s_newest_own_entry()
+    public void The_member_that_powers_off_has_the_requests_newest_own_entry()
     {
         var c = TheSite().And(Asks(A, B)).AndMine(Switches(A, B)).And(new FenceLevelFailed(E(5), A, 0, "no answer"));
         Assert.Equal(new FenceOrder(c.Index - 1, E(5), I(1), 1, SwitchOn: false, StandDown: true, Listen: false), c.Orders().Fences[A]);
@@ -63,16 +63,16 @@ public sealed class OrdersTests
         Assert.Empty(TheSite().And(Asks(A, B)).And(Switches(A, B)).Orders().Fences);
     }
 
-    /// <summary>Blades that have changed places: the next SET would strike the survivor.</summary>
+    /// <summary>The blades have changed places: the next command would power off the survivor.</summary>
     [Fact]
-    public void Whose_plugs_turn_out_to_be_anothers_is_switched_no_more()
+    public void A_host_whose_plugs_turn_out_to_be_anothers_gets_no_more_commands()
     {
         var c = TheSite().And(Asks(A, B)).AndMine(Switches(A, B));
         Assert.Single(c.Orders().Fences);
         Assert.Empty(c.And(new FencingDisarmed(A, "another host's")).Orders().Fences);
     }
 
-    /// <summary>An order that changes is carried out anew: a policy that changes may not have a host switched that was just stood down for.</summary>
+    /// <summary>A changed order is executed again, so a changed policy must not power off a host that was just spared.</summary>
     [Fact]
     public void A_changed_policy_changes_no_order()
     {
@@ -82,7 +82,7 @@ public sealed class OrdersTests
     }
 
     [Fact]
-    public void Who_switches_on_has_an_own_order_about_a_host_that_is_not_being_fenced()
+    public void The_member_that_powers_on_has_an_own_order_about_a_host_that_is_not_being_fenced()
     {
         var c = TheSite().AndMine(new PowerOnOrdered(A, B, RunOf(B), "operator"));
         Assert.Equal(new FenceOrder(c.Index, E(0), I(1), 0, SwitchOn: true, StandDown: false, Listen: false), c.Orders().Fences[A]);
@@ -93,7 +93,7 @@ public sealed class OrdersTests
     }
 
     [Fact]
-    public void What_was_ordered_without_quorum_is_no_order_with_it()
+    public void An_order_given_without_quorum_is_void_with_quorum()
     {
         var c = TheSite().And(Asks(A, B), new HostFenced(E(5), A, I(1), new Proof(Proof.Device, []))).Sees(A, Verdict.PoweredOff)
             .Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, new UnrecordedOn("operator", -1)), NotQuorateSince = v.Now, Quorate = false }).Later(100);

@@ -31,7 +31,7 @@ public sealed class PastFailoverTests
     }
 
     [Fact]
-    public void What_an_operator_starts_meanwhile_or_the_returned_host_takes_is_no_part_of_it()
+    public void Vms_that_an_operator_starts_meanwhile_or_the_returned_host_takes_are_no_part_of_it()
     {
         var failover = Read(
             (0, [Asks(A, B)]),

@@ -11,10 +11,11 @@ public sealed class PeerFailureDetectorTests
     [InlineData(Power.On)]
     [InlineData(Power.Off)]
     [InlineData(Power.Unknown)]
-    public void Beats_present_is_alive_whatever_the_power(Power power) => Assert.Equal(Verdict.Alive, new WatchBench().Beat().Later(0.1).Power(power).Probe(false).Verdict);
+    public void Heartbeats_present_is_alive_whatever_the_power(Power power) =>
+        Assert.Equal(Verdict.Alive, new WatchBench().Beat().Later(0.1).Power(power).Probe(false).Verdict);
 
     [Fact]
-    public void Time_alone_changes_nothing_before_a_beat_may_be_missing()
+    public void Time_alone_changes_nothing_before_a_heartbeat_may_be_missing()
     {
         var watch = new WatchBench();
         Assert.Equal(new Timers().LookAfter, watch.UntilLook);
@@ -32,6 +33,25 @@ public sealed class PeerFailureDetectorTests
         Assert.Equal(Verdict.PoweredOff, watch.Later(0.1).Hear(new WatchTick()).Verdict);
     }
 
+    [Theory]
+    [InlineData(Power.On, 0.001, 0.05)]
+    [InlineData(Power.On, 0.1, 2)]
+    [InlineData(Power.On, 3, 10)]
+    [InlineData(Power.Unknown, 0.001, 10)]
+    public void Late_heartbeats_cause_as_many_readings_as_the_device_tolerates(Power answer, double took, double pause)
+    {
+        var watch = new WatchBench().Beat().Later(0.15);
+        List<int> readAt = [];
+        // Each heartbeat comes after 0.3 s.
+        for (var ms = 0; readAt.Count < 2; ms++, watch.Later(0.001))
+        {
+            if (ms % 300 == 150) watch.Beat();
+            if (ms == (int)(took * 1000)) watch.Power(answer, askedAgo: took);
+            if (watch.Hear(new WatchTick()).Ask.HasFlag(WatchAsk.Power)) readAt.Add(ms);
+        }
+        Assert.InRange(readAt[1] - readAt[0], pause * 1000, (pause * 1000) + 151);
+    }
+
     /// <summary>Two watchers hear the same; one looks at each millisecond, the other when its logic asks for it: nobody can tell them apart.</summary>
     [Theory]
     [InlineData(true, false, true, false)]
@@ -40,14 +60,14 @@ public sealed class PeerFailureDetectorTests
     [InlineData(true, true, false, true)]
     [InlineData(false, true, true, false)]
     [InlineData(false, false, false, true)]
-    public void Who_looks_when_it_is_time_misses_nothing(bool isHost, bool answers, bool beats, bool sighted)
+    public void Ticks_at_the_requested_times_miss_nothing(bool isHost, bool answers, bool beats, bool sighted)
     {
         var (always, rests) = (new WatchBench(isHost), new WatchBench(isHost));
         var (next, looks) = (rests.Hear(new WatchTick()).UntilLook, 0);
         for (var ms = 1; ms <= 6000; ms++)
         {
             Both(w => w.Later(0.001));
-            // Beats for a second, others hear it for two; it is asked for in the fourth second, and answers until its end.
+            // It sends heartbeats for a second, and others hear it for two. Its fence is requested in the fourth, in which it answers.
             if (beats && ms <= 1000 && ms % 100 == 0) Both(w => w.Beat(sequence: ms));
             if (sighted && ms <= 2000 && ms % 100 == 50) Both(w => w.Sighted(ms));
             if (ms == 3210) Both(w => w.Hear(new LifeKnown(isHost ? 1u : 0u, new Timers(), E(5))));
@@ -81,9 +101,9 @@ public sealed class PeerFailureDetectorTests
         Assert.Equal(0u, BootKeys.Of(new BootId("")));
     }
 
-    /// <summary>The mind need not turn for each beat; but each kind of news is told by itself.</summary>
+    /// <summary>The decision loop need not run for each heartbeat, but each kind of news is reported.</summary>
     [Fact]
-    public void Beats_echoes_and_answers_are_news_each_for_itself()
+    public void Heartbeats_echoes_and_answers_are_each_reported()
     {
         Assert.Null(new WatchBench().Beat().Later(0.1).Beat().News);
         Assert.NotNull(new WatchBench().Beat().Later(0.3).Beat().News);
@@ -92,7 +112,8 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void Beats_that_say_sick_are_degraded() => Assert.Equal(Verdict.Degraded, new WatchBench().Beat(well: false).Verdict);
+    public void Heartbeats_of_an_unhealthy_host_give_the_verdict_degraded() =>
+        Assert.Equal(Verdict.Degraded, new WatchBench().Beat(well: false).Verdict);
 
     [Theory]
     [InlineData(false, Power.Off, Verdict.PoweredOff)]
@@ -104,7 +125,7 @@ public sealed class PeerFailureDetectorTests
     [InlineData(true, Power.On, Verdict.AgentSilent)]
     [InlineData(true, Power.Unknown, Verdict.AgentSilent)]
     [InlineData(true, Power.Off, Verdict.Contradiction)]
-    public void Beats_missing(bool answers, Power power, Verdict verdict)
+    public void Heartbeats_missing(bool answers, Power power, Verdict verdict)
     {
         var watch = Missing().Power(power).Probe(answers);
         Assert.Equal(verdict, watch.Verdict);
@@ -112,7 +133,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void Whom_a_configuration_makes_a_host_is_asked_for_its_power()
+    public void A_member_that_a_configuration_makes_a_host_has_its_power_read()
     {
         var watch = new WatchBench(isHost: false).Hear(new LifeKnown(1, new Timers(), IsHost: true));
         Assert.Equal(WatchAsk.Power | WatchAsk.Probe, watch.Beat(boot: 1).Hear(new LookNow()).Ask);
@@ -138,7 +159,7 @@ public sealed class PeerFailureDetectorTests
         Assert.Equal(Verdict.Silent, Missing().Power(Power.Off, askedAgo: 3.5).Probe(false).Verdict);
     }
 
-    /// <summary>Seed 450278668: while a host is out of reach its agent may live.</summary>
+    /// <summary>While a host is out of reach its agent may live.</summary>
     [Fact]
     public void A_host_is_in_reach_again_when_it_answers_after_a_time_that_is_suspect()
     {
@@ -152,7 +173,7 @@ public sealed class PeerFailureDetectorTests
         Assert.Null(watch.Later(1).Probe(false).Later(1).Probe(true, askedAgo: 2.5).View.ReachedAt);
         var reached = watch.Probe(true).Now;
         Assert.Equal(reached, watch.Later(1).Probe(true).View.ReachedAt);
-        // What is heard is in reach, too; another life begins anew.
+        // A host that is heard is also reachable; another boot starts from nothing.
         Assert.Equal(reached, watch.Later(1).Probe(false).Later(0.5).Beat().Later(1.5).Probe(true).View.ReachedAt);
         Assert.Null(watch.Hear(new LifeKnown(2, new Timers())).View.ReachedAt);
         watch.Later(1).Probe(false).Later(1);
@@ -179,7 +200,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void Who_is_heard_by_others_alone_for_a_moment_has_just_booted_and_for_longer_has_a_broken_link()
+    public void A_member_that_only_others_hear_has_just_booted_or_after_a_while_has_a_broken_link()
     {
         var watch = new WatchBench().Sighted(1);
         Assert.True(watch.View.Direct);
@@ -187,9 +208,9 @@ public sealed class PeerFailureDetectorTests
         Assert.True(watch.Beat().View.Direct);
     }
 
-    /// <summary>Found while a story was written: an "off" that took its time was a verdict about the life that had joined meanwhile.</summary>
+    /// <summary>A slow "off" must not become a verdict about a boot that has joined meanwhile.</summary>
     [Fact]
-    public void What_was_asked_before_a_life_was_known_says_nothing_about_it()
+    public void A_query_from_before_a_boot_was_known_says_nothing_about_it()
     {
         var watch = Missing();
         watch.Hear(new LifeKnown(2, new Timers())).Later(0.4).Power(Power.Off, askedAgo: 0.5).Probe(false, askedAgo: 0.5);
@@ -222,7 +243,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void A_stuck_mind_counts_as_missing()
+    public void A_stalled_decision_loop_counts_as_missing()
     {
         var watch = new WatchBench().Beat();
         for (var i = 0; i < 30; i++) watch.Later(0.1).Beat(mindAge: 2.5);
@@ -232,14 +253,14 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void What_a_stuck_mind_echoes_shows_that_the_host_has_power()
+    public void An_echo_from_a_stalled_agent_shows_that_the_host_has_power()
     {
         var watch = new WatchBench().Beat().Later(3).Beat(mindAge: 2.5, echo: true);
         Assert.Equal(watch.Now, watch.View.HearsUs);
     }
 
     [Fact]
-    public void A_replayed_boot_is_no_life()
+    public void A_replayed_boot_is_no_boot()
     {
         var watch = Missing();
         watch.Hear(new LifeKnown(2, new Timers())).Beat(boot: 2, sequence: 1).Later(3);
@@ -249,7 +270,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void A_new_life_is_heard_only_by_its_own_beats()
+    public void A_new_boot_is_heard_only_by_its_own_heartbeats()
     {
         var watch = new WatchBench().Beat(echo: true).Hear(new LifeKnown(2, new Timers()));
         Assert.Equal((false, null, null), (watch.View.EverHeard, watch.View.HeardAt, watch.View.HearsUs));
@@ -266,7 +287,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void Who_was_never_heard_is_unheard_then_judged_from_our_own_start()
+    public void A_peer_that_was_never_heard_is_unheard_and_then_judged_from_our_own_start()
     {
         var watch = new WatchBench();
         Assert.Equal(Verdict.Unheard, watch.Verdict);
@@ -275,7 +296,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void Any_boot_of_the_witness_is_its_life()
+    public void Any_boot_of_the_witness_is_its_current_one()
     {
         var watch = new WatchBench(isHost: false).Beat(boot: 7, sequence: 10).Later(3).Beat(boot: 8, sequence: 1);
         Assert.Equal(Verdict.Alive, watch.Verdict);
@@ -311,7 +332,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void A_forged_trap_does_not_postpone_what_silence_asks()
+    public void A_forged_trap_does_not_postpone_the_queries_after_a_silence()
     {
         var watch = new WatchBench().Beat().Later(0.3).Hear(new LookNow());
         watch.Power(Power.On).Probe(false);
@@ -319,7 +340,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void What_a_trap_had_read_before_a_beat_says_nothing_after_it()
+    public void A_reading_after_a_trap_is_void_after_the_next_heartbeat()
     {
         var watch = new WatchBench().Beat().Later(0.05).Hear(new LookNow()).Power(Power.Off).Probe(false).Later(0.05).Beat();
         Assert.Equal(Verdict.Looking, watch.Later(0.36).Verdict);
@@ -330,10 +351,11 @@ public sealed class PeerFailureDetectorTests
         Assert.Equal(WatchAsk.Probe, new WatchBench(isHost: false).Beat(boot: 7).Hear(new LookNow()).Ask);
 
     [Fact]
-    public void Who_is_known_by_anothers_word_alone_is_not_taken_for_sick() => Assert.Equal(Verdict.Alive, new WatchBench().Sighted(1).Verdict);
+    public void A_member_that_is_known_only_from_sightings_does_not_count_as_unhealthy() =>
+        Assert.Equal(Verdict.Alive, new WatchBench().Sighted(1).Verdict);
 
     [Fact]
-    public void An_old_beat_or_one_of_another_boot_says_nothing_about_how_it_is()
+    public void An_old_heartbeat_or_one_of_another_boot_says_nothing_about_how_it_is()
     {
         Assert.Equal(Verdict.Alive, new WatchBench().Beat().Beat(boot: 2, well: false).Verdict);
         Assert.Equal(Verdict.Alive, new WatchBench().Beat(sequence: 5).Beat(sequence: 5, well: false).Verdict);
@@ -351,7 +373,7 @@ public sealed class PeerFailureDetectorTests
     }
 
     [Fact]
-    public void A_witness_joins_nothing_so_that_the_echo_of_its_first_beat_counts()
+    public void A_witness_joins_nothing_so_that_the_echo_of_its_first_heartbeat_counts()
     {
         var witness = new WatchBench(isHost: false).Beat(boot: 5, echo: true).Later(1);
         Assert.Equal(witness.Now, witness.Beat(boot: 6, sequence: 1, echo: true).View.HearsUs);

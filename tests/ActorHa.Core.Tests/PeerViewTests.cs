@@ -22,7 +22,7 @@ public sealed class PeerViewTests
         ReachedAt = new Instant(8),
     };
 
-    /// <summary>Whatever else a later version says of a peer: the mind hears it at once.</summary>
+    /// <summary>Any other field that a later version adds reaches the decision loop at once.</summary>
     [Fact]
     public void Nothing_but_when_a_peer_was_heard_may_differ()
     {
@@ -45,7 +45,7 @@ public sealed class PeerViewTests
     [InlineData(null, 6L, 6L)]
     [InlineData(5L, 6L, 6L)]
     [InlineData(6L, 5L, 6L)]
-    public void An_agent_is_known_to_be_away_since_it_was_heard_or_since_its_host_is_in_reach(long? heard, long? reached, long? since)
+    public void An_agent_counts_as_down_since_it_was_last_heard_or_since_its_host_is_reachable(long? heard, long? reached, long? since)
     {
         static Instant? At(long? ticks) => ticks is { } t ? new Instant(t) : null;
         Assert.Equal(At(since), (Some with { HeardAt = At(heard), ReachedAt = At(reached) }).AgentAwaySince);

@@ -43,7 +43,8 @@ public sealed class PlacerTests
         Assert.Equal("lists@rainbowdash tickets@rainbowdash", Where(Empty(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = 300 }), B));
 
     [Fact]
-    public void What_is_not_marked_for_failover_waits_for_its_host() => Assert.Equal("waits for its host applejack: not marked for failover", Why(Empty(), MonitorVm, B));
+    public void A_vm_that_is_not_marked_for_failover_waits_for_its_host() =>
+        Assert.Equal("waits for its host applejack: not marked for failover", Why(Empty(), MonitorVm, B));
 
     [Fact]
     public void A_home_without_a_list_is_the_host_that_owned_it_last()
@@ -73,7 +74,7 @@ public sealed class PlacerTests
     }
 
     [Fact]
-    public void What_is_owned_stopped_or_has_a_stray_stays_where_it_is()
+    public void A_vm_that_is_owned_stopped_or_has_a_stray_stays_where_it_is()
     {
         var s = Case.TheSite().State;
         Assert.Empty(Placer.Place(s, Both));
@@ -82,7 +83,7 @@ public sealed class PlacerTests
     }
 
     [Fact]
-    public void What_is_preemptible_makes_room_for_what_matters_more()
+    public void A_preemptible_vm_yields_to_a_more_important_one()
     {
         // tickets (128) and lists (96) fill rainbowdash up to 32 MiB; mail needs 96.
         var s = Case.Given(Configures(Preemptible(Tickets, Lists)), Joins(A), Admits(A), Joins(B), Admits(B)).Runs(Tickets, B, 1).Runs(Lists, B, 2).State;
@@ -92,7 +93,7 @@ public sealed class PlacerTests
     }
 
     [Fact]
-    public void Only_preemptible_ones_of_lower_priority_make_room()
+    public void Only_preemptible_vms_of_lower_priority_are_preempted()
     {
         static ClusterState Full(Action<Site.Builder>? change) =>
             Case.Given(Configures(change), Joins(A), Admits(A), Joins(B), Admits(B)).Runs(Tickets, B, 1).Runs(Lists, B, 2).State;

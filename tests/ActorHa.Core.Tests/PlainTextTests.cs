@@ -13,10 +13,10 @@ public sealed class PlainTextTests
     [InlineData("whole \ud83d\ude00, hidden \udb40\udc41", "whole \ud83d\ude00, hidden   ")]
     [InlineData("می\u200cخواهم", "می\u200cخواهم")]
     [InlineData(null, "")]
-    public void What_would_be_obeyed_is_a_blank(string? text, string plain) => Assert.Equal(plain, PlainText.Of(text));
+    public void Control_characters_become_blanks(string? text, string plain) => Assert.Equal(plain, PlainText.Of(text));
 
     [Fact]
-    public void What_is_too_long_is_cut_and_says_so()
+    public void Text_that_is_too_long_is_cut_and_says_so()
     {
         Assert.Equal("abc", PlainText.Short("abc", 3));
         Assert.Equal("ab…", PlainText.Short("abc", 2));
@@ -28,7 +28,7 @@ public sealed class PlainTextTests
 
     /// <summary>QEMU wrote a line of a megabyte: that VM stayed "starting" for ever, and no other VM of its host was taken.</summary>
     [Fact]
-    public void Whatever_a_program_writes_its_vm_fails_and_the_others_have_their_turn()
+    public void Whatever_a_program_writes_its_vm_fails_and_the_others_go_on()
     {
         var endless = string.Concat(Enumerable.Repeat("E\u001b", 600_000));
         var bench = MindBench
@@ -62,7 +62,7 @@ public sealed class PlainTextTests
     }
 
     [Fact]
-    public void All_that_the_world_says_is_plain()
+    public void All_external_text_is_sanitised()
     {
         const string raw = "a\u001bb";
         var bench = MindBench.AtRest();
@@ -87,7 +87,7 @@ public sealed class PlainTextTests
 
     /// <summary>What a host says of itself when it joins nobody cuts: it is read on the machine.</summary>
     [Fact]
-    public void A_rule_whose_entry_is_too_large_says_so_and_the_later_ones_have_their_turn()
+    public void A_rule_whose_entry_is_too_large_says_so_and_the_later_ones_still_run()
     {
         var joins = Case.TheSite().And(new FencingDisarmed(B, "")).As(A, life: 2).Later(1)
             .Sees(v => v with { CanSleep = new string('x', 1 << 20) });

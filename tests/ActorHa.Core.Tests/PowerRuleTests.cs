@@ -42,11 +42,11 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void What_a_person_confirmed_is_not_switched_on() =>
+    public void A_host_that_an_operator_confirmed_off_is_not_powered_on() =>
         Assert.Null(TheSite().And(Asks(A, B), new HostFenced(E(5), A, I(1), new Proof(Proof.Person, []))).State.Host(A).SwitchedOff);
 
     [Fact]
-    public void What_the_device_switched_off_is_switched_on_whatever_was_proven_beside_it()
+    public void A_host_that_the_device_powered_off_is_powered_on_whatever_else_was_proven()
     {
         HostState After(string method) => TheSite().And(Asks(A, B), new HostFenced(E(5), A, I(1), new Proof(method, []))).State.Host(A);
         Assert.NotNull(After($"{Proof.Device} and watchdog").SwitchedOff);
@@ -75,7 +75,7 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void It_is_switched_on_where_it_was_proven_off()
+    public void It_is_powered_on_where_it_was_proven_off()
     {
         var c = TheSite().And(Asks(A, B), Switches(A, B), new FenceLevelFailed(E(5), A, 0, "no answer"), new HostFenced(E(5), A, I(1), Off)).AndMine(new PowerOnOrdered(A, B, RunOf(B), "operator"));
         Assert.Equal(1, c.Later(13).Orders().Fences[A].Level);
@@ -92,13 +92,13 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void Without_quorum_a_host_that_we_switched_off_is_named_as_the_way_out() =>
+    public void Without_quorum_a_host_that_we_powered_off_is_named_as_the_resolution() =>
         Alone(Recovered(PowerOnPolicy.StayOff)).Decides().ThenNothing(
             "not quorate: no fencing and no VM starts, running VMs keep running; "
             + "actorha status shows the state of each etcd member, or actorha power on applejack");
 
     [Fact]
-    public void Without_quorum_nothing_is_ever_switched_off()
+    public void Without_quorum_nothing_is_ever_powered_off()
     {
         var c = Alone(Recovered()).Later(100).Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, new UnrecordedOn("operator", -1)) });
         Assert.True(Assert.Single(c.Orders().Fences).Value.SwitchOn);
@@ -106,14 +106,14 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void Without_quorum_it_takes_a_minute_and_a_host_that_we_switched_off()
+    public void Without_quorum_it_takes_a_minute_and_a_host_that_we_powered_off()
     {
         var asked = new UnrecordedOn("operator", -1);
         Assert.Empty(Alone(Recovered()).Later(59).Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, asked) }).Orders().Fences);
         Assert.Empty(Alone(TheSite()).Later(100).Sees(A, Verdict.Silent).Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, asked) }).Orders().Fences);
     }
 
-    /// <summary>A witness's mind whose last write is long ago, in a cluster that fenced applejack.</summary>
+    /// <summary>A witness whose last write is long ago, in a cluster that fenced applejack.</summary>
     private static MindBench Lonely(PowerOnPolicy policy = PowerOnPolicy.StayOff) => Asking(policy).Commits().Passes(10);
 
     /// <summary>The same; its first append is on its way.</summary>
@@ -149,7 +149,7 @@ public sealed class PowerRuleTests
         Assert.Null(bench.Mind.View.NotQuorateSince);
     }
 
-    /// <summary>Found by the simulation (seed 13019833): a starved agent reads the answers to its pulses when they are minutes old.</summary>
+    /// <summary>A starved agent reads the answers to its quorum probes when they are minutes old.</summary>
     [Fact]
     public void Without_quorum_a_minute_counts_from_the_newest_write_that_a_majority_took_however_late_that_is_heard()
     {
@@ -167,9 +167,9 @@ public sealed class PowerRuleTests
         Assert.Equal(-1, Ordered(bench)!.Switch);
     }
 
-    /// <summary>Seed 320175834: a starved witness had no answer to its pulses for minutes, and read what the others recorded.</summary>
+    /// <summary>A starved witness has had no answer to its quorum probes for minutes, and reads what the others record.</summary>
     [Fact]
-    public void Without_quorum_who_reads_what_others_record_leaves_it_to_them()
+    public void Without_quorum_a_member_that_reads_others_entries_leaves_it_to_them()
     {
         var line = Line(PowerOnPolicy.On);
         var bench = new MindBench(line).Quorate().Reads().Commits().Passes(60);
@@ -180,9 +180,9 @@ public sealed class PowerRuleTests
         Assert.Equal(-1, Ordered(bench.Passes(1))!.Switch);
     }
 
-    /// <summary>The same: among the letters that it has not read yet may be the answer of a majority.</summary>
+    /// <summary>The same: a majority's answer may be among its unread messages.</summary>
     [Fact]
-    public void Without_quorum_who_slept_or_is_behind_switches_nothing_on()
+    public void Without_quorum_a_member_that_was_paused_or_is_behind_powers_nothing_on()
     {
         var bench = Lonely(PowerOnPolicy.On).Hear(new MindTick(), 70);
         Assert.Null(Ordered(bench));
@@ -191,9 +191,9 @@ public sealed class PowerRuleTests
         Assert.Equal(-1, Ordered(bench.Passes(3))!.Switch);
     }
 
-    /// <summary>Found while a story was written: the append that is not answered was lost with the majority, and everything waited for it.</summary>
+    /// <summary>The unanswered append was lost with the majority, and must not block everything else.</summary>
     [Fact]
-    public void Without_quorum_an_append_that_nobody_answers_closes_no_way_out()
+    public void Without_quorum_an_unanswered_append_does_not_prevent_a_power_on()
     {
         var bench = Asking(PowerOnPolicy.On).Passes(10);
         Assert.Contains(bench.Refusals, r => r.Contains("not quorate", StringComparison.Ordinal));
@@ -215,9 +215,9 @@ public sealed class PowerRuleTests
         Assert.Equal(-2, Ordered(bench.Passes(30))!.Switch);
     }
 
-    /// <summary>What it cannot read may have ended it. This mind has recorded nothing itself: only the order changes.</summary>
+    /// <summary>An entry that it cannot read may have ended it. This member has recorded nothing itself: only the order changes.</summary>
     [Fact]
-    public void Without_quorum_who_becomes_read_only_takes_its_order_back()
+    public void Without_quorum_a_member_that_becomes_read_only_withdraws_its_order()
     {
         var bench = Asking(PowerOnPolicy.On).Passes(70);
         Assert.Equal(-1, Ordered(bench)!.Switch);
@@ -227,7 +227,7 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void What_was_done_without_quorum_is_recorded_when_there_is_one() =>
+    public void An_action_taken_without_quorum_is_recorded_when_the_quorum_is_back() =>
         Recovered(PowerOnPolicy.StayOff).Sees(v => v with { OnWithoutQuorum = v.OnWithoutQuorum.Add(A, new UnrecordedOn("operator", -1)) })
             .Sees(A, new FencerReport(-1, 0, FencerOutcome.Proven, 1, true, null, "reads on"))
             .Decides().ThenBecause("applejack was powered on without quorum by operator: reads on").ThenRecords<PowerOnEnded>();
@@ -245,7 +245,7 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void An_order_of_an_earlier_agent_is_given_anew_at_once_and_another_member_s_after_a_while()
+    public void An_order_of_an_earlier_agent_is_given_again_at_once_and_another_member_s_after_a_while()
     {
         Recovered().And(new PowerOnOrdered(A, B, RunOf(B, 0), "policy")).Decides().ThenRecords<PowerOnOrdered>(o => o.Run == RunOf(B));
         var others = Recovered().And(new PowerOnOrdered(A, W, RunOf(W), "policy"));
@@ -254,18 +254,18 @@ public sealed class PowerRuleTests
     }
 
     [Fact]
-    public void Why_it_stays_off_is_said()
+    public void The_reason_why_it_stays_off_is_reported()
     {
         Recovered().And(new MaintenanceBegan("operator", null)).Decides().ThenNothing("applejack is not powered on: maintenance is on");
         var c = Recovered();
         for (var i = 0; i < 2; i++) c.And(Joins(A, 2 + i), Asks(A, B, 20 + i, 2 + i), new HostFenced(E(20 + i), A, I(2 + i), Off));
         c.Decides().ThenNothing("applejack was fenced 3 times: it stays off until released", alarm: true);
-        // Who is not admitted does not switch: nobody hears it yet.
+        // A host that is not admitted sends no command: nobody hears it yet.
         Recovered().And(Joins(B, 2)).As(B, life: 2).Sees(v => v with { Peers = v.Peers.Clear() }).Later(60).Decides().ThenRecordsNo<PowerOnOrdered>();
     }
 
     [Fact]
-    public void A_witness_switches_on_by_policy_only_where_the_surviving_host_did_not()
+    public void A_witness_powers_on_by_policy_only_where_the_surviving_host_did_not()
     {
         Recovered().Decides().ThenRecords<PowerOnOrdered>(o => o.Executor == B);
         var witness = Recovered().As(W).Sees(A, Verdict.PoweredOff);
@@ -279,7 +279,7 @@ public sealed class PowerRuleTests
             .And(Asks(A, B), Fenced(A)).Sees(A, Verdict.PoweredOff).Commands(new PowerHost(A, true, false, "operator")).ThenRecords<PowerOnOrdered>();
 
     [Fact]
-    public void Without_quorum_policy_leaves_off_what_a_person_switched_off_and_what_is_in_quarantine()
+    public void Without_quorum_policy_leaves_off_what_a_person_powered_off_and_what_is_in_quarantine()
     {
         static bool On(Case c) => PowerRules.AgainWithoutQuorum(c.State, Alone(c).Later(100).View).Contains(A);
         Assert.True(On(Recovered()));

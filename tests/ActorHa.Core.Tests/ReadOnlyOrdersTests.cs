@@ -21,9 +21,9 @@ public sealed class ReadOnlyOrdersTests
 
     private static Orders? Ordered(MindBench bench) => bench.Effects.OfType<Obey>().LastOrDefault()?.Orders;
 
-    /// <summary>Seed 510270911: an executor went on switching by an order that another one had taken over, in an entry that it could not read.</summary>
+    /// <summary>An executor must stop when another may have taken its order over in an entry that it cannot read.</summary>
     [Fact]
-    public void Who_cannot_read_on_ends_what_it_permitted_itself()
+    public void A_member_that_cannot_read_on_ends_what_it_permitted_itself()
     {
         var armed = new FencingArmed(A, Arming.Fingerprint(Case.TheSite().State, A), "its own MAC is in its slot");
         var bench = MindBench.Loaded(B, [.. Lives, armed, Asks(A, B, person: "operator")]);
@@ -36,7 +36,7 @@ public sealed class ReadOnlyOrdersTests
     }
 
     [Fact]
-    public void Whose_life_is_declared_over_ends_its_vms_also_where_it_cannot_read_on()
+    public void A_host_whose_boot_is_declared_ended_stops_its_vms_also_if_it_cannot_read_on()
     {
         var bench = MindBench.Loaded(A, Lives);
         while (bench.Sent is not null) bench.Commits();

@@ -56,7 +56,7 @@ public sealed class ReadersTests
     private static string[] Found(Event e) => [.. SchemaAdditions.In(e).Select(w => $"{w.Name} {w.Since}")];
 
     [Fact]
-    public void What_is_new_in_an_event_is_found_wherever_it_stands()
+    public void An_addition_is_found_anywhere_in_an_event()
     {
         Assert.Empty(Found(new VmFailed(Mail, E(1), "killed")));
         var nothing = ImmutableArray.Create(Array.Empty<string>());
@@ -74,7 +74,7 @@ public sealed class ReadersTests
             ImmutableSortedDictionary<VmName, Answer>.Empty.Add(Mail, answer);
     }
 
-    /// <summary>A journal may hold an entry that lacks a field: whoever folds it in must not stumble.</summary>
+    /// <summary>A journal may hold an entry that lacks a field, and applying it must not throw.</summary>
     [Fact]
     public void A_list_that_is_missing_holds_nothing_new() => Assert.Empty(SchemaAdditions.In(new HostReported(A, I(1), default)));
 
@@ -116,7 +116,7 @@ public sealed class ReadersTests
     }
 
     [Fact]
-    public void Who_has_never_started_may_be_of_any_version() =>
+    public void A_member_that_has_never_started_may_be_of_any_version() =>
         Assert.Contains("witness has not started yet", Readers.WhyNot(With(W, null).State, [new("cluster.choir", Readers.Today)]));
 
     /// <summary>Else no new site could begin with a new key: agents start when there is a configuration.</summary>
@@ -124,9 +124,9 @@ public sealed class ReadersTests
     public void The_first_configuration_may_hold_what_is_new() =>
         Assert.Null(Readers.WhyNot(ClusterState.Empty, [new("cluster.choir", new(7, 1, 0))]));
 
-    /// <summary>Who could not read it is read-only already; a host that is added later closes nothing that was open.</summary>
+    /// <summary>A member that could not read it is read-only already; a host that is added later changes nothing.</summary>
     [Fact]
-    public void Once_something_new_stands_in_the_journal_more_of_it_may()
+    public void Once_the_journal_contains_something_new_more_of_it_may_follow()
     {
         var c = With(W, null).And(new VmSang(Mail)).And(new VmSteady(Mail, E(1)));
         Assert.Equal(new Version(7, 1, 0), c.State.Needs);
@@ -138,7 +138,7 @@ public sealed class ReadersTests
     }
 
     [Fact]
-    public void A_rule_that_would_record_something_new_waits_and_keeps_no_other_from_its_turn()
+    public void A_rule_that_would_record_something_new_waits_and_blocks_no_other()
     {
         var c = With(A, Old);
         var findings = ClusterDecider.Decide(c.State, c.View,
@@ -167,7 +167,7 @@ public sealed class ReadersTests
     }
 
     [Fact]
-    public void Who_meets_an_entry_of_a_newer_version_says_who_runs_that()
+    public void A_member_that_meets_an_entry_of_a_newer_version_names_the_member_that_runs_it()
     {
         var bench = MindBench.Loaded(W, new AgentStarted(B, AgentRun.Of(new Version(7, 1, 0), "x"), "7.1.0"));
         var text = Encoding.UTF8.GetString(JournalCodec.Encode(bench.Journal.Entry(B, new VmSteady(Mail, E(1)))));

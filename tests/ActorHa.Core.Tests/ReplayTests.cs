@@ -39,7 +39,7 @@ public sealed class ReplayTests
 
     [Theory]
     [MemberData(nameof(Worlds))]
-    public void Whoever_goes_on_from_a_state_as_it_was_stored_comes_to_the_same(string story)
+    public void A_member_that_goes_on_from_a_stored_state_reaches_the_same_state(string story)
     {
         var player = new Player();
         player.Play(story);
@@ -76,11 +76,11 @@ public sealed class ReplayTests
     [InlineData("null")]
     [InlineData("{\"index\":\"one\"}")]
     [InlineData("{\"index\":1,\"colour\":2}")]
-    public void What_is_no_state_or_a_newer_ones_is_not_read(string text) =>
+    public void An_invalid_state_or_that_of_a_newer_version_is_not_read(string text) =>
         Assert.Throws<UnknownEntryException>(() => JournalCodec.DecodeState(System.Text.Encoding.UTF8.GetBytes(text)));
 
     [Fact]
-    public void The_same_story_is_told_twice_in_the_same_words()
+    public void The_same_scenario_gives_the_same_output_twice()
     {
         const string story = "boot\npower applejack off\nrun 20\n----\n";
         Assert.Equal(new Player().Play(story), new Player().Play(story));

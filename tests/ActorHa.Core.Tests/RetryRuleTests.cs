@@ -7,7 +7,7 @@ namespace ActorHa.Core.Tests;
 public sealed class RetryRuleTests
 {
     [Fact]
-    public void What_failed_everywhere_is_tried_again_after_a_pause_that_grows()
+    public void A_vm_that_failed_everywhere_is_tried_again_after_a_pause_that_grows()
     {
         GivenUp().Later(14).Decides().ThenRecordsNo<VmTriedAgain>();
         GivenUp().Later(16).Decides().ThenRecords<VmTriedAgain>(e => e.Vm == Mail && e.Tries == 1);
@@ -19,7 +19,7 @@ public sealed class RetryRuleTests
 
     /// <summary>Else it would wait for room on the other for good, beside a host that was mended long ago.</summary>
     [Fact]
-    public void What_failed_on_the_only_host_with_room_is_tried_there_again()
+    public void A_vm_that_failed_on_the_only_host_with_memory_is_tried_there_again()
     {
         static Case Failed(long size) => TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = size }).And(new VmReleased(Mail, E(1), true)).As(A);
         Failed(300).Later(14).Decides().ThenRecordsNo<VmTriedAgain>();
@@ -29,7 +29,7 @@ public sealed class RetryRuleTests
 
     /// <summary>The reason names the other host's free memory.</summary>
     [Fact]
-    public void A_reason_that_keeps_changing_begins_no_pause_anew()
+    public void A_reason_that_keeps_changing_begins_no_pause_again()
     {
         var c = TheSite(b => b.Vms[Mail] = b.Vms[Mail] with { MemoryMb = 300 }).And(new VmReleased(Mail, E(1), true)).As(A);
         c.Settle();
@@ -40,7 +40,7 @@ public sealed class RetryRuleTests
     }
 
     [Fact]
-    public void It_is_placed_anew_then_and_steady_it_begins_from_the_first_pause()
+    public void It_is_placed_again_then_and_after_a_steady_run_begins_from_the_first_pause()
     {
         var again = GivenUp().And(new VmTriedAgain(Mail, 1));
         again.Decides().ThenRecords<VmAssigned>(e => e.Vm == Mail);
@@ -58,7 +58,7 @@ public sealed class RetryRuleTests
 
     /// <summary>Storage that is up a minute after the hosts: nobody waits for the end of a pause.</summary>
     [Fact]
-    public void What_it_lacked_and_is_there_again_is_tried_at_once()
+    public void It_is_tried_at_once_when_its_missing_prerequisite_is_back()
     {
         static Case Looked(Case site, string missing)
         {
@@ -76,7 +76,7 @@ public sealed class RetryRuleTests
 
     /// <summary>One of those that failed together runs again: their host is mended, and nobody sits out a pause of an hour.</summary>
     [Fact]
-    public void What_failed_with_others_is_tried_when_one_of_them_runs_again()
+    public void A_vm_that_failed_with_others_is_tried_when_one_of_them_runs_again()
     {
         var both = GivenUp(tries: 9)
             .And(new VmReleased(Lists, E(2), true)).Runs(Lists, B, 7)
@@ -108,7 +108,7 @@ public sealed class RetryRuleTests
 
     /// <summary>A member of 0.1.0 would turn read-only at a word that it does not know.</summary>
     [Fact]
-    public void Among_members_of_an_earlier_version_it_is_said_in_their_words()
+    public void Beside_members_of_an_earlier_version_it_is_recorded_in_their_format()
     {
         var mixed = GivenUp().And(new AgentStarted(W, new AgentRun("before"), "0.1.0"));
         mixed.Later(60).Decides().ThenRecordsNo<VmTriedAgain>().ThenRecordsNo<VmWanted>();

@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Each rule has one name in the model, the decider, its tests, its story and its mutants: the table in RULES.md.</summary>
+/// <summary>Each rule has one name in the model, the decider, its tests, its scenario and its mutants: the table in RULES.md.</summary>
 public sealed class RuleNamesTests
 {
     private const string Table = "tests/ActorHa.Core.Tests/RULES.md";
@@ -17,12 +17,12 @@ public sealed class RuleNamesTests
     public void The_table_names_the_eleven_rules_of_the_kernel_and_those_of_time_restore_searches_disks_migration_and_storage()
     {
         if (Root is null) { Assert.False(Directory.Exists("tests/model")); return; }
-        Assert.Equal(Enumerable.Range(1, 24).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
+        Assert.Equal(Enumerable.Range(1, 26).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
     }
 
     [Theory]
     [MemberData(nameof(Rows))]
-    public void What_a_row_names_exists(string row)
+    public void Everything_that_a_row_names_exists(string row)
     {
         var cells = row.Split('|', StringSplitOptions.TrimEntries);
         if (Root is null) { Assert.Equal("no model here", cells[1]); return; }

@@ -15,7 +15,7 @@ public sealed class SchemaAdditionsTests
         word.GetCustomAttributes<SinceAttribute>().FirstOrDefault(s => s.Word is null)?.Version;
 
     [Fact]
-    public void Each_word_of_the_journal_names_the_version_that_reads_it_first()
+    public void Each_name_in_the_journal_states_the_first_version_that_reads_it()
     {
         var known = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Journals", "words.txt")).ToHashSet();
         var words = All().ToList();

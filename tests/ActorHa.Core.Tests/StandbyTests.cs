@@ -20,7 +20,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void Its_vms_leave_it_one_after_the_other_as_far_as_there_is_room()
+    public void Its_vms_leave_it_one_after_the_other_as_far_as_there_is_memory()
     {
         var c = Moves(Site(), Mail, 5);
         c.Decides().ThenNothing("the next VM leaves it when mail runs");
@@ -29,13 +29,13 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void What_waits_or_is_not_wanted_or_fails_for_ever_holds_nobody_up()
+    public void A_vm_that_waits_is_stopped_or_fails_for_ever_delays_no_other()
     {
         var c = Site().And(new VmReleased(Mail, E(1), false)).Sees(Mail, VmCondition.Absent);
         c.Decides().ThenSays("the next VM leaves it when mail runs");
         foreach (var e in new Event[] { new VmWaiting(Mail, "waits for a host that may run it"), new VmWanted(Mail, false, Op) })
             Site().And(new VmReleased(Mail, E(1), false), e).Sees(Mail, VmCondition.Absent).Decides().ThenBecause("lists moves to rainbowdash");
-        // Where one fails the next would fail, too: until it runs, or is given up there.
+        // Where one fails the next would fail, too: until it runs, or is released there.
         Site().And(new VmReleased(Mail, E(1), false)).Runs(Mail, B, 5).And(new VmFailed(Mail, E(5), "killed")).Sees(Mail, VmCondition.Absent).Decides().ThenNothing("the next VM leaves it when mail runs");
         Site(b => b.Vms[MonitorVm] = b.Vms[MonitorVm] with { Hosts = [B] }).And(new VmReleased(MonitorVm, E(4), false)).Runs(MonitorVm, B, 5).And(new VmFailed(MonitorVm, E(5), "killed")).Sees(MonitorVm, VmCondition.Absent)
             .Decides().ThenBecause("mail moves to rainbowdash");
@@ -52,7 +52,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void It_moves_nothing_to_who_may_not_take_it()
+    public void It_moves_nothing_to_a_host_that_may_not_take_it()
     {
         const string Keeps = "applejack is in standby, and keeps mail (no other host can take it), lists";
         Site().Sees(B, Verdict.Silent).Decides().ThenRecordsNo<VmMoveOrdered>().ThenSays(Keeps);
@@ -113,7 +113,7 @@ public sealed class StandbyTests
     }
 
     [Fact]
-    public void It_outlives_a_reboot_and_a_journal_that_is_put_back()
+    public void It_outlives_a_reboot_and_a_journal_that_is_restored()
     {
         Assert.Equal(Op, Site().And(Joins(A, 2), Admits(A, 2)).State.Host(A).Standby);
         Assert.Equal(Op, Site().And(new JournalRestored(Op)).State.Host(A).Standby);

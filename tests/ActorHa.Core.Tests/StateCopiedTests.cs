@@ -22,7 +22,7 @@ public sealed class StateCopiedTests
     [InlineData(3)]
     [InlineData(17)]
     [InlineData(25)]
-    public void Who_begins_from_a_copy_knows_and_decides_the_same(int at)
+    public void A_member_that_starts_from_its_history_database_knows_and_decides_the_same(int at)
     {
         var whole = Answered(Begun().Hear(new MindTick()));
         var copied = Begun().Hear(CopyAt(at));
@@ -54,7 +54,7 @@ public sealed class StateCopiedTests
     [InlineData("another line", "belongs to generation 1")]
     [InlineData("after the end", "does not hold entry 30")]
     [InlineData("after what was seen", "this member has seen 25")]
-    public void A_wrong_copy_is_never_believed(string wrong, string because)
+    public void A_wrong_history_database_is_never_trusted(string wrong, string because)
     {
         var right = CopyAt(20);
         var copy = wrong switch
@@ -77,7 +77,7 @@ public sealed class StateCopiedTests
     }
 
     [Fact]
-    public void Who_has_read_to_the_end_needs_no_copy()
+    public void A_member_that_has_read_to_the_end_needs_no_history_database()
     {
         var bench = Answered(Begun().Hear(new MindTick()));
         var known = bench.Mind.State;
@@ -86,7 +86,7 @@ public sealed class StateCopiedTests
         Assert.Same(known, bench.Mind.State);
     }
 
-    /// <summary>The journal was put back to an older state that holds the copy's entry: what else was seen is missed.</summary>
+    /// <summary>The restored journal has the database's entry, but lacks others that were seen.</summary>
     [Fact]
     public void A_copy_does_not_make_up_for_entries_that_were_seen()
     {
@@ -107,7 +107,7 @@ public sealed class StateCopiedTests
 
     private static MindBench Begun(JournalHead? seen = null) => new(Journal, seen: seen ?? Journal.Head, listens: false);
 
-    /// <summary>The journal answers what was asked for.</summary>
+    /// <summary>The journal answers the request.</summary>
     private static MindBench Answered(MindBench bench)
     {
         var after = bench.Effects.OfType<ReadTail>().Last().After;

@@ -5,7 +5,7 @@ using System.Reflection;
 namespace ActorHa.Core.Tests;
 
 /// <summary>
-/// A state is stored exactly. Who begins from a stored one is held against the journal by a hash of the stored form: what that form
+/// A state is stored exactly. A member that starts from one compares a hash of the stored form with the journal: what that form
 /// left out, or what reads back as something else, would be seen by no hash.
 /// </summary>
 public sealed class StateFormTests
@@ -36,6 +36,7 @@ public sealed class StateFormTests
         if (type == typeof(int)) return _number;
         if (type == typeof(long)) return (long)_number << 33;
         if (type == typeof(TimeSpan)) return TimeSpan.FromTicks(10_000_001L * _number);
+        if (type == typeof(DateTimeOffset)) return DateTimeOffset.UnixEpoch.AddTicks(10_000_001L * _number);
         if (type == typeof(DiskSet)) return new DiskSet([$"disk {_number}", "another"]);
         if (type.IsEnum) return Enum.GetValues(type).Cast<object>().Last();
         if (type.IsGenericType) return Many(type, type.GetGenericArguments());

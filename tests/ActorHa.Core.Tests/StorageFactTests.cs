@@ -41,6 +41,27 @@ public sealed class StorageFactTests
     }
 
     [Fact]
+    public void The_forecast_promises_no_start_on_a_copy_of_which_nothing_is_known()
+    {
+        var c = Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [], new(["r0"]))));
+        Assert.Null(Forecast.Of(c.State, c.View, A, new([A, B, W])).Vms.Single(vm => vm.Vm == Mail).Target);
+    }
+
+    [Fact]
+    public void Before_the_first_failover_it_counts_a_slow_device_and_earlier_starts()
+    {
+        var c = Case.TheSite();
+        static JournalEntry Entry(int at, Event e) => new(1, at, "", A, DateTimeOffset.UnixEpoch + Sec(at), "", "", [], "", "", [e]);
+        var times = new FailoverTimes(c.State.Config, [])
+        {
+            DeviceCall = _ => Sec(2),
+            Starts = FailoverTimes.StartsIn(
+                [Entry(1, new VmStarting(Mail, E(1), I(1), RunOf(A))), Entry(5, new VmActive(Mail, E(1), 7))]),
+        };
+        Assert.InRange(times.Of(Forecast.Of(c.State, c.View, A, new([A, B, W])))[Mail].TotalSeconds, 10, 11);
+    }
+
+    [Fact]
     public void Every_member_names_a_release_that_is_stuck() => Case.TheSite().As(W)
         .And(new VmStopping(Mail, E(1), RunOf(A), "it moves")).Later(41).Decides().ThenSays("mail was killed on applejack", alarm: true);
 
@@ -66,5 +87,23 @@ public sealed class StorageFactTests
         Assert.DoesNotContain(c.Settle(), e => e is HostSilencesRecorded);
         c.Later(86_401).Sees(A, Verdict.Alive);
         Assert.Equal([new(A, Sec(0.6), 1)], c.Settle().OfType<HostSilencesRecorded>());
+    }
+
+    [Fact]
+    public void A_copy_that_has_stayed_primary_is_demoted_only_where_the_vm_cannot_be()
+    {
+        var (c, facts) = (Case.TheSite(), new DiskFacts { Replicas = [new("r0") { IsPrimary = true }] });
+        Assert.True(Replicas.IsLeftPrimary(c.State, B, Mail, facts));
+        Assert.False(Replicas.IsLeftPrimary(c.State, A, Mail, facts));
+        Assert.False(Replicas.IsLeftPrimary(c.And(new MaintenanceBegan("ann", null)).State, B, Mail, facts));
+    }
+
+    [Fact]
+    public void A_copy_can_be_accepted_for_a_vm_whose_first_start_was_refused()
+    {
+        var c = Case.TheSite().As(A).And(new VmWaiting(Mail, "its copy may be old"));
+        var view = c.View with { Storage = c.View.Storage.SetItem(Mail, new() { Replicas = [new("r0")] }) };
+        var recorded = Assert.IsType<VmStorageRecorded>(Assert.Single(DiskFactRules.Follow(c.State, view, new())!.Events));
+        Assert.True(recorded.Storage!.Replicas.Has("r0"));
     }
 }

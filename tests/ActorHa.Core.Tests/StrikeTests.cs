@@ -3,13 +3,13 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Power comes back only when no order to switch off can strike any more, and then it does.</summary>
+/// <summary>Power comes back only when no power-off command can take effect any more, and then it does.</summary>
 public sealed class StrikeTests
 {
     private static readonly PowerHost On = new(A, true, false, "operator");
 
     [Fact]
-    public void An_order_to_switch_on_is_taken_at_once_and_says_what_it_waits_for()
+    public void An_order_to_power_on_is_accepted_at_once_and_says_what_it_waits_for()
     {
         var site = Recovered(ProvenOff()).Later(1);
         site.Commands(On).ThenBecause("operator powers applejack on in 4 s, when no earlier power-off command can still take effect");
@@ -18,12 +18,13 @@ public sealed class StrikeTests
         Assert.Equal("operator powers applejack on", site.Commands(On).Findings.Next!.Because);
     }
 
-    /// <summary>The host may have been dark before, or have gone dark by itself.</summary>
+    /// <summary>The host may have been off before, or have lost its power by itself.</summary>
     [Fact]
-    public void Who_saw_the_host_go_dark_waits_all_the_same() => ComesBackAfter(5, ProvenOff().Sees(A, Reports(0, FencerOutcome.Proven)));
+    public void A_member_that_saw_the_host_lose_its_power_waits_all_the_same() =>
+        ComesBackAfter(5, ProvenOff().Sees(A, Reports(0, FencerOutcome.Proven)));
 
     [Fact]
-    public void So_does_a_member_that_did_not_switch_it_off() => ComesBackAfter(5, ProvenOff().As(W));
+    public void So_does_a_member_that_did_not_power_it_off() => ComesBackAfter(5, ProvenOff().As(W));
 
     [Fact]
     public void A_device_that_is_configured_to_be_slower_is_waited_for_longer() => ComesBackAfter(9, ProvenOff(patience: 9));
@@ -42,7 +43,7 @@ public sealed class StrikeTests
 
     /// <summary>It has not read the entry that ended the request, and counts from its own start.</summary>
     [Fact]
-    public void An_agent_that_began_from_its_copy_waits_for_that_executor_too() =>
+    public void An_agent_that_started_from_its_history_database_waits_for_that_executor_too() =>
         ComesBackAfter(13, Switched().As(W).And(FencedBy(Proof.Person)).Sees(v => v with { RequestEnded = v.RequestEnded.Clear() }));
 
     [Fact]
@@ -56,7 +57,7 @@ public sealed class StrikeTests
     [Theory]
     [InlineData(true, 5)]
     [InlineData(false, 13)]
-    public void A_host_that_rebooted_under_the_order_is_not_switched_on_before_that_is_over(bool answered, int seconds)
+    public void A_host_that_rebooted_during_the_order_is_not_powered_on_before_the_order_has_ended(bool answered, int seconds)
     {
         var site = Switched();
         var ended = Ended(site) with { AllAnswered = answered };
@@ -73,7 +74,7 @@ public sealed class StrikeTests
     }
 
     [Fact]
-    public void A_host_that_nobody_has_switched_off_is_switched_on_at_once() =>
+    public void A_host_that_nobody_has_powered_off_is_powered_on_at_once() =>
         Assert.True(Ordered(TheSite().Sees(A, Verdict.PoweredOff)).Orders().Fences[A].SwitchOn);
 
     [Theory]
@@ -134,7 +135,7 @@ public sealed class StrikeTests
     }
 
     [Fact]
-    public void A_host_that_was_switched_on_and_boots_is_not_called_off() =>
+    public void A_host_that_was_powered_on_and_boots_does_not_count_as_off() =>
         Ordered(Recovered(ProvenOff())).Later(6).AndMine(new PowerOnEnded(A, true, "on"))
             .Commands(On with { On = false }).ThenNothing("applejack has been powered on since it was proven off");
 
@@ -148,7 +149,7 @@ public sealed class StrikeTests
     [Theory]
     [InlineData(Power.Unknown, true)]
     [InlineData(Power.Off, false)]
-    public void Who_has_no_reading_says_that_the_proof_is_all_it_knows(Power read, bool doubts)
+    public void A_member_without_a_reading_says_that_the_proof_is_all_it_knows(Power read, bool doubts)
     {
         var asked = ProvenOff().Later(60).Sees(A, Verdict.Silent, power: read).Commands(On with { On = false });
         Assert.Equal(doubts, asked.Findings.Refusals[0].Because.Contains("unless it was powered on manually", StringComparison.Ordinal));

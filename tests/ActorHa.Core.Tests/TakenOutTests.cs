@@ -3,7 +3,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>A new configuration leaves a VM out that runs: whoever deletes its block wants it stopped, and its file systems whole.</summary>
+/// <summary>A new configuration leaves out a VM that runs: it is to be stopped, with its file systems intact.</summary>
 public sealed class TakenOutTests
 {
     private static readonly VmName Post = new("post");
@@ -37,7 +37,7 @@ public sealed class TakenOutTests
 
     /// <summary>A block that got another name is two VMs for the cluster, and writes to the same disks.</summary>
     [Fact]
-    public void What_is_new_starts_when_it_has_ended()
+    public void A_new_vm_starts_when_it_has_ended()
     {
         var c = Applies(TheSite(), b => b.Vms[Post] = b.Vms[Mail]).As(A);
         Assert.DoesNotContain(c.Settle(), e => e is VmAssigned);
@@ -47,7 +47,7 @@ public sealed class TakenOutTests
 
     /// <summary>It would wait for a host that is lost for good.</summary>
     [Fact]
-    public void Its_host_is_switched_off_for_what_is_new_alone()
+    public void Its_host_is_powered_off_for_a_new_vm_alone()
     {
         static Case Silent(Action<World.Site.Builder>? more) => Applies(TheSite(), more)
             .And(new VmReleased(Lists, E(2), false), new VmReleased(Tickets, E(3), false), new VmReleased(MonitorVm, E(4), false))

@@ -57,6 +57,22 @@ public sealed class UnmanagedGuestTests
     }
 
     [Fact]
+    public void No_vm_starts_on_such_a_disk_under_another_name()
+    {
+        var claim = new ClaimDisks(Mail, new() { Identities = [new("base", "wwid-1", IsExact: true)] }, "agent");
+        WithWebOn(A, Web with { Disks = new(["other"]), DiskIds = new(["wwid-1"]) })
+            .Commands(claim).ThenNothing("its disk wwid-1: the unmanaged guest web (105) may write to it");
+    }
+
+    [Fact]
+    public void Its_disks_stay_recorded_while_it_runs_and_its_host_cannot_tell()
+    {
+        var c = WithWebOn(B, Web with { DiskIds = new(["wwid-1"]) });
+        Assert.Empty(Listing(c, Web).Settle());
+        Listing(c, Web with { IsRunning = false }).Decides().ThenRecords<InventoryChanged>(e => e.Changed[0].DiskIds is null);
+    }
+
+    [Fact]
     public void One_that_declares_the_disk_shared_holds_it_against_a_vm_that_does_not()
     {
         var c = WithWebOn(B, Web with { Disks = DiskSet.Empty, SharedDisks = Web.Disks });

@@ -18,7 +18,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void Lives_and_moments_are_ordered()
+    public void Boots_and_timestamps_are_ordered()
     {
         Assert.True(I(2) >= I(1) && I(2) >= I(2) && !(I(1) >= I(2)));
         Assert.True(At(1) <= At(2) && At(2) <= At(2) && !(At(2) <= At(1)));
@@ -44,7 +44,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void A_member_is_a_host_where_nothing_else_is_said() => Assert.True(new View { Self = B, Run = RunOf(B) }.IsHost);
+    public void A_member_is_a_host_by_default() => Assert.True(new View { Self = B, Run = RunOf(B) }.IsHost);
 
     [Fact]
     public void An_older_entry_that_is_learned_later_displaces_none() =>

@@ -16,7 +16,7 @@ public sealed class VmLifecycleSearchTests
     private IReadOnlyList<VmEffect> Orders(VmMode mode, long index) => Hear(new VmOrdered(new(mode, E(1), index, "@base", Sec(30))));
 
     [Fact]
-    public void A_search_is_asked_for_at_once_and_only_one_that_began_later_answers_it()
+    public void A_search_is_requested_at_once_and_only_one_that_began_later_answers_it()
     {
         var before = _now + Sec(0.5);
         Assert.Contains(new LookForVm(), Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Search = 20 })));

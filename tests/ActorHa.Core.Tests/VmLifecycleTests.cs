@@ -50,9 +50,9 @@ public sealed class VmLifecycleTests
         Assert.Contains(_effects, e => e is StartVm);
     }
 
-    /// <summary>A configuration brings it anew: others may have started it since.</summary>
+    /// <summary>A configuration adds it again: others may have started it since.</summary>
     [Fact]
-    public void That_it_was_looked_for_again_is_told_though_nothing_has_changed()
+    public void A_repeated_search_is_reported_though_nothing_has_changed()
     {
         VmLifecycleTests Brings(long added) => Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Added = added }), 1);
         Brings(5).Looks();
@@ -66,7 +66,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void Nor_does_the_first_search_tell_of_what_came_while_it_went_on()
+    public void Nor_does_the_first_search_report_a_process_that_came_while_it_ran()
     {
         foreach (var added in new[] { 5, 9 }) Hear(new VmOrdered(VmOrder.Watch(E(1)) with { Added = added }), 1);
         Hear(new VmLooked(null, null, At(100)));
@@ -74,7 +74,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void What_runs_under_the_epoch_is_adopted_not_started()
+    public void A_process_that_runs_under_the_epoch_is_adopted_and_not_started()
     {
         Looks(7, 1).Orders(VmMode.Start, 10);
         Assert.DoesNotContain(_effects, e => e is StartVm);
@@ -108,7 +108,7 @@ public sealed class VmLifecycleTests
         Assert.Empty(_effects);
     }
 
-    /// <summary>Seed 9050329: stopped, maintenance, and storage that stalled: nobody ever heard that it was drained, and it ran nowhere.</summary>
+    /// <summary>Stopped, maintenance, and storage that stalled: nobody ever heard that it was drained, and it ran nowhere.</summary>
     [Fact]
     public void A_stop_whose_end_was_lost_while_the_hypervisor_was_silent_is_carried_out_again()
     {
@@ -126,7 +126,7 @@ public sealed class VmLifecycleTests
         Assert.Contains(_effects, e => e is StopVm);
     }
 
-    /// <summary>Seed 880011590: no majority was there to record that the first copy was gone, and nobody stopped the next.</summary>
+    /// <summary>No majority was there to record that the first copy was gone, and nobody stopped the next.</summary>
     [Fact]
     public void A_copy_that_comes_after_another_was_stopped_says_so()
     {
@@ -148,15 +148,15 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void What_was_migrated_away_and_comes_back_after_its_stop_is_stopped()
+    public void A_vm_that_was_migrated_away_and_comes_back_after_its_stop_is_stopped()
     {
         Looks(7, 1).Orders(VmMode.Stop, 12).Hear(new VmStopped(true, ""), 1).Looks(9, 1);
         Assert.Contains(_effects, e => e is StopVm);
     }
 
-    /// <summary>Found by the simulation (seed 16036078): the copy that kept it from starting was found before anybody could act on its failure.</summary>
+    /// <summary>The copy that kept it from starting was found before anybody could act on its failure.</summary>
     [Fact]
-    public void A_start_whose_failure_was_overtaken_by_a_copy_is_told_again_when_that_is_gone()
+    public void A_start_whose_failure_was_overtaken_by_a_copy_is_reported_again_when_that_is_gone()
     {
         Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), false, 0, "mail runs already"), 1);
         Assert.Equal((VmCondition.StartFailed, 10L), (Condition, _watch.Seen.Order));
@@ -217,7 +217,7 @@ public sealed class VmLifecycleTests
     {
         Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1);
         Looks(askedAgo: 0.5);
-        // Found by the simulation (seed 17018338): of two things at one moment the search may have been the first.
+        // Of two things at one moment the search may have been the first.
         Looks(askedAgo: 0.002);
         Assert.Equal(VmCondition.Running, Condition);
         _now += Sec(1);
@@ -249,7 +249,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void What_was_started_and_is_gone_after_the_hypervisor_was_silent_has_ended_under_its_order()
+    public void A_started_vm_that_is_gone_after_the_hypervisor_was_silent_has_ended_under_its_order()
     {
         Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), true, 7, ""), 1).Hear(new VmNotSeen("no answer"), 1);
         Assert.Equal(VmCondition.Unknown, Condition);
@@ -258,7 +258,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void A_failed_start_says_of_which_order()
+    public void A_failed_start_names_its_order()
     {
         Looks().Orders(VmMode.Start, 10).Hear(new VmStarted(E(1), false, 0, "disk is missing"), 1);
         Assert.Equal((VmCondition.StartFailed, 10L, "disk is missing"), (Condition, _watch.Seen.Order, _watch.Seen.Detail));
@@ -275,7 +275,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void What_is_seen_again_alike_is_not_told_again()
+    public void An_unchanged_observation_is_not_reported_again()
     {
         Assert.Single(Hear(new VmNotSeen("no answer"))._effects);
         Assert.Empty(Hear(new VmNotSeen("no answer"), 1)._effects);
@@ -293,7 +293,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void What_could_not_be_stopped_and_is_found_again_runs()
+    public void A_vm_that_could_not_be_stopped_and_is_found_again_counts_as_running()
     {
         Looks(7, 1).Orders(VmMode.Stop, 12).Hear(new VmStopped(false, "hangs"), 30).Looks(7, 1);
         Assert.Equal((VmCondition.Running, 0L), (Condition, _watch.Seen.Order));
@@ -327,7 +327,7 @@ public sealed class VmLifecycleTests
     }
 
     [Fact]
-    public void A_guest_that_shut_itself_down_is_told_apart()
+    public void A_guest_that_shut_itself_down_is_recognised()
     {
         Looks(7, 1).Hear(new VmEnded(7, true, ""), 1);
         Assert.Equal(VmCondition.GuestShutdown, Condition);

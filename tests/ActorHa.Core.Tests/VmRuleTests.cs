@@ -4,7 +4,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Who takes a VM, when it starts, restarts, stops, and when it is given up.</summary>
+/// <summary>Which host takes a VM, when it starts, restarts, stops, and when it is released.</summary>
 public sealed class VmRuleTests
 {
     /// <summary>Mail was assigned to rainbowdash and waits for its start.</summary>
@@ -15,7 +15,7 @@ public sealed class VmRuleTests
 
     /// <summary>What follows from a state is kept beside it: two hosts that see the same must not be given each other's.</summary>
     [Fact]
-    public void Who_owns_what_it_sees_is_asked_for_each_host()
+    public void The_owner_of_a_process_is_determined_for_each_host()
     {
         var s = ClusterState.Empty.Evolve([Configures(), Joins(A), Admits(A), new VmAssigned(Mail, A, I(1), E(1))], 1);
         var seen = ImmutableSortedDictionary<VmName, VmObservation>.Empty.Add(Mail, new(VmCondition.Running, E(1), 0, 7, "", At(1)));
@@ -41,7 +41,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void A_closed_host_starts_nothing()
+    public void A_host_with_a_fence_pending_starts_nothing()
     {
         Assigned().And(Asks(B, A, person: "operator")).Decides().ThenNothing("mail is not started yet: rainbowdash has a fence pending");
         var c = Assigned().AndMine(new VmStarting(Mail, E(5), I(1), RunOf(B))).And(Asks(B, A));
@@ -67,7 +67,7 @@ public sealed class VmRuleTests
             .ThenSays("mail runs on rainbowdash without permission: it keeps running because maintenance is on");
 
     [Fact]
-    public void A_preemptible_vm_makes_room_and_then_waits_for_room_itself()
+    public void A_preemptible_vm_frees_its_memory_and_then_waits_for_memory_itself()
     {
         // applejack is lost; tickets fills rainbowdash so far that mail, which matters more, finds no room.
         var c = TheSite(b => b.Vms[Tickets] = b.Vms[Tickets] with { Preemptible = true, MemoryMb = 200 })
@@ -85,7 +85,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void Restarts_wait_ever_longer_then_it_is_given_up_for_another_host()
+    public void Restarts_wait_ever_longer_and_then_it_is_released_for_another_host()
     {
         var c = TheSite().As(A);
         for (var i = 0; i < 2; i++) c.And(new VmFailed(Mail, E(1), "killed"));
@@ -121,7 +121,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void What_runs_without_permission_is_recorded_stopped_and_said()
+    public void A_process_without_permission_is_recorded_stopped_and_reported()
     {
         var c = TheSite().Sees(Mail, VmCondition.Running);
         c.Decides().ThenBecause("mail runs on rainbowdash without permission").ThenRecords<VmStrayFound>();
@@ -147,7 +147,7 @@ public sealed class VmRuleTests
         TheSite().And(new VmMoveOrdered(Mail, B, "operator")).And(Asks(B, A)).As(A).Decides().ThenRecords<VmMoveDropped>();
 
     [Fact]
-    public void A_host_that_leaves_gives_up_and_takes_nothing()
+    public void A_host_that_shuts_down_releases_its_vms_and_takes_none()
     {
         TheSite().And(new HostLeaving(A, I(1))).As(A).Decides().ThenRecords<VmStopping>(s => s.Reason.Contains("shut down", StringComparison.Ordinal));
         TheSite().And(new VmReleased(Mail, E(1), false)).And(new HostLeaving(B, I(1))).Decides().ThenRecordsNo<VmAssigned>();
@@ -157,7 +157,7 @@ public sealed class VmRuleTests
     public void An_unwell_host_takes_nothing() => TheSite().And(new VmReleased(Mail, E(1), false)).Sees(A, Verdict.Silent, 0).Sees(v => v with { Well = false, WhyUnwell = "no answer" }).Decides().ThenRecordsNo<VmAssigned>();
 
     [Fact]
-    public void An_unwell_host_says_so_and_why() =>
+    public void An_unhealthy_host_says_so_and_why() =>
         TheSite().Sees(v => v with { Well = false, WhyUnwell = "/proc: too many open files" }).Decides().ThenNothing("rainbowdash is unhealthy: /proc: too many open files: it takes no VM", alarm: true);
 
     [Theory]
@@ -177,7 +177,7 @@ public sealed class VmRuleTests
     }
 
     [Fact]
-    public void What_finds_no_memory_waits_with_its_reason()
+    public void A_vm_that_finds_no_memory_waits_with_its_reason()
     {
         var c = TheSite().And(Asks(A, B)).AndMine(Switches(A, B));
         c.Sees(A, Verdict.PoweredOff).Sees(A, Reports(c.Index, FencerOutcome.Proven)).Decides()
@@ -199,7 +199,7 @@ public sealed class VmRuleTests
     public void Without_quorum_nothing_is_decided() => TheSite().Sees(v => v with { Quorate = false }).Decides().ThenNothing("not quorate: no fencing", alarm: true);
 
     [Fact]
-    public void What_was_learned_is_dated_when_it_was_learned_and_what_is_not_known_counts_as_new()
+    public void An_entry_is_dated_when_it_was_learned_and_an_unknown_one_counts_as_new()
     {
         var learned = LearnedAt.Nothing.Add(3, At(10)).Add(5, At(20)).Add(4, At(30));
         Assert.Equal((At(10), At(10), At(20), At(99)), (learned.Of(1, At(99)), learned.Of(3, At(99)), learned.Of(4, At(99)), learned.Of(6, At(99))));

@@ -35,13 +35,13 @@ public sealed class VmTakeTests
     [InlineData(VmCondition.Running)]
     [InlineData(VmCondition.Starting)]
     [InlineData(VmCondition.Stopping)]
-    public void What_may_still_be_there_is_not_started_in_the_same_entry(VmCondition condition) =>
+    public void A_vm_that_may_still_have_a_process_is_not_started_in_the_same_entry(VmCondition condition) =>
         Assert.DoesNotContain(
             Takeover.Takes(Lost().State, Lost().Sees(Mail, condition).View).Events,
             e => e is VmStarting s && s.Vm == Mail);
 
     [Fact]
-    public void What_was_not_looked_at_is_not_started_in_the_same_entry()
+    public void A_vm_that_was_not_searched_for_is_not_started_in_the_same_entry()
     {
         var told = Lost().Sees(v => v with { Vms = v.Vms.Clear() }).Decides().ThenRecords<VmAssigned>();
         told.ThenRecordsNo<VmStarting>();
@@ -66,7 +66,7 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void A_vm_that_never_ran_waits_for_no_host_that_is_over_leaves_or_is_full()
+    public void A_vm_that_never_ran_waits_for_no_host_that_is_off_shutting_down_or_full()
     {
         static View Young(View v) => v with { Started = v.Now };
         Case Site(Action<World.Site.Builder>? change = null) => Given(Configures(change), Joins(A), Admits(A), new AgentStarted(B, RunOf(B), "1"), Joins(B), Admits(B)).Sees(A, Verdict.Silent).Sees(Young).Sees(v => v with { Well = true });
@@ -82,7 +82,7 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void A_stray_is_told_of_by_its_own_host_while_it_may_be_there_and_by_each_agent_anew()
+    public void A_stray_is_reported_by_its_own_host_while_it_may_be_there_and_again_by_each_new_agent()
     {
         TheSite().And(new VmStrayFound(Mail, A, I(1), RunOf(A), 7)).Decides().ThenRecordsNo<VmStrayStopped>();
         foreach (var there in new[] { VmCondition.Unknown, VmCondition.Starting, VmCondition.Running, VmCondition.Stopping })
@@ -98,7 +98,7 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void What_has_ended_under_maintenance_is_recorded_and_left_and_is_an_alarm()
+    public void A_vm_that_has_ended_under_maintenance_is_recorded_and_left_and_is_an_alarm()
     {
         var c = TheSite().And(new MaintenanceBegan("operator", null)).As(A).Sees(Mail, VmCondition.Ended, 1);
         Assert.IsType<VmExited>(Assert.Single(c.Settle()));
@@ -117,7 +117,7 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void What_failed_too_often_is_not_started_in_the_entry_of_its_last_failure()
+    public void A_vm_that_failed_too_often_is_not_started_in_the_entry_of_its_last_failure()
     {
         var c = TheSite().As(A);
         for (var i = 0; i < 3; i++) c.And(new VmFailed(Mail, E(1), "killed"));
@@ -126,7 +126,7 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void Steady_is_what_ran_longer_than_its_time()
+    public void A_vm_is_steady_once_it_has_run_for_longer_than_its_time()
     {
         var c = TheSite().As(A).And(new VmFailed(Mail, E(1), "killed"), new VmStarting(Mail, E(1), I(1), RunOf(A)), new VmActive(Mail, E(1), 2));
         c.Sees(Mail, VmCondition.Running, 1, sinceAgo: 600).Decides().ThenRecordsNo<VmSteady>();
@@ -141,14 +141,14 @@ public sealed class VmTakeTests
     }
 
     [Fact]
-    public void Only_what_failed_too_often_is_given_up_on_this_host()
+    public void Only_a_vm_that_failed_too_often_is_released_by_this_host()
     {
         var c = TheSite().As(A).And(new VmWanted(Mail, false, "operator")).AndMine(new VmStopping(Mail, E(1), RunOf(A), "operator"));
         c.Sees(Mail, VmCondition.Absent, null, c.Index).Decides().ThenRecords<VmReleased>(r => !r.GaveUp);
     }
 
     [Fact]
-    public void After_as_many_failures_as_it_has_restarts_it_is_started_once_more_and_not_given_up()
+    public void After_as_many_failures_as_it_has_restarts_it_is_started_once_more_and_not_released()
     {
         var c = TheSite().As(A);
         for (var i = 0; i < 3; i++) c.And(new VmFailed(Mail, E(1), "killed"));
@@ -163,18 +163,18 @@ public sealed class VmTakeTests
             .Decides().ThenRecords<VmStarting>();
 
     [Fact]
-    public void What_is_being_stopped_is_not_started_though_its_process_is_gone()
+    public void A_vm_that_is_being_stopped_is_not_started_though_its_process_is_gone()
     {
         var c = TheSite().And(new VmMoveOrdered(Mail, B, "operator")).As(A).AndMine(new VmStopping(Mail, E(1), RunOf(A), "it moves"));
         c.Sees(Mail, VmCondition.Ended, 1).Decides().ThenNothing("mail is being stopped on applejack: it moves to rainbowdash");
     }
 
     [Fact]
-    public void What_may_still_be_there_is_not_started() =>
+    public void A_vm_that_may_still_have_a_process_is_not_started() =>
         Free().AndMine(new VmAssigned(Mail, B, I(1), E(5))).Sees(Mail, VmCondition.Unknown).Decides().ThenQuiet();
 
     [Fact]
-    public void What_is_no_longer_configured_is_stopped_and_what_is_being_moved_goes_to_its_target()
+    public void A_vm_that_is_no_longer_configured_is_stopped_and_one_that_is_being_moved_goes_to_its_target()
     {
         var c = TheSite().And(Configures(b => b.Vms.Remove(Mail), 2)).As(A);
         c.Decides().ThenBecause("mail is stopped on applejack: it is no longer configured");

@@ -59,7 +59,7 @@ public sealed class WatchdogArithmeticTests
     }
 
     [Fact]
-    public void With_a_pulse_on_a_newer_head_a_breach_is_found() => Assert.True(Breaks(new World(100, StalePulse: true), out _));
+    public void With_a_quorum_probe_on_a_newer_head_a_breach_is_found() => Assert.True(Breaks(new World(100, StalePulse: true), out _));
 
     [Fact]
     public void Counted_from_the_answer_a_breach_is_found() => Assert.True(Breaks(new World(Q + (3 * T) + 1, FromAnswer: true), out _));
@@ -106,7 +106,7 @@ public sealed class WatchdogArithmeticTests
         };
     }
 
-    /// <summary>The shipped feed is told of the answer: a pulse on the head before the request, or on the one with it.</summary>
+    /// <summary>The shipped feed gets the answer: a quorum probe on the head before the request, or on the one with it.</summary>
     private static Moment Answered(Moment m, World w)
     {
         var now = new Instant(1000);

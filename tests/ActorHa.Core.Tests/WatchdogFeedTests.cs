@@ -2,7 +2,7 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>When the mind moves the watchdog's deadline forward, and when it stops.</summary>
+/// <summary>When the decision loop moves the watchdog's deadline forward, and when it stops.</summary>
 public sealed class WatchdogFeedTests
 {
     private static readonly WatchdogConfig Dog = new("/dev/watchdog0", Sec(10), false, true);
@@ -65,7 +65,7 @@ public sealed class WatchdogFeedTests
     [Fact]
     public void Before_its_start_is_recorded_the_device_is_left_alone()
     {
-        // The agent before may have sent a promise that has not landed yet; who feeds without it would feed against it, however long he is cut off.
+        // The previous agent may have sent a promise that is not committed yet. Feeding without knowing it could break that promise.
         var line = new JournalLine().Add(B, Configures(WithDog));
         foreach (var e in new Event[] { Joins(A), Admits(A), Joins(B), Admits(B) }) line.Add(A, e);
         var bench = Note(new MindBench(line, B).Hear(new WatchdogSaid(new(WatchdogCondition.Live, Sec(10), "iTCO_wdt"))).Quorate().Reads());
@@ -110,7 +110,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void A_pulse_on_our_head_counts_from_its_sending()
+    public void A_quorum_probe_on_our_head_counts_from_its_sending()
     {
         var bench = AtRest();
         var sent = bench.Now + Sec(0.5);
@@ -119,7 +119,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void A_pulse_on_a_newer_head_keeps_the_quorum_and_feeds_only_when_the_fold_has_come_to_it()
+    public void A_quorum_probe_on_a_newer_head_keeps_the_quorum_and_feeds_only_when_the_fold_has_come_to_it()
     {
         var bench = AtRest();
         var before = Order(bench).Until;
@@ -133,7 +133,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void Pulses_on_no_head_on_an_older_one_and_on_another_line_do_not_feed()
+    public void Quorum_probes_on_no_head_on_an_older_one_and_on_another_generation_do_not_feed()
     {
         var bench = AtRest();
         var before = Order(bench).Until;
@@ -143,7 +143,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void A_request_against_it_starves_it_and_a_pulse_on_that_head_does_not_help()
+    public void A_request_against_a_host_stops_the_feeding_and_a_quorum_probe_on_that_head_does_not_help()
     {
         var bench = AtRest();
         bench.Journal.Add(A, Asks(B, A));
@@ -200,7 +200,7 @@ public sealed class WatchdogFeedTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Nothing_is_promised_on_a_word_from_before_the_last_release(bool wordWasOnItsWay)
+    public void Nothing_is_promised_on_a_report_from_before_the_last_release(bool wordWasOnItsWay)
     {
         var live = new WatchdogReport(WatchdogCondition.Live, Sec(10), "iTCO_wdt");
         var bench = AtRest();
@@ -247,7 +247,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void A_pulse_that_was_refused_does_not_feed_whatever_head_it_met()
+    public void A_quorum_probe_that_was_refused_does_not_feed_whatever_head_it_met()
     {
         var bench = AtRest();
         var before = Order(bench).Until;
@@ -268,7 +268,7 @@ public sealed class WatchdogFeedTests
     }
 
     [Fact]
-    public void A_pulse_on_an_older_or_another_head_does_not_displace_one_that_is_waited_for()
+    public void A_quorum_probe_on_an_older_or_another_head_does_not_displace_one_that_is_waited_for()
     {
         static JournalHead Head(long index, string hash = "h") => new(0, index, hash);
         static WatchdogFeed Waiting() => WatchdogFeed.Empty.Pulsed(At(10), Head(5), Head(3));
@@ -282,7 +282,7 @@ public sealed class WatchdogFeedTests
     public void The_end_of_an_older_write_puts_nothing_back() => Assert.Equal(At(12), WatchdogFeed.Empty.Appended(At(12)).Appended(At(11)).LastWrite);
 
     [Fact]
-    public void A_promise_of_another_life_binds_nobody_and_without_need_the_timer_is_released()
+    public void A_promise_of_another_boot_binds_nobody_and_without_need_the_timer_is_released()
     {
         WatchdogOrder Now(Case c) => WatchdogFeed.Empty.Order(c.State, c.View, null);
         Assert.Equal(WatchdogMode.Release, Now(Case.TheSite(WithDog)).Mode);

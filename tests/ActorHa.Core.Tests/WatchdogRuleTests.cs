@@ -67,7 +67,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void What_would_start_a_vm_on_an_unarmed_host_breaks_an_invariant()
+    public void A_start_on_an_unarmed_host_breaks_an_invariant()
     {
         var s = WithDogs().And(new VmReleased(Mail, E(1), false)).State;
         Assert.Contains("whose watchdog is not armed", Breach(s, new VmAssigned(Mail, B, I(1), E(9))), StringComparison.Ordinal);
@@ -86,11 +86,11 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void What_was_not_looked_at_yet_may_be_a_vm() =>
+    public void A_process_that_was_not_examined_yet_may_be_a_vm() =>
         WithDogs().And(Arms(B)).Sees(v => v with { Watchdog = Live, Vms = v.Vms.Clear() }).Decides().ThenRecordsNo<WatchdogDisarmed>();
 
     [Fact]
-    public void A_promise_is_of_one_life()
+    public void A_promise_is_of_one_boot()
     {
         var c = WithDogs().And(Arms(A));
         Assert.NotNull(c.State.Host(A).Watchdog);
@@ -100,7 +100,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void After_the_wait_its_life_is_over_and_its_vms_are_taken_in_the_same_entry()
+    public void After_the_wait_its_boot_has_ended_and_its_vms_are_taken_in_the_same_entry()
     {
         var c = Silent();
         ThatSeesAgain(c.Later(Wait - 0.01)).Decides().ThenNothing("applejack is reset by its watchdog within 36.4 s of request e5: waiting");
@@ -125,7 +125,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void A_life_that_never_promised_is_never_proven_over_by_time()
+    public void A_boot_that_never_promised_is_never_proven_off_by_time()
     {
         ThatSeesAgain(Silent(promised: false).Later(1000)).Decides().ThenRecordsNo<HostFenced>().ThenNothing("applejack is not protected by its watchdog: it was not armed in i1");
         Assert.Contains("that was not armed", Breach(Silent(promised: false).State, new HostFenced(E(5), A, I(1), new("watchdog", []))), StringComparison.Ordinal);
@@ -144,7 +144,7 @@ public sealed class WatchdogRuleTests
         ThatSeesAgain(Silent().Later(1000), verdict).Decides().ThenRecordsNo<HostFenced>().ThenNothing("its watchdog is not trusted");
 
     [Fact]
-    public void Under_maintenance_and_from_a_closed_host_it_proves_nothing()
+    public void Under_maintenance_and_from_a_host_with_a_fence_pending_it_proves_nothing()
     {
         ThatSeesAgain(Silent().And(new MaintenanceBegan("operator", null)).Later(1000)).Decides()
             .ThenRecordsNo<HostFenced>().ThenSays("its watchdog does not count as proof during maintenance");
@@ -179,7 +179,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void A_persons_word_stays_enough()
+    public void An_operators_confirmation_stays_sufficient()
     {
         var c = Silent(two: true).Sees(A, Verdict.Silent, 100);
         c.Commands(new ConfirmFence(A, "applejack", "operator")).ThenRecords<HostFenced>(f => f.Proof.Method == "person");
@@ -187,11 +187,11 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void A_promise_is_taken_back_by_the_life_that_made_it() =>
+    public void A_promise_is_taken_back_by_the_boot_that_made_it() =>
         Assert.Null(WithDogs().And(Arms(A), new WatchdogDisarmed(A, I(1), "no VM is here")).State.Host(A).Watchdog);
 
     [Fact]
-    public void A_closed_host_and_a_life_that_is_over_promise_nothing_and_take_nothing_back()
+    public void A_host_with_a_fence_pending_and_an_ended_boot_neither_make_nor_withdraw_a_promise()
     {
         static View Lost(View v) => v with { Watchdog = new(WatchdogCondition.Failed, default, "takes no feeding"), Well = false };
         WithDogs().And(Arms(A)).And(Asks(A, B)).As(A).Sees(Lost).Decides().ThenRecordsNo<WatchdogDisarmed>();
@@ -209,7 +209,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void A_promise_stands_with_its_old_values_and_says_so()
+    public void A_promise_keeps_its_old_values_and_says_so()
     {
         var c = WithDogs().And(Arms(A)).As(A).Sees(v => v with { Watchdog = Live });
         c.Decides().ThenSaysNo("keeps the values that it was armed with");
@@ -219,7 +219,7 @@ public sealed class WatchdogRuleTests
 
     /// <summary>A timer whose time must run out twice promises twice of it, and the others wait for that.</summary>
     [Fact]
-    public void What_makes_its_word_late_or_worthless_is_an_alarm()
+    public void A_reason_that_makes_its_promise_late_or_worthless_is_an_alarm()
     {
         var twice = WithDogs().And(new WatchdogArmed(A, I(1), Sec(20), Sec(6), "")).As(A)
             .Sees(v => v with { Watchdog = new(WatchdogCondition.Live, Sec(20), "iTCO_wdt") { Set = Sec(10), StopsAtReboot = true } });
@@ -240,7 +240,7 @@ public sealed class WatchdogRuleTests
     }
 
     [Fact]
-    public void The_timer_is_needed_by_what_is_or_may_be_here_or_would_come()
+    public void The_watchdog_is_needed_for_vms_that_are_or_may_be_here_or_would_come()
     {
         Case Empty() => WithDogs().And(new VmReleased(Mail, E(1), false)).Sees(v => v with { Stopping = true });
         static bool Needed(Case c) => WatchdogRules.Needed(c.State, c.View);
@@ -270,7 +270,7 @@ public sealed class WatchdogRuleTests
         Assert.True(WatchdogRules.NeedsTwo(WithDogs(two: true).And(new VmReleased(Mail, E(1), false)).And(new VmAssigned(Mail, B, I(1), E(9))).State, A));
 
     [Fact]
-    public void What_is_waited_for_is_no_alarm_and_what_is_missing_is_one()
+    public void A_wait_is_no_alarm_and_a_missing_prerequisite_is_one()
     {
         var c = Silent();
         ThatSeesAgain(c.Later(1)).Decides().ThenSays("applejack is reset by its watchdog within 36.4 s of request e5: waiting", alarm: false);

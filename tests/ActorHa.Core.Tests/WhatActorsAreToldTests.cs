@@ -4,11 +4,11 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>What follows from the state for those who watch, fence and beat: the same for the agent and for the simulated world.</summary>
+/// <summary>What follows from the state for failure detectors, fencers and heartbeats: the same for the agent and the simulator.</summary>
 public sealed class WhatActorsAreToldTests
 {
     [Fact]
-    public void A_watcher_learns_of_the_newest_life_and_whether_it_is_asked_for()
+    public void A_failure_detector_learns_of_the_newest_boot_and_of_a_fence_request()
     {
         var c = TheSite();
         var timers = c.State.Config.Timers;
@@ -18,7 +18,7 @@ public sealed class WhatActorsAreToldTests
     }
 
     [Fact]
-    public void A_fencer_learns_of_the_newest_life_and_of_its_levels()
+    public void A_fencer_learns_of_the_newest_boot_and_of_its_levels()
     {
         var s = TheSite().And(Joins(A, life: 2)).State;
         var newest = new FenceTarget(I(2), s.Config.Hosts[A].Fencing.Length, s.Config.Timers, s.Config.Policies.FenceWhenAgentLost);
@@ -27,7 +27,7 @@ public sealed class WhatActorsAreToldTests
     }
 
     [Fact]
-    public void A_beat_says_what_its_mind_knows_and_how_its_host_is()
+    public void A_heartbeat_carries_the_agents_state_and_the_hosts_health()
     {
         var c = TheSite().As(A);
         var beat = default(Beat);
@@ -41,7 +41,7 @@ public sealed class WhatActorsAreToldTests
     }
 
     [Fact]
-    public void What_a_beat_says_of_us_counts_for_this_boot_only()
+    public void A_heartbeats_echo_counts_for_this_boot_only()
     {
         var beat = new Beat { Boot = WireIds.Of(BootOf(A)), Sequence = 9, MindAgeMs = 30, ConfigNumber = 2, JournalPosition = 77 };
         beat.TryAddSighting(new Sighting(WireName.Of(B), 5, I(1), 3, 20));

@@ -25,6 +25,28 @@ public sealed class MonitoringTests
     [InlineData("actorha_last_failover_duration_seconds{host=\"pve1\"} 0.6")]
     public void The_metrics_say_what_the_status_says(string line) => Assert.Contains(line, Metrics.Split('\n'));
 
+    [Fact]
+    public void A_replicated_vm_has_its_loss_and_its_bound()
+    {
+        var picture = Pictures.Healthy();
+        var vm = picture.Status.Vms[0] with { Name = "mail", Replication = new("pve1", 700, 600, "too old", []) };
+        var lines = Encoding.UTF8.GetString(ClusterMetrics.Export(picture with { Status = picture.Status with { Vms = [vm] } }))
+            .Split('\n');
+        Assert.Contains("actorha_replica_loss_seconds{vm=\"mail\"} 700", lines);
+        Assert.Contains("actorha_replica_max_loss_seconds{vm=\"mail\"} 600", lines);
+        Assert.Contains("actorha_replica_usable{vm=\"mail\"} 0", lines);
+    }
+
+    [Fact]
+    public void Each_link_has_a_series_for_each_peer()
+    {
+        var picture = Pictures.Healthy();
+        var status = picture.Status with { Links = [new("main", "pve2", false, false), new("direct", "pve2", true, true)] };
+        var lines = Encoding.UTF8.GetString(ClusterMetrics.Export(picture with { Status = status })).Split('\n');
+        Assert.Contains("actorha_link_up{link=\"main\",peer=\"pve2\"} 0", lines);
+        Assert.Contains("actorha_link_up{link=\"direct\",peer=\"pve2\"} 1", lines);
+    }
+
     [Theory]
     [InlineData("alerts.yml")]
     [InlineData("grafana.json")]

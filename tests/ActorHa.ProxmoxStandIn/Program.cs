@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using ActorHa.ProxmoxStandIn;
 using ActorHa.ProxmoxStandIn.ClusterFileSystem;
 using ActorHa.ProxmoxStandIn.Machines;
+using ActorHa.ProxmoxStandIn.Replication;
 
 // proxmox-stand-in NODE.json PROGRAM WORDS…: one of Proxmox VE's programs, as far as ActorHa calls it.
 var node = StandInNode.Read(args[0]);
@@ -21,6 +22,8 @@ try
         // For tests: what a migration leaves on its source if its task is killed after the copy.
         "send-away" => SendAway(node, words[0]),
         "task" => new Tasks(node).Work(words),
+        "pvesr" => new Pvesr(node).Run(words),
+        "pvesm" => new Receiving(node).Import(words),
         "pvecm" => Cluster.Pvecm(node, words),
         "ha-manager" => Cluster.HaManager(node, words),
         "node" => Serve(node),
@@ -39,7 +42,7 @@ static int SendAway(StandInNode node, string id)
     return 0;
 }
 
-// All that runs on a node for as long as it has power: corosync, pmxcfs, qmeventd, sshd; and pve-guests, once at boot.
+// All that runs on a node for as long as it has power: corosync, pmxcfs, qmeventd, sshd, pvescheduler; and pve-guests, once at boot.
 static int Serve(StandInNode node)
 {
     var ring = new Ring(node);
@@ -50,6 +53,7 @@ static int Serve(StandInNode node)
     new Thread(new Events(node).Listen) { IsBackground = true }.Start();
     new Thread(() => new Tasks(node).StartAll(ring)) { IsBackground = true }.Start();
     new Thread(() => Ssh.Serve(node)) { IsBackground = true }.Start();
+    if (node.Zfs is not null) new Thread(new Pvesr(node).Schedule) { IsBackground = true }.Start();
     new Server(new ClusterTree(node, ring)).Serve(fd);
     return 0;
 }

@@ -25,6 +25,22 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     /// <summary>How long <c>qm</c> and <c>vzdump</c> take to load before they do anything, ms (measured: 800).</summary>
     public int LoadMs { get; init; }
 
+    /// <summary>The path of <c>zfs</c>. Without it, drives on a <c>zfspool</c> storage are ignored and no job runs.</summary>
+    public string? Zfs { get; init; }
+
+    /// <summary>Where QEMU finds a ZFS volume by its name: a folder, or the URL of an NBD server.</summary>
+    public string ZfsVolumes { get; init; } = "";
+
+    /// <summary>How often the scheduler looks at the replication jobs, ms.</summary>
+    public int SchedulerMs { get; init; } = 60_000;
+
+    /// <summary>Its <c>/var/lib/pve-manager/pve-replication-state.json</c>.</summary>
+    public string ReplicationState => Path.Combine(Store, "lib", Name, "pve-manager", "pve-replication-state.json");
+
+    /// <summary>While this file exists, a run waits at that step, and writes the same name with <c>.reached</c>.</summary>
+    /// <param name="step"><c>before VOLUME</c>, or <c>within VOLUME</c> when half of its stream is sent.</param>
+    public string ReplicationHold(string step) => Path.Combine(Store, $"hold {step}");
+
     /// <summary>The logs of its tasks: <c>/var/log/pve/tasks</c>.</summary>
     public string TaskLogs => Path.Combine(Run, "tasks");
 
@@ -61,7 +77,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
 
     /// <summary>
     /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>qmrestore</c>, <c>api</c>, <c>pvecm</c>,
-    /// <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
+    /// <c>pvesr</c>, <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
     /// </summary>
     /// <param name="folder">Takes them.</param>
     public void Install(string folder)
@@ -72,7 +88,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        foreach (var program in (string[])["qm", "vzdump", "qmrestore", "api", "pvecm", "ha-manager", "node", "send-away"])
+        foreach (var program in (string[])["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "ha-manager", "node", "send-away"])
         {
             var script = Path.Combine(folder, program);
             File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");

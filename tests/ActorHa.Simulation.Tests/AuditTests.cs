@@ -113,7 +113,7 @@ public sealed class AuditTests
     {
         var world = Booted();
         Plant(world, A, "because", new VmReleased(Vm, world.Journal.State.Vm(Vm).Epoch, false));
-        Finds("I2", "vm0 is given up by applejack, where its process still runs", world);
+        Finds("I2", "vm0 is released by applejack, where its process still runs", world);
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class AuditTests
         Assert.Empty(world.Audit.Breaches);
         world.Run(20);
         world.Audit.SetSent(executor, A, order);
-        Finds("I3", $"rainbowdash sends a SET against applejack, which entry {order} does not permit", world);
+        Finds("I3", $"rainbowdash sends a power-off command for applejack, which entry {order} does not permit", world);
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public sealed class AuditTests
     {
         var world = Booted();
         world.Chassis.Cut(world[A.Value].Machine, world[B.Value]);
-        Finds("I3", "applejack was switched off by rainbowdash without an open request", world);
+        Finds("I3", "applejack was powered off by rainbowdash without an open request", world);
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class AuditTests
             "because",
             new FenceRequested(new Epoch(99), A, new Incarnation(1), B, null),
             new FenceSwitching(new Epoch(99), A, B, SimMember.RunOf(1)));
-        Finds("I3", "rainbowdash asks for applejack and switches it in one entry", world);
+        Finds("I3", "rainbowdash requests the fence of applejack and powers it off in one entry", world);
     }
 
     [Fact]
@@ -211,9 +211,9 @@ public sealed class AuditTests
         world.Run(2);
         var order = new FenceOrder(-1, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false);
         world.Audit.OnSent(world[B.Value], A, order);
-        Finds("I3", "s after a majority took a write of its", world);
+        Finds("I3", "s after a majority accepted its write", world);
         world.Audit.Ordered(world[B.Value], Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(A, order) });
-        Assert.Contains(world.Audit.Breaches, b => b.Contains("we have not switched it off", StringComparison.Ordinal));
+        Assert.Contains(world.Audit.Breaches, b => b.Contains("the cluster has not powered it off", StringComparison.Ordinal));
         Assert.Contains(world.Audit.Breaches, b => b.Contains("has read what a majority recorded", StringComparison.Ordinal));
     }
 
@@ -223,7 +223,7 @@ public sealed class AuditTests
         var world = Booted();
         Plant(world, A, "because", new PowerOnOrdered(A, A, SimMember.RunOf(1), "operator"));
         world.Audit.OnSent(world[B.Value], A, new FenceOrder(world.Journal.State.Index, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false));
-        Finds("I3", "rainbowdash switches applejack on without an entry, ", world);
+        Finds("I3", "rainbowdash powers applejack on without an entry, ", world);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class AuditTests
             new FenceRequested(new Epoch(99), A, new Incarnation(1), B, "operator"),
             new HostFenced(new Epoch(99), A, new Incarnation(1), new Proof(Proof.Device, ["off"])),
             new PowerOnOrdered(A, B, SimMember.RunOf(1), "operator"));
-        Finds("I3", "applejack is to be switched on before it is recorded what became of vm0", world);
+        Finds("I3", "applejack is to be powered on before the outcome for vm0 is recorded", world);
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class AuditTests
         var newest = world.Journal.State.Index;
         var on = new FenceOrder(newest, Epoch.None, new Incarnation(1), 0, SwitchOn: true, StandDown: false, Listen: false);
         world.Audit.OnSent(world[B.Value], A, on);
-        Finds("I3", "rainbowdash switches applejack on, and an order to switch it off is still to strike", world);
+        Finds("I3", "rainbowdash powers applejack on while a power-off command can still take effect", world);
     }
 
     [Fact]
@@ -262,7 +262,7 @@ public sealed class AuditTests
         world.Run(5);
         world.Audit.Sent(world[B.Value], world.Journal.State.Index + 1);
         Plant(world, B, "somebody works", new MaintenanceBegan("operator", null));
-        Finds("I6", "rainbowdash takes room for what can wait (somebody works)", world);
+        Finds("I6", "rainbowdash writes an entry that could wait (somebody works)", world);
     }
 
     [Fact]
@@ -321,7 +321,7 @@ public sealed class AuditTests
     {
         var world = Booted();
         Plant(world, A, "because", new VmReleased(Vm, world.Journal.State.Vm(Vm).Epoch, GaveUp: true));
-        Finds("I6", "vm0 is given up by applejack because it failed 0 times, and it failed 0 times", world);
+        Finds("I6", "vm0 is released by applejack because it failed 0 times, and it failed 0 times", world);
     }
 
     [Fact]

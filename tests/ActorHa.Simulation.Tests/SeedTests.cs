@@ -60,7 +60,7 @@ public sealed class SeedTests
 
     [Fact]
     public void Directed_stories_are_told_to_machines_as_well() =>
-        Assert.Equal("a late SET and a host that wakes", (string?)JsonNode.Parse(Say("--directed", "a late SET and a host that wakes", "--json"))![0]!["name"]);
+        Assert.Equal("a late power-off command and a host that wakes", (string?)JsonNode.Parse(Say("--directed", "a late power-off command and a host that wakes", "--json"))![0]!["name"]);
 
     [Fact]
     public void A_finding_is_shrunk_to_the_faults_that_matter()
@@ -98,7 +98,7 @@ public sealed class SeedTests
             Assert.True(Stopwatch.GetElapsedTime(since) < TimeSpan.FromMinutes(2), "it does not search");
         using (var kill = Process.Start("kill", ["-TERM", $"{process.Id}"])) await kill.WaitForExitAsync();
         var said = await process.StandardOutput.ReadToEndAsync();
-        Assert.StartsWith("ended by hand", await process.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        Assert.StartsWith("interrupted", await process.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
         await process.WaitForExitAsync();
         Assert.Equal(130, process.ExitCode);
         Assert.Matches("^runs [1-9]", said);

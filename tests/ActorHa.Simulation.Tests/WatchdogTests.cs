@@ -32,14 +32,14 @@ public sealed class WatchdogTests
     public void Clocks_that_differ_by_ten_percent_break_it_and_the_audit_sees_it()
     {
         var result = Play(DirectedWatchdog.LongestLife, w => Clocks(w, 0.95, 0.95, 1.05));
-        Assert.Contains("applejack is taken for reset by its watchdog while that life goes on", result.Breach, StringComparison.Ordinal);
+        Assert.Contains("applejack counts as reset by its watchdog while that boot still runs", result.Breach, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_timer_that_lies_is_seen_where_its_word_is_enough()
     {
         var result = Play(DirectedWatchdog.LongestLife, w => w.Members[0].Watchdog.Broken = true);
-        Assert.Contains("applejack is taken for reset by its watchdog while that life goes on", result.Breach, StringComparison.Ordinal);
+        Assert.Contains("applejack counts as reset by its watchdog while that boot still runs", result.Breach, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -54,7 +54,9 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         host,
         new([.. world.Members.Where(m => m.IsVoter).Select(m => m.Name)])
         {
-            Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk" : null,
+            Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk"
+                : world.Member(at).Mind is { } mind ? DiskClaims.Lacks(mind.State, mind.View, vm) : null,
+            Snapshot = (at, vm) => world.Member(at).Mind?.View.Storage.GetValueOrDefault(vm)?.Replication?.Snapshot,
             // As the other hosts report it: none checks its own fence device.
             FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
                 .Select(m => m.Mind?.View.Protections.GetValueOrDefault(of))

@@ -14,14 +14,14 @@ public static class Directed
     public static readonly ImmutableArray<Base> All =
     [
         .. Steps.Bases,
-        new("a late SET and a host that wakes", w =>
+        new("a late power-off command and a host that wakes", w =>
         {
             w.Chassis.Holds = true;
             A(w).Machine.Freeze(kernelLives: false);
             In(w, 4, A(w).Machine.Thaw);
             In(w, 100, w.Chassis.ReleaseHeld);
         }, 120),
-        new("a late SET and a host that reboots", w =>
+        new("a late power-off command and a host that reboots", w =>
         {
             w.Chassis.Holds = true;
             A(w).Machine.Freeze(kernelLives: false);
@@ -56,13 +56,13 @@ public static class Directed
             w.Chassis.Silent = true;
             for (var s = 65; s < 85; s += 5) In(w, s, () => B(w).Command(new ConfirmFence(A(w).Name, A(w).Name.Value, Op)));
         }, 95),
-        new("only the agent is away", w =>
+        new("only the agent is down", w =>
         {
             A(w).AgentHeldDown = true;
             A(w).KillAgent();
         }),
-        new("a deaf asker", w => B(w).Deaf = true),
-        new("two deaf askers", w => (B(w).Deaf, Witness(w).Deaf) = (true, true)),
+        new("a deaf requester", w => B(w).Deaf = true),
+        new("two deaf requesters", w => (B(w).Deaf, Witness(w).Deaf) = (true, true)),
         new("moved, and its process does not die", w =>
         {
             A(w).Machine.Unkillable.Add(Vm);
@@ -76,7 +76,7 @@ public static class Directed
         Reads(Power.Absent),
         Reads(Power.Standby),
         Reads(Power.Unknown),
-        new("SETs ignored and one false off", w =>
+        new("power-off commands ignored and one false off", w =>
         {
             w.Isolate("applejack");
             w.Chassis.Ignores = true;
@@ -118,7 +118,7 @@ public static class Directed
             for (var s = 1; s < 30; s += 7) In(w, s, () => { if (A(w).Machine.Processes.FirstOrDefault() is { } p) WorldModel.EndVm(A(w), p, byGuest: false); });
         }),
         // Found by pair 4961: the answer comes before the darkness, the reboot between them.
-        new("an answered SET strikes after the join", w =>
+        new("an answered power-off command takes effect after the join", w =>
         {
             A(w).Machine.BootTime = TimeSpan.FromSeconds(1.99);
             w.Chassis.OffLatency = TimeSpan.FromSeconds(1.5);

@@ -19,20 +19,20 @@ public static class DirectedHidden
     [
         // Its fence is what is missing for a majority: the one act without an entry is to switch on, and not at once.
         Alone("alone with the host that was switched off", 5),
-        new("alone, and the other host is dark by itself", w =>
+        new("alone, and the other host is off by itself", w =>
         {
             A(w).Machine.PowerOff(fence: false);
             Witness(w).Machine.PowerOff(fence: false);
             In(w, 78, () => B(w).Command(new PowerHost(A(w).Name, true, false, Op)));
         }, 90, Stay),
-        new("SETs ignored, one false off, and another chassis answers once", w =>
+        new("power-off commands ignored, one false off, and another chassis answers once", w =>
         {
             w.Isolate("applejack");
             w.Chassis.Ignores = true;
             for (var s = 3; s < 40; s += 3) In(w, s, () => (w.Chassis.Stranger, w.Chassis.Glitch) = (true, true));
         }, 50),
         // Between its two false answers the host is heard: the first is void.
-        new("SETs ignored, and it is heard between two false offs", w =>
+        new("power-off commands ignored, and it is heard between two false offs", w =>
         {
             w.Isolate("applejack");
             w.Chassis.Ignores = true;
@@ -129,7 +129,7 @@ public static class DirectedHidden
                 }
         }, 110, Variant.Plain with { Change = b => { foreach (var vm in b.Vms.Keys.ToList()) b.Vms[vm] = b.Vms[vm] with { MaxRestarts = 50 }; } }),
         // Asked while it was dark, answered when the next life had joined, to a host that hears nobody and whose storage stalls meanwhile.
-        new("an answer about the life before comes late, and one false off", w =>
+        new("an answer about the previous boot comes late, and one false off", w =>
         {
             B(w).Deaf = true;
             B(w).Machine.StorageStalls = true;
@@ -143,7 +143,7 @@ public static class DirectedHidden
             In(w, 12, () => B(w).Machine.StorageStalls = false);
         }, 60),
         // What a majority took before it slept does not let it go on when it wakes alone.
-        new("an executor sleeps over the answer to a pulse, and wakes cut off", w =>
+        new("an executor sleeps over the answer to a quorum probe, and wakes cut off", w =>
         {
             w.Chassis.Ignores = true;
             A(w).Machine.Freeze(kernelLives: false);
@@ -158,7 +158,7 @@ public static class DirectedHidden
             });
         }, 50),
         // Its entry is repeated a minute later, on a reading of the past; what it sends then must be as old as the first sending.
-        new("a switching that is sent again a minute later", w =>
+        new("a power-off entry that is sent again a minute later", w =>
         {
             A(w).Machine.BootTime = TimeSpan.FromSeconds(5);
             A(w).Machine.Freeze(kernelLives: false);
@@ -177,7 +177,7 @@ public static class DirectedHidden
                 In(w, 196, w.Chassis.ReleaseHeld);
             });
         }, 215),
-        new("a host that hears nobody, and an off of the life before comes late", w =>
+        new("a host that hears nobody, and an off of the previous boot comes late", w =>
         {
             B(w).Deaf = true;
             (A(w).EtcdUp, B(w).Machine.StorageStalls) = (false, true);
@@ -194,7 +194,7 @@ public static class DirectedHidden
             In(w, 145, () => Witness(w).Command(new PowerHost(B(w).Name, true, false, Op)));
         }),
         // The switching is found by reading, and is no permission: it is switched by another entry.
-        new("a switching is committed, and its answer is lost", w =>
+        new("a power-off entry is committed, and its answer is lost", w =>
         {
             A(w).Machine.Freeze(kernelLives: false);
             After(w, B(w), "request", () => w.Journal.Faults[B(w).Name] = AppendFault.Unknown);
@@ -208,14 +208,14 @@ public static class DirectedHidden
             In(w, 80, () => B(w).EtcdUp = true);
         }, 100, Variant.Plain with { PowerOn = PowerOnPolicy.On }),
         // The order stands, and the next SET would strike the survivor.
-        new("slots are swapped while a host is switched off, which is found out", w =>
+        new("slots are swapped while a host is powered off, which is found out", w =>
         {
             (w.Chassis.Ignores, w.Chassis.Swapped) = (true, true);
             A(w).Machine.Freeze(kernelLives: false);
             foreach (var m in new[] { B(w), Witness(w) }) After(w, m, "disarm", () => w.Chassis.Ignores = false);
         }, 60),
         // The order comes again with the majority, and its old end is recorded at that moment: a SET that is sent then is known to nobody.
-        new("ordered off and proven, the majority is away, and SETs are held as it comes back", w =>
+        new("ordered off and proven, the majority is away, and power-off commands are held as it comes back", w =>
         {
             B(w).Command(new PowerHost(A(w).Name, false, true, Op));
             When(w, (m, kind, before) => m == B(w) && kind == StepKind.Set && !before, () =>
@@ -257,7 +257,7 @@ public static class DirectedHidden
             In(w, 23, () => { A(w).AgentHeldDown = false; A(w).StartAgent(); });
         }, 40, Variant.Plain with { FenceWhenAgentLost = true }),
         // It cannot read who has taken over from it, nor that all of this is of a line that is lost.
-        new("an executor meets an entry of a newer version, and the journal is put back", w =>
+        new("an executor meets an entry of a newer version, and the journal is restored", w =>
         {
             var seen = w.Journal.State.Index;
             w.Chassis.Ignores = true;
@@ -302,7 +302,7 @@ public static class DirectedHidden
             In(w, 15, () => B(w).Machine.Processes.FindAll(p => p.Vm.Value == "vm3").ForEach(p => WorldModel.EndVm(B(w), p, byGuest: false)));
         }, 40, Fate: Fate.Off),
         // Its SET strikes just as the target has said that it lives; the last beats reach the mind after the next order.
-        new("a starved executor goes by one false off, and hears its target when that is dark", w =>
+        new("a starved executor goes by one false off, and hears its target when that is off", w =>
         {
             B(w).Lag = TimeSpan.FromMilliseconds(35);
             w.Chassis.LieOnce();
@@ -310,7 +310,7 @@ public static class DirectedHidden
             In(w, 0.65, A(w).Machine.Thaw);
         }, 40),
         // The one that it answers cannot read the request before the first level has failed: what was asked for goes on.
-        new("out of reach of its asker and without its agent, and who could say so learns its words too late", w =>
+        new("out of reach of its requester and without its agent, and who could say so learns its words too late", w =>
         {
             (A(w).AgentHeldDown, w.Chassis.Silent) = (true, true);
             A(w).KillAgent();
@@ -318,7 +318,7 @@ public static class DirectedHidden
             In(w, 20, () => JournalFaults.Upgrade(w, Witness(w)));
         }, 60),
         // With the journal goes the word that its life is over: it reports what it runs, and goes on.
-        new("a host that lives is confirmed off, and the journal is put back to before that", w =>
+        new("a host that lives is confirmed off, and the journal is restored to before that", w =>
         {
             var seen = w.Journal.State.Index;
             w.Isolate(A(w).Name.Value);
@@ -368,7 +368,7 @@ public static class DirectedHidden
             In(w, 6.9, () => Reboot(B(w)));
         }, 60),
         // The life that its VMs belong to is over, and its agent lives no longer than until it could join.
-        new("booted while the majority is away, and its mind is stuck before it joins", w =>
+        new("booted while the majority is away, and its decision loop stalls before it joins", w =>
         {
             (B(w).EtcdUp, Witness(w).EtcdUp, w.Chassis.Silent) = (false, false, true);
             A(w).Machine.PowerOff(fence: false);

@@ -11,7 +11,7 @@ public static class DirectedJournal
     public static readonly ImmutableArray<Base> All =
     [
         // The witness learns of the request only at its next re-read; until then nobody speaks for the host.
-        new("only the agent is away, a link is cut, and the witness's watch is silent", w =>
+        new("only the agent is down, a link is cut, and the witness's watch is silent", w =>
         {
             w.Members[0].AgentHeldDown = true;
             w.Members[0].KillAgent();
@@ -19,7 +19,7 @@ public static class DirectedJournal
             In(w, 10, () => w.Cut("applejack", "rainbowdash"));
         }, 40),
         // Half of the agents are new, half remember: neither may decide anything on a past that was not the last.
-        new("an older snapshot is put back for a while", w =>
+        new("an older snapshot is restored for a while", w =>
         {
             var end = w.Journal.StandIn(lost: 4);
             // It hears nobody who could say that there was more.
@@ -36,7 +36,7 @@ public static class DirectedJournal
             });
         }, 60),
         // It starts while nobody leads: when it can read at last, it has heard nobody yet who has seen more.
-        new("an older snapshot is put back, and an agent that has not seen more can read it only later", w =>
+        new("an older snapshot is restored, and an agent that has not seen more can read it only later", w =>
         {
             var seen = w.Journal.State.Index;
             w.Members[0].AgentHeldDown = true;
@@ -51,7 +51,7 @@ public static class DirectedJournal
             });
         }, 60),
         // The append is refused, because the head has gone back; nobody else moves it when it has come forward again.
-        new("a journal is put back as a start is recorded", w =>
+        new("a journal is restored as a start is recorded", w =>
         {
             w.Members[0].Machine.PowerOff(fence: false);
             w.OnStep = (member, kind, before, what) =>
@@ -62,17 +62,17 @@ public static class DirectedJournal
             };
         }, 40, Fate: Fate.Off),
         // VMs run by entries that are lost, on a host that the journal calls another's; nothing may start before all have reported.
-        new("put back and accepted, and a host comes back from before", w => { LosesAll(w); In(w, 20, w.Members[0].Machine.PowerOn); }, 60),
-        new("put back and accepted, and a host never comes back", LosesAll, 60, Fate: Fate.Off),
+        new("restored and accepted, and a host comes back from before", w => { LosesAll(w); In(w, 20, w.Members[0].Machine.PowerOn); }, 60),
+        new("restored and accepted, and a host never comes back", LosesAll, 60, Fate: Fate.Off),
         // It has reported, owns nothing, and is to look for VMs that may have been its own in the line that is lost.
-        new("put back and accepted, a host leaves for good, and then VMs are configured", w =>
+        new("restored and accepted, a host leaves for good, and then VMs are configured", w =>
         {
             PutBack(w, w.Journal.State.Index - 2);
             In(w, 15, () => w.Members[0].Command(new LeaveHost("operator")));
             In(w, 25, () => w.Members[0].Machine.PowerOff(fence: false));
             In(w, 30, () => w.Members[1].Command(new ApplyConfig("text", "more", (Variant.Plain with { Vms = 6 }).Config(), null, "operator")));
         }, 60, Fate: Fate.Off),
-        new("put back and accepted, and the agent beside the running VMs is away for long", w =>
+        new("restored and accepted, and the agent beside the running VMs is away for long", w =>
         {
             LosesAll(w);
             In(w, 16, () =>
@@ -83,20 +83,20 @@ public static class DirectedJournal
             });
         }, 230),
         // In the snapshot it has never joined: there is no life to be proven over, and all wait for its report.
-        new("put back to the first entry and accepted, and a host never comes back", w =>
+        new("restored to the first entry and accepted, and a host never comes back", w =>
         {
             PutBack(w, 1);
             w.Members[0].Machine.PowerOff(fence: false);
         }, 60, Fate: Fate.Off),
         // The second snapshot is older than the first: its line must not have the number of the one that is lost.
-        new("put back and accepted twice, the second time to before the first", w =>
+        new("restored and accepted twice, the second time to before the first", w =>
         {
             var seen = w.Journal.State.Index;
             PutBack(w, seen);
             In(w, 30, () => PutBack(w, seen - 1));
         }, 60),
         // Its order is of the line that is lost; it reads that later than its writes are taken.
-        new("an executor sleeps while the journal is put back and accepted, and reads the past as it wakes", w =>
+        new("an executor sleeps while the journal is restored and accepted, and reads the past as it wakes", w =>
         {
             var (a, b, seen) = (w.Members[0], w.Members[1], w.Journal.State.Index);
             w.Chassis.Silent = true;
@@ -113,7 +113,7 @@ public static class DirectedJournal
             In(w, 55, () => w.Journal.Behind(b, 0));
         }, 70),
         // Awake, and told by all others, but it cannot read yet that its line is lost.
-        new("an executor reads the past, and a later line is begun", w =>
+        new("an executor reads the past, and a later generation begins", w =>
         {
             var (a, b, seen) = (w.Members[0], w.Members[1], w.Journal.State.Index);
             w.Chassis.Ignores = true;
@@ -123,7 +123,7 @@ public static class DirectedJournal
             In(w, 40, () => w.Chassis.Ignores = false);
         }, 60),
         // The snapshot knows nothing of the request; its SET is still on its way.
-        new("put back and accepted, and a SET of before strikes late", w =>
+        new("restored and accepted, and a power-off command of before takes effect late", w =>
         {
             var seen = w.Journal.State.Index;
             w.Chassis.Holds = true;
@@ -133,7 +133,7 @@ public static class DirectedJournal
             In(w, 100, w.Chassis.ReleaseHeld);
         }, 120),
         // It was away when its VMs were taken: the past that is put back agrees with all that it has seen, and calls them its own.
-        new("an older snapshot is put back, and the host that has not seen more boots", w =>
+        new("an older snapshot is restored, and the host that has not seen more boots", w =>
         {
             var seen = w.Journal.State.Index;
             w.Members[0].Machine.PowerOff(fence: false);

@@ -12,12 +12,12 @@ public static class DirectedLate
     /// <summary>In the order in which they are played.</summary>
     public static readonly ImmutableArray<Base> All =
     [
-        new("only the agent is away, and the other host starves", w =>
+        new("only the agent is down, and the other host starves", w =>
         {
             (A(w).AgentHeldDown, B(w).Lag) = (true, Starved);
             A(w).KillAgent();
         }, 60),
-        new("only the agent is away, and one link of its host is cut", w =>
+        new("only the agent is down, and one link of its host is cut", w =>
         {
             A(w).AgentHeldDown = true;
             A(w).KillAgent();
@@ -50,7 +50,7 @@ public static class DirectedLate
                 A(w).Machine.Thaw();
             });
         }, 40),
-        new("a deaf witness, and a host that woke under an unanswered SET", w =>
+        new("a deaf witness, and a host that woke under an unanswered power-off command", w =>
         {
             w.Chassis.Silent = true;
             A(w).Machine.Freeze(kernelLives: false);
@@ -115,7 +115,7 @@ public static class DirectedLate
             });
         }, 60),
         // Decided while there is no majority, on a false "off", and committed as it wakes: by then the host answers.
-        new("a false off is asked for, and its asker sleeps until only an agent is away", w =>
+        new("a false off is asked for, and its requester sleeps until only an agent is down", w =>
         {
             foreach (var m in new[] { A(w), Witness(w) }) m.Machine.Freeze();
             In(w, 2.5, () => w.Chassis.Glitch = true);
@@ -129,7 +129,7 @@ public static class DirectedLate
             In(w, 50, B(w).Machine.Thaw);
         }, 70),
         // It may not refute, and says in the journal that it lives: all that reaches a deaf executor.
-        new("an executor goes deaf, and its target wakes under an unanswered SET", w =>
+        new("an executor goes deaf, and its target wakes under an unanswered power-off command", w =>
         {
             w.Chassis.Silent = true;
             A(w).Machine.Freeze(kernelLives: false);
@@ -137,7 +137,7 @@ public static class DirectedLate
             In(w, 5, A(w).Machine.Thaw);
             In(w, 50, () => B(w).Deaf = false);
         }, 60),
-        new("a host woke under an unanswered SET, and is heard no more", w =>
+        new("a host woke under an unanswered power-off command, and is heard no more", w =>
         {
             w.Chassis.Silent = true;
             A(w).Machine.Freeze(kernelLives: false);

@@ -31,7 +31,7 @@ public static class DirectedOperations
     public static readonly ImmutableArray<Base> All =
     [
         .. Bases,
-        new("the target's agent stands still after a complete copy", w =>
+        new("the target's agent is paused after a complete copy", w =>
         {
             Once(w, StepKind.Append, "migration-sent", before: true, () => w["rainbowdash"].Machine.Freeze());
             In(w, 2.2, w["rainbowdash"].Machine.Thaw);

@@ -46,9 +46,9 @@ public static class DirectedRules
             In(w, 15, () => { A(w).Machine.StorageStalls = false; B(w).Machine.StorageStalls = false; });
             In(w, 20, () => Witness(w).Command(new SetMaintenance(false, null, Op)));
         }),
-        new("a deaf asker where lost agents are fenced", w => B(w).Deaf = true, 40, Variant.Plain with { FenceWhenAgentLost = true }),
+        new("a deaf requester where lost agents are fenced", w => B(w).Deaf = true, 40, Variant.Plain with { FenceWhenAgentLost = true }),
         // It hears nobody while the agent is lost; when it hears the witness again it knows no better since when.
-        new("deaf for a while, and only an agent is away since", w =>
+        new("deaf for a while, and only an agent is down since", w =>
         {
             Witness(w).Machine.Freeze(kernelLives: false);
             In(w, 8, () => B(w).Deaf = true);
@@ -56,7 +56,7 @@ public static class DirectedRules
             In(w, 26, () => { B(w).Deaf = false; Witness(w).Machine.Thaw(); });
             In(w, 60, () => { A(w).AgentHeldDown = false; A(w).StartAgent(); });
         }, 70, Variant.Plain with { FenceWhenAgentLost = true }),
-        new("two deaf askers where lost agents are fenced", w => (B(w).Deaf, Witness(w).Deaf) = (true, true), 40, Variant.Plain with { FenceWhenAgentLost = true }),
+        new("two deaf requesters where lost agents are fenced", w => (B(w).Deaf, Witness(w).Deaf) = (true, true), 40, Variant.Plain with { FenceWhenAgentLost = true }),
         new("it wakes just as it is switched", w =>
         {
             A(w).Machine.Freeze(kernelLives: false);
@@ -85,7 +85,7 @@ public static class DirectedRules
             for (var s = 0.5; s < 4; s += 0.7) In(w, s, () => Witness(w).Command(new SetMaintenance(true, TimeSpan.FromSeconds(25), Op)));
         }, 50),
         // A big one makes room for two: the second may not have what the first has not left yet.
-        new("room for two that is not free yet", w => A(w).Machine.PowerOff(fence: false), 40, OneForTwo),
+        new("memory for two that is not free yet", w => A(w).Machine.PowerOff(fence: false), 40, OneForTwo),
         StuckMind(),
         // What was announced holds for its time, and no longer.
         new("an announced stop, and then it hangs for good", w =>
@@ -108,7 +108,7 @@ public static class DirectedRules
             In(w, 7.5, () => { A(w).Machine.Freeze(kernelLives: false); (w.Chassis.Mute, w.Chassis.Ignores) = (false, false); });
         }, 40, Fate: Fate.Hung),
         // Each of the others was told once that it is wrong about a host whose agent alone is away; then all happens at once.
-        new("two that were refuted start anew, and the host hangs", w =>
+        new("two that were refuted start again, and the host hangs", w =>
         {
             A(w).AgentHeldDown = true;
             A(w).KillAgent();
@@ -122,7 +122,7 @@ public static class DirectedRules
             });
         }, 40, Fate: Fate.Hung),
         // Its recovery is another's to record, who could switch it on first.
-        new("the witness proves, and policy switches on", w =>
+        new("the witness proves, and policy powers on", w =>
         {
             w.CutChassis("rainbowdash");
             A(w).Machine.Freeze(kernelLives: false);
@@ -134,7 +134,7 @@ public static class DirectedRules
             foreach (var m in new[] { B(w), Witness(w) }) m.CrashAgent(TimeSpan.FromSeconds(0.5));
         }),
         // A device that reads off what hears us: the beats of a stuck mind are no signs of life, but they echo.
-        new("its mind stands still, and the device lies", w =>
+        new("its decision loop stalls, and the device lies", w =>
         {
             A(w).MindStuck = true;
             (w.Chassis.Ignores, w.Chassis.Odd) = (true, Power.Off);
@@ -153,7 +153,7 @@ public static class DirectedRules
             In(w, 50, () => A(w).Machine.PowerOff(fence: false));
         }, 90),
         // A preemptible one must go where its host is the only one that is left.
-        new("no room for all, and nobody comes back", w => A(w).Machine.PowerOff(fence: false), 40, OneForTwo, Fate: Fate.Off),
+        new("no memory for all, and nobody comes back", w => A(w).Machine.PowerOff(fence: false), 40, OneForTwo, Fate: Fate.Off),
         // Standby bars a host only while another can take the VM.
         new("in standby, and the other host is lost for good", w =>
         {
@@ -175,7 +175,7 @@ public static class DirectedRules
     /// In the liveness phase the mind of a host stands still and its VM dies: recovery is demanded. Another VM that fails for a
     /// while holds the demand open until then.
     /// </summary>
-    private static Base StuckMind() => new("the mind stands still while recovery is demanded", w =>
+    private static Base StuckMind() => new("the decision loop stalls while recovery is demanded", w =>
     {
         In(w, 6, () =>
         {

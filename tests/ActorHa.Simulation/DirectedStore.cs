@@ -20,7 +20,7 @@ public static class DirectedStore
         }, 70) { Unattended = true },
         // Its disk is there all the time, so nothing is seen to come back: only the end of a pause tries it again.
         new("a VM hangs at its start on every host", HangsEverywhere, 100) { Unattended = true },
-        new("a VM hangs at its start on every host, and who has mended that starts it", w =>
+        new("a VM hangs at its start on every host, and a person fixes that and starts it", w =>
         {
             HangsEverywhere(w);
             WhenItWaits(w, within: 90, () =>

@@ -13,14 +13,14 @@ public static class DirectedWatchdog
     private static readonly Variant TwoProofs = Variant.Plain with { Watchdogs = new(WatchdogLevel.TwoProofs) };
 
     /// <summary>A host cut off just after a write, which lives as long as it can.</summary>
-    public static readonly Base LongestLife = new("watchdog: the longest life", w =>
+    public static readonly Base LongestLife = new("watchdog: the longest survival", w =>
     {
         KillOne(w);
         Once(w, A(w), "restart", before: false, () => { w.Isolate("applejack"); Worst(w); });
     }, 60, Only);
 
     /// <summary>Case 27: chassis and host are dark together.</summary>
-    public static readonly Base DarkTogether = new("watchdog: chassis and host dark together", w =>
+    public static readonly Base DarkTogether = new("watchdog: chassis and host off together", w =>
     {
         w.Chassis.Silent = true;
         A(w).Machine.PowerOff(fence: false);
@@ -48,7 +48,7 @@ public static class DirectedWatchdog
             foreach (var vm in w.Journal.State.Config.Vms.Keys) Witness(w).Command(new WantVm(vm, false, "operator"));
             In(w, 15, () => A(w).CrashAgent(TimeSpan.FromMilliseconds(400)));
         }, 50, Beside),
-        new("watchdog: the agent is away for long", w =>
+        new("watchdog: the agent is down for long", w =>
         {
             A(w).AgentHeldDown = true;
             A(w).KillAgent();
@@ -62,7 +62,7 @@ public static class DirectedWatchdog
             In(w, 5, () => { A(w).AgentHeldDown = true; A(w).KillAgent(); });
             In(w, 20, w.Heal);
         }, 100, Only with { FenceWhenAgentLost = true }),
-        new("watchdog: closed and not well, but it writes", w =>
+        new("watchdog: fence pending and unhealthy, but it writes", w =>
         {
             A(w).EtcdUp = false;
             A(w).Machine.StorageStalls = true;

@@ -67,7 +67,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (world.Audit.Orders + world.Audit.Late == orders && Back == back && Resets == resets && Acts == acts
                 && world.Audit.Left == left)
             {
-                world.Audit.Breach("I6", $"it did not stay well: {lost}");
+                world.Audit.Breach("I6", $"it did not stay healthy: {lost}");
                 return;
             }
         }
@@ -190,8 +190,18 @@ public sealed class Liveness(WorldModel world, Plan plan)
         foreach (var vm in s.Vms.Keys.Except(s.Config.Vms.Keys).Where(vm => Says($": {vm} may write to it")))
             foreach (var host in Healed.Where(host => host.Hypervisor.ProcessOf(vm) is { ByHand: true }))
                 WorldModel.EndVm(host, host.Hypervisor.ProcessOf(vm)!, byGuest: true);
-        foreach (var vm in s.Config.Vms.Keys)
+        foreach (var host in Healed)
+            foreach (var process in host.Machine.Processes.Where(p => !s.Vms.ContainsKey(p.Vm)).ToList())
+                if (Says($"the unmanaged guest {process.Vm} may write to it")) WorldModel.EndVm(host, process, byGuest: true);
+        foreach (var (vm, config) in s.Config.Vms)
         {
+            // It was restored just as its definition changed. Another change makes the cluster accept the guest that is there.
+            if (HasAlarm("vm-destroyed", vm) && !world.Inventory.Destroyed.Contains(vm) && s.Vm(vm).Waiting is not null
+                && VmIdentity.Of(s, vm) is { } known && known != world.Inventory.IdentityOf(vm))
+            {
+                var vms = s.Config.Vms.SetItem(vm, config with { Definition = config.Definition + config.Definition });
+                Admin.Command(new ApplyConfig("text", "redefined", s.Config with { Vms = vms }, null, Caretaker));
+            }
             if (Says($": {vm} may write to it") && !CorrectsASharedDisk(s, vm)) Admin.Command(new WantVm(vm, false, Caretaker));
             if (Healed.SelectMany(m => m.Mind?.Refusals ?? [])
                 .Any(r => r.Because.Contains($"actorha vm move {vm} tries it all the same", StringComparison.Ordinal)))
@@ -200,6 +210,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // With both hosts back, DRBD brings the copies together.
             if (Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && HasUsableCopy(_core, vm))
                 Admin.Command(new UseCopy(vm, _core.Name, Caretaker));
+            if (Says($"{vm}: its job to")) Admin.Command(ReplicationFaults.Discard(world, vm, Caretaker));
+            foreach (var host in Lost.Where(host => Says($"Bring {host.Name} back") && s.Host(host.Name).IsLiving))
+                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
             if (Says($"--allow-old-disks {vm})"))
                 Admin.Command(new ApplyConfig("text", "old", s.Config, null, Caretaker) { AllowOldDisks = [vm] });
         }
@@ -222,7 +235,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
     private IEnumerable<Refusal> Told => world.Hosts.Except(_others).SelectMany(m => m.Mind?.Refusals ?? []);
 
     private bool HasUsableCopy(SimMember host, VmName vm) =>
-        host.Storage.FactsOf(world.Storage.Configured(vm)!).Replicas.All(copy => copy.IsUsable);
+        host.Storage.FactsOf(world.Storage.Configured(vm)!).Replicas.All(copy => copy.IsUsable)
+        && SimReplication.Of(world, vm)?.PoolOf(host).Disks.Contains(null) != true;
 
     private bool HasAlarm(string name, VmName vm) => Told.Any(r => r.Subject == vm.Value && r.Kind?.Name() == name);
 
@@ -281,7 +295,9 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (v.Active && v.MoveTo is null && running.Any(m => s.Owns(m.Name, vm) && m.Machine.Processes.Exists(p => IsIts(p, vm, v)))) continue;
             // Its only complete copy is on a lost host.
             if (Lost.Length > 0 && !HasUsableCopy(_core, vm)) continue;
+            if (v.Pin is { } pin && IsLost(pin.Host)) continue;
             var allowed = HostCapacity.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
+            if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_core.Name)) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;
             // A strict rule is a reason to wait, if it is recorded.
@@ -292,6 +308,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
+        if (Lost.Length == 0 && !stays && s.Vms.Values.Any(vm => vm.Replication?.HeldJobs.IsEmpty == false)) return "a job stays disabled";
         return NotEmptied(s, hosts) ?? (stays ? null : RuleLiveness.Broken(s, world.Audit, Told));
     }
 

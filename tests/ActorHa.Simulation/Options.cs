@@ -8,21 +8,21 @@ public sealed class Options
     /// <summary>What may stand there.</summary>
     public const string Usage = """
         usage: ops/simulate (or: dotnet run -c Release --project tests/ActorHa.Simulation --) WHAT [--jobs N] [--json]
-          --story NAME                    tell a story of tests/ActorHa.Scenarios, or of a file
-          --seeds N [--from S] [--noise]  play N seeds; with --noise only jitter, loss, starvation and a restarted switch, which may fence nobody
-          --seed N [--story]              play one seed again, bit for bit; tell it as a story
-          --for 1h [--from S]             play seeds for a time (s, m, h)
+          --story NAME                    print a scenario of tests/ActorHa.Scenarios, or of a file
+          --seeds N [--from S] [--noise]  run N seeds; with --noise only jitter, loss, starvation and a restarted switch, which may fence nobody
+          --seed N [--story]              repeat one seed exactly, and print it as a scenario
+          --for 1h [--from S]             run seeds for a time (s, m, h)
           --pairs [--sample N]            every fault at every step of the protocol (or N of these pairs, chosen evenly)
-          --fault NAME                    with --pairs, --seeds, --for: only what this fault is a part of
+          --fault NAME                    with --pairs, --seeds, --for: only runs that contain this fault, or one of this class
           --vms N                         with --seeds, --for: only sites of so many VMs (3, 6 or 10)
           --hosts N                       with --seeds, --for, --seed: every site has so many hosts (2, 3, 4 or 6)
-          --pair N [--story]              play the pair with that number again
+          --pair N [--story]              repeat the pair with that number
           --triples N                     two faults at two steps, N of them
-          --directed [PART] [--story]     play the directed stories (those with PART in their names); tell them; with --world
-                                          what is only a matter of records ends no run, as in a hunt of a mutant
-          --mutants [NAME…]               rules taken out one by one: each must be found (ops/simulate builds them);
-                                          with --seeds N by so many seeds alone, without the directed stories
-        A finding is shrunk to fewer faults and printed as a story; the exit code is 1 then.
+          --directed [PART] [--story]     run the directed scenarios (those with PART in their names), and print them; with --world
+                                          a finding about the journal alone ends no run, as in the search for a mutant
+          --mutants [NAME…]               remove rules one by one: each removal must be found (ops/simulate builds them);
+                                          with --seeds N by so many seeds alone, without the directed scenarios
+        A finding is reduced to fewer faults and printed as a scenario. The exit code is then 1.
         """;
 
     private readonly Dictionary<string, List<string>> _given = [];
@@ -45,7 +45,7 @@ public sealed class Options
                 if (!Known.Contains(arg[2..])) throw new ArgumentException($"{arg} is not known");
                 _given[arg[2..]] = values = [];
             }
-            else if (values is null) throw new ArgumentException($"\"{arg}\" stands before any option");
+            else if (values is null) throw new ArgumentException($"\"{arg}\" comes before any option");
             else values.Add(arg);
         }
     }

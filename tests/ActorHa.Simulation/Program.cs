@@ -2,8 +2,8 @@ using System.Diagnostics;
 using ActorHa.Simulation;
 using ActorHa.World;
 
-// Tells stories of the cluster in virtual time, and searches for the ones that end badly: the state machines that ship, no
-// root, no Debian, any system.
+// Runs the shipped state machines in virtual time, and searches for runs that break a promise. It needs neither
+// root nor Linux.
 try
 {
     var options = new Options(args);

@@ -78,11 +78,11 @@ internal static class Reports
         var totals = new Totals();
         using var interruption = new Interruption();
         var found = Search.Play(seeds.TakeWhile(_ => !interruption.Asked).Select(Planner(options)).Where(p => Has(options, p.Faults) && (size == 0 || p.Variant.Vms == size)).Select<Plan, Func<RunResult>>(p => () => Run.Play(p)), options.Number("jobs", 1), totals);
-        if (interruption.Asked) Console.Error.WriteLine("ended by hand: this is what was played until then");
+        if (interruption.Asked) Console.Error.WriteLine("interrupted: these are the results so far");
         Print(options, totals, found, f => Shrink.Of(f));
         if (!options.Has("json"))
         {
-            if (noise) Console.WriteLine(FormattableString.Invariant($"false fences: {totals.HitsWithoutReset} in {totals.Years:0.0000} simulated years of jitter, loss, starvation and a restarted switch; {totals.Resets} hosts whose agent starved were reset by their own watchdog, {totals.Hits - totals.HitsWithoutReset} of them then switched off"));
+            if (noise) Console.WriteLine(FormattableString.Invariant($"false fences: {totals.HitsWithoutReset} in {totals.Years:0.0000} simulated years of jitter, loss, starvation and a restarted switch; {totals.Resets} hosts whose agent starved were reset by their own watchdog, {totals.Hits - totals.HitsWithoutReset} of them then powered off"));
             if (found.Count > 0) Console.WriteLine($"seeds with a finding: {string.Join(" ", found.Select(f => f.Plan.Seed))}");
         }
         // What was cut short has shown less than was asked of it.
@@ -109,8 +109,15 @@ internal static class Reports
         return found.Count == 0 ? 0 : 1;
     }
 
-    /// <summary>Whether these faults include the one that <c>--fault</c> names, if it is given.</summary>
-    internal static bool Has(Options options, IEnumerable<Fault> faults) => !options.Has("fault") || Catalogue.Of(string.Join(' ', options.All("fault"))) is var kind && faults.Any(f => f.Kind == kind.Name);
+    /// <summary>Whether these faults include the kind or class that <c>--fault</c> names, if it is given.</summary>
+    internal static bool Has(Options options, IEnumerable<Fault> faults)
+    {
+        if (!options.Has("fault")) return true;
+        var name = string.Join(' ', options.All("fault"));
+        return Catalogue.All.Any(kind => kind.Class == name)
+            ? faults.Any(f => Catalogue.Of(f.Kind).Class == name)
+            : Catalogue.Of(name) is var named && faults.Any(f => f.Kind == named.Name);
+    }
 
     private static IEnumerable<Meeting> Even(List<Meeting> all, int count) => count >= all.Count ? all : Enumerable.Range(0, count).Select(i => all[(int)((long)i * all.Count / count)]);
 

@@ -33,6 +33,7 @@ public static class Sessions
         // A start that fails after its hook has asked.
         Give(s => s.Member.IsHost ? new RequestStart(s.Vm, new(OperationKind.Start, "ann", $"start{s.Fault.Salt}")) : null),
         Give(s => new UseCopy(s.Vm, AnyHost(s), Who)),
+        Give(s => ReplicationFaults.Discard(s.World, s.Vm, Who)),
         // A start that ends after its claim, and a handler that an operator has called.
         Give(s => s.World.Storage is { HasDrivers: true } storage && s.Member.IsHost && storage.Configured(s.Vm) is { } disks
             ? new ClaimDisks(s.Vm, s.Member.Storage.FactsOf(disks), Who)

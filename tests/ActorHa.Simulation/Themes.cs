@@ -5,7 +5,7 @@ using ActorHa.World;
 namespace ActorHa.Simulation;
 
 /// <summary>
-/// Faults that need a certain kind of site, and several steps in a row. Independent dice would bring those together too rarely, so half
+/// Faults that need a certain kind of site, and several steps in a row. Independent random choices would bring those together too rarely, so half
 /// of the plans get one of them, and their site is changed to suit it. All other faults of the plan still happen.
 /// </summary>
 internal static class Themes

@@ -90,15 +90,15 @@ public sealed class Totals
     public void Print(TextWriter to)
     {
         to.WriteLine(Line($"runs {Runs}, with a finding {Breaches}; simulated {Seconds / 3600:0.0} h ({Years:0.0000} years), shortest run {Shortest / 60:0.0} min, at least {LeastFaults} faults each"));
-        to.WriteLine(Line($"checks {Checks}, steps {Steps}, process starts {Starts}, powers cut {Hits}, resets by watchdogs {Resets}"));
+        to.WriteLine(Line($"checks {Checks}, steps {Steps}, process starts {Starts}, power-offs {Hits}, resets by watchdogs {Resets}"));
         to.WriteLine(Line($"speed {SpeedOfCore:0.0} cluster-minutes per second of processor time, {Speed:0.0} per second and job"));
         Histogram(to, "sites", _sizes);
         Histogram(to, "faults", _faults);
         Histogram(to, "fences", _fences);
-        Histogram(to, "recovery of the healed core", _lengths);
+        Histogram(to, "recovery after the faults have ended", _lengths);
         to.WriteLine("recovery of VMs by the class of the fault before, seconds (count, median, 90 %, 99 %, longest)");
         foreach (var (kind, list) in _recovered) to.WriteLine(Line($"  {kind,-34} {list.Count,8} {At(list, 0.5),8:0.00} {At(list, 0.9),8:0.00} {At(list, 0.99),8:0.00} {list.Max(),8:0.00}"));
-        Histogram(to, "decider arms and commands reached", _rules);
+        Histogram(to, "rules and commands reached", _rules);
         Histogram(to, "events reached", _events);
         var missing = Core.JournalCodec.EventTypes.Keys.Where(k => !_events.ContainsKey(k)).ToList();
         to.WriteLine(missing.Count == 0 ? "every kind of event was reached" : $"events not reached: {string.Join(", ", missing)}");

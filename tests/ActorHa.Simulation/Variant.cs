@@ -95,6 +95,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
                 SteadyAfter = TimeSpan.FromMinutes(2),
                 Driver = People is null ? Operations ?? "qemu" : "libvirt",
                 Definition = SimStorage.Definition([$"disk{i}"]),
+                MaxDataLoss = i == 0 && Storage >= StorageKind.Zfs ? TimeSpan.FromSeconds(30) : null,
+                WaitForHost = TimeSpan.FromSeconds(i == 0 && Storage == StorageKind.ZfsAfterAWait ? 25 : 0),
             };
         var room = Roomy ? Vms : Math.Max(2, Vms * 12 / (10 * Size.Count));
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = 64 * room };

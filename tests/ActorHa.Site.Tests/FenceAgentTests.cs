@@ -24,17 +24,23 @@ public sealed class FenceAgentTests(FenceAgentSite site, ITestOutputHelper outpu
     [SiteFact(FenceAgentSite.Programs)]
     public async Task With_an_agent_that_takes_seven_seconds_a_call_one_member_gives_the_proof_in_three_calls()
     {
-        // The agent runs this several times; it waits once for each run. $PPID is that of a namespace, and repeats.
+        // The agent runs this several times; it waits once for each run. $PPID is always 1, and members share other process IDs.
         var slow = Path.Combine(Site.Paths.Dir, "slow-snmpget");
-        await File.WriteAllTextAsync(
-            slow, $"#!/bin/sh\nread _ _ _ run _ </proc/self/stat\nmkdir {slow}.$run 2>&- && sleep 6.7\nexec snmpget \"$@\"\n");
+        await File.WriteAllTextAsync(slow, $"""
+            #!/bin/sh
+            read _ _ _ run _ </proc/self/stat
+            mkdir {slow}.$run.$(cut -d ' ' -f 22 /proc/$run/stat) 2>&- && sleep 6.7
+            exec snmpget "$@"
+            """);
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(slow, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
         await Site.ConfigureAsync($"{text}\ncluster.devices.ims {{ patience = 30s, options.snmpget_path = \"{slow}\" }}\n");
         long? call = null;
-        await Running.AwaitAsync("a check to have measured it", async () =>
-            (call = (await Running.StatusAsync("rainbowdash"))?.Members.Single(m => m.Name == "applejack").Protection?.RoundTripMs) > 6500
-            && (await Running.StatusAsync("rainbowdash"))!.Members.Single(m => m.Name == "rainbowdash").Protection?.RoundTripMs > 6500,
+        async Task<bool> HasMeasuredAsync(string member) =>
+            (call = (await Running.StatusAsync(member))?.Members.Single(m => m.Name == "applejack").Protection?.RoundTripMs) > 6500;
+        await Running.AwaitAsync(
+            "the checks to have measured it",
+            async () => await HasMeasuredAsync("witness") && await HasMeasuredAsync("rainbowdash"),
             TimeSpan.FromMinutes(5));
         var recovery = await RecoveredAsync(await Lab.FreezeAsync("applejack"));
         Say($"a call takes {call} ms; from the request to the proof: {recovery.Proven - recovery.Noticed:0} ms");

@@ -40,8 +40,12 @@ public sealed class ManyGuestsTests(ManyGuestsSite site, ITestOutputHelper outpu
 
     private async Task<Dictionary<string, TimeSpan>> MeasureAsync(int count)
     {
-        const string vm = """
-            { memory = 2M, definition = ["-machine", "microvm", "-m", "2", "-accel", "tcg,tb-size=1", "-nodefaults", "-display", "none"] }
+        // The firmware only halts. One that looks for something to boot keeps both processors busy, a thousand times over.
+        var firmware = Path.Combine(Site.Paths.Dir, "halt.bin");
+        await File.WriteAllBytesAsync(firmware, [.. Enumerable.Repeat((byte)0xF4, 65536)]);
+        var vm = $$"""
+            { memory = 2M, definition = ["-machine", "microvm,pit=off,pic=off,rtc=off,acpi=off", "-bios", "{{firmware}}", "-m", "2"
+              "-accel", "tcg,tb-size=1", "-nodefaults", "-display", "none"] }
             """;
         var vms = Enumerable.Range(0, count - SiteFiles.Vms.Count).Select(n => $"cluster.vms.vm{n} {vm}\n");
         const string room = "cluster.hosts { applejack.memory = 4G, rainbowdash.memory = 4G }\ncluster.policies.starts-at-once = 32\n";

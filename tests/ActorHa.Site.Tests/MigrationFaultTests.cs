@@ -12,7 +12,7 @@ namespace ActorHa.Site.Tests;
 public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteTheory]
-    [InlineData("before", "rainbowdash", "power", true)]
+    [InlineData("before", "rainbowdash", "power", false)]
     [InlineData("after", "applejack", "power", true)]
     [InlineData("after", "rainbowdash", "agent", true)]
     public Task A_fault_at_the_hand_over_leaves_one_running_copy(string when, string host, string what, bool guestSurvives) =>

@@ -4,7 +4,7 @@ using ActorHa.Lab;
 namespace ActorHa.Site.Tests;
 
 /// <summary>A Proxmox VE site whose VMs call ActorHa's real hook, and whose <c>qm</c> takes time to load.</summary>
-public sealed class ProxmoxHookedSite : ProxmoxSite
+public class ProxmoxHookedSite : ProxmoxSite
 {
     protected override int LoadMs => 200;
 

@@ -23,6 +23,9 @@ public sealed partial class ProxmoxOperationTests
         await DoAsync(A, "qm", "set", "201", "--tags", "actorha");
         await IsActiveAsync("tagged", A);
         await HistoryHasAsync("the tag actorha applied configuration");
+        // Until the host's next look, the tag counts as the person's, and a release would leave it.
+        var note = Path.GetFullPath($"{Site.Node(A).ConfigurationOf("201", A)}/../../../../actorha/tags/201");
+        await AwaitAsync("the tag to be ActorHa's", () => Task.FromResult(File.Exists(note)));
 
         await ActorhaAsync(B, "config show >/run/old.conf");
         await Site.ConfigureAsync((await ActorhaAsync(B, "config show")) + "\ncluster.policies.power-on-after-fence = stay-off\n");

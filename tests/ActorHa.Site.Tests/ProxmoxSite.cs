@@ -16,10 +16,11 @@ public class ProxmoxSite : SiteUnderTest
     /// <summary>
     /// Becomes the agent. A host comes up as a node of Proxmox VE first; its next agents find that.
     /// </summary>
-    private const string Start =
-        """
+    private string Start =>
+        $"""
         home=$1 agent=$2 configuration=$3
         [ -d "$home" ] || exec dotnet "$agent" --config "$configuration"
+        {BeforeNode}
         if ! mountpoint -q /run/pve; then
           setsid "$home/node" </dev/null >>"$home/log" 2>&1 &
           until [ -e /run/pve/.vmlist ]; do sleep 0.1; done
@@ -41,6 +42,15 @@ public class ProxmoxSite : SiteUnderTest
 
     /// <summary>Further lines of each VM's configuration.</summary>
     protected virtual string MoreSettings => "";
+
+    /// <summary>Further lines of the cluster's configuration.</summary>
+    protected virtual string MoreKeys => "";
+
+    /// <summary>Shell commands that a host runs before its node and each of its agents start.</summary>
+    protected virtual string BeforeNode => "";
+
+    /// <summary>How long a node may take to start its VMs.</summary>
+    protected virtual TimeSpan BootTimeout => TimeSpan.FromSeconds(60);
 
     /// <summary>Has a folder for each node, and the store that they share.</summary>
     protected string Home => Path.Combine(Paths.Dir, "proxmox");
@@ -87,7 +97,7 @@ public class ProxmoxSite : SiteUnderTest
             var processes = (await lab.StatusAsync())[Hosts[0]].Processes;
             return SiteFiles.Vms.All(vm => processes.Any(p => p.Role == $"vm:{vm}"));
         }
-        await Lab.Demo.RunningSite.AwaitConditionAsync("the node to have started its VMs", AllRunAsync, TimeSpan.FromSeconds(60));
+        await Lab.Demo.RunningSite.AwaitConditionAsync("the node to have started its VMs", AllRunAsync, BootTimeout);
         var text = await File.ReadAllTextAsync(Paths.ClusterConf);
         foreach (var memory in (string[])["96M", "160M"]) text = text.Replace($"memory = {memory}, ", "", StringComparison.Ordinal);
         var vms = string.Concat(SiteFiles.Vms.Select(vm => $"  {vm} {{ driver = proxmox, definition = {IdOf(vm)} }}\n"));
@@ -97,17 +107,22 @@ public class ProxmoxSite : SiteUnderTest
             cluster.policies.power-on-after-fence = on
             cluster.vms {
             {{vms}}}
+            {{MoreKeys}}
 
             """);
     }
 
     /// <summary>A host as a node of Proxmox's cluster.</summary>
-    public StandInNode Node(string host) => new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server")
+    public virtual StandInNode Node(string host) => new(host, Hosts, Path.Combine(Home, "store"), Mount, "/run/qemu-server")
     {
         HasWitness = HasQDevice,
         LoadMs = LoadMs,
         Snippets = Path.Combine(Home, host),
     };
+
+    /// <summary>A shared disk, of which Proxmox does not know.</summary>
+    protected virtual string[] DiskArguments(string vm) =>
+        ["-drive", $"file={Paths.Shared}/{vm}.img,format=raw,if=virtio,cache=none,file.locking=off"];
 
     private string Configuration(string vm) =>
         $"""
@@ -125,6 +140,6 @@ public class ProxmoxSite : SiteUnderTest
         "-no-reboot", "-kernel", $"{Paths.Shared}/kernel", "-initrd", $"{Paths.Shared}/initrd.gz",
         "-append", $"'console=ttyS0 quiet panic=-1 nokaslr cryptomgr.notests ah.vm={vm} ah.host={{node}} ah.epoch={{epoch}}'",
         "-chardev", $"socket,id=serial0,path={Paths.Serial}/{vm}.sock,server=off", "-serial", "chardev:serial0",
-        "-drive", $"file={Paths.Shared}/{vm}.img,format=raw,if=virtio,cache=none,file.locking=off",
+        .. DiskArguments(vm),
     ];
 }

@@ -29,8 +29,9 @@ public sealed class ProxmoxTests(ProxmoxSite site, ITestOutputHelper output) : S
         Assert.All(Recovery.Vms, vm => Assert.Equal("rainbowdash", Site.NodeOf(vm)));
         var events = await EventsAsync("witness");
         var power = events.First(e => e.Name == "PowerOnOrdered").Index;
-        var moved = events.Where(e => e.Index < power && e.Name == "VmDescribed" && Text(e, "home") == "rainbowdash");
-        Assert.Equal(Recovery.Vms.Order(), moved.Select(e => Text(e, "vm")).Order());
+        // A VM may be described more than once.
+        var newest = events.Where(e => e.Index < power && e.Name == "VmDescribed").GroupBy(e => Text(e, "vm"), (_, all) => all.Last());
+        Assert.Equal(Recovery.Vms.Order(), newest.Where(e => Text(e, "home") == "rainbowdash").Select(e => Text(e, "vm")).Order());
         // Its node has started by then what it starts at boot.
         await UntilAsync("what waited for applejack to run there", async () => (await VmProcessesAsync("applejack")).Count == 2);
         Say("applejack has its power back, and what waited for it");

@@ -45,6 +45,7 @@ public abstract class SiteUnderTest : IAsyncLifetime
         // The runner makes fixtures also for classes whose tests are all skipped.
         if (Missing is not null) return;
         var site = Describe(new SiteDescription { Name = Paths.DerivedName(), AgentCommand = $"dotnet {Agent} --config {{etc}}/actorha.conf" });
+        site = site with { Etcd = site.Etcd with { Syncs = false } };
         await LabBuilder.DownAsync(site.Name, Progress.Add);
         await LabBuilder.UpAsync(site, Paths, fresh: true, Progress.Add);
         await BeforeConfigurationAsync();

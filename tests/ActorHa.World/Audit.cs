@@ -107,7 +107,7 @@ public sealed partial class Audit(WorldModel world)
         Checks++;
         Acts(by, $"starts {vm}");
         _blocked.Remove(vm);
-        if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I2", $"{by.Name} starts {vm} by entry {order}, which it had only read");
+        if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I2", $"{by.Name} starts {vm} by entry {order}, which it has only read and did not write");
         if (_used.GetValueOrDefault((by.Number, by.Life, vm)) >= order) Breach("I2", $"{by.Name} starts {vm} a second time by entry {order}");
         _used[(by.Number, by.Life, vm)] = order;
         // A copy by hand is not our act; to start another beside one that was known when the start was permitted is.
@@ -122,27 +122,27 @@ public sealed partial class Audit(WorldModel world)
     {
         Checks++;
         Acts(by, $"powers {host} off");
-        if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I3", $"{by.Name} sends a SET against {host} by entry {order}, which it had only read");
-        if (!IsPermitted(by, (order, host.Value))) Breach("I3", $"{by.Name} sends a SET against {host}, which entry {order} does not permit");
+        if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I3", $"{by.Name} sends a power-off command for {host} by entry {order}, which it has only read and did not write");
+        if (!IsPermitted(by, (order, host.Value))) Breach("I3", $"{by.Name} sends a power-off command for {host}, which entry {order} does not permit");
         // Judged when it is sent: one that was on its way for long may strike a host that has woken and is closed for this very reason.
         if (world.Journal.State.Host(host).Request is { Operator: null } r && !GoesOnWithoutAgent(host, r) && Wellness.WhyNot(world, world.Member(host)) is null)
-            Breach("I3", $"{by.Name} switches {host} off, which could refute the challenge, or whose agent alone is away");
+            Breach("I3", $"{by.Name} powers {host} off, which could answer the challenge, or of which only the agent is down");
         FirstSet(by, host, order);
     }
 
-    /// <summary>I3 and I4: a SET that takes effect needs an open request about this life, or a life that is not admitted yet.</summary>
+    /// <summary>I3 and I4: a SET that takes effect needs an open request about this boot, or a life that is not admitted yet.</summary>
     internal void Hit(SimMachine target, SimMember by)
     {
         Checks++;
         world.Hits.Add((target.Name, world.Time.Now));
         if (world.Member(target.Name).Watchdog.Resets == 0) HitsWithoutReset++;
-        world.Say("chassis", $"{target.Name} is switched off by a SET of {by.Name}");
+        world.Say("chassis", $"{target.Name} is powered off by a command of {by.Name}");
         var h = world.Journal.State.Host(target.Name);
         // What was sent in a line that is lost strikes whom it strikes: no host is admitted before that is over (rule 19).
         if (h.Boot == target.Boot && h.Request?.Incarnation != h.Joined && h.IsLiving && (h.Admitted == h.Joined || world.Journal.State.Restored == 0 && target.Processes.Exists(p => !p.ByHand && !p.ByRight)))
-            Breach("I3", $"{target.Name} was switched off by {by.Name} without an open request");
+            Breach("I3", $"{target.Name} was powered off by {by.Name} without an open request");
         var dark = world.Hosts.Count(m => m.Machine == target || m.Machine.CutByFence);
-        if (dark * 2 > world.Hosts.Length) Breach("I4", $"{dark} of {world.Hosts.Length} hosts are off by our own act");
+        if (dark * 2 > world.Hosts.Length) Breach("I4", $"{dark} of {world.Hosts.Length} hosts have been powered off by the cluster");
     }
 
     /// <summary>An append is on its way.</summary>
@@ -184,13 +184,15 @@ public sealed partial class Audit(WorldModel world)
     {
         Checks++;
         Wasted(sender, entry);
+        world.Storage.Replication?.Audit.Committed(entry);
         WrittenByMember(before, entry);
         if (entry.Because.Length == 0) Breach("I7", $"entry {entry.Index} has no reason");
         if (entry.Who != sender.Name) Breach("I2", $"{sender.Name} writes in the name of {entry.Who}");
         if (Invariants.Breach(before, entry, world.Journal.State) is { } breach) Breach(breach[..2], breach[4..]);
         var closed = world.Journal.State.Config.Hosts.Keys.Count(h =>
             world.Journal.State.Host(h) is { IsClosed: true, Joined.Number: > 0, Request: not { IsStalled: true } });
-        if (closed > 1 && closed * 2 >= world.Hosts.Length) Breach("I4", $"{closed} of {world.Hosts.Length} hosts are closed at once");
+        if (closed > 1 && closed * 2 >= world.Hosts.Length)
+            Breach("I4", $"{closed} of {world.Hosts.Length} hosts have a fence pending at once");
         Rules[entry.Command] = Rules.GetValueOrDefault(entry.Command) + 1;
         if (entry.Events.Any(IsOrder)) Orders++;
         if (world.Time.Now - _decidedAt[sender.Number] > LateAfter) Late++;
@@ -221,7 +223,7 @@ public sealed partial class Audit(WorldModel world)
         {
             case VmStarting t:
                 _permissions[(entry.Index, t.Vm.Value)] = (entry.Who, t.Epoch);
-                if (s.Vm(t.Vm).Owner?.Host != entry.Who) Breach("I2", $"{entry.Who} permits itself to start {t.Vm}, which is not its own");
+                if (s.Vm(t.Vm).Owner?.Host != entry.Who) Breach("I2", $"{entry.Who} permits itself to start {t.Vm}, which it does not own");
                 if (!s.Vm(t.Vm).Wanted) Breach("I2", $"{t.Vm} is started though an operator stopped it");
                 if (s.Maintenance is not null) Breach("I2", $"{t.Vm} is started under maintenance");
                 break;
@@ -236,7 +238,7 @@ public sealed partial class Audit(WorldModel world)
             case VmStrayFound t
                 when s.Restored == 0 && world.RunsOn(t.Vm.Value).Length < 2
                     && world.Member(t.Host).Machine.Processes.Exists(p => p.Vm == t.Vm && p.Pid == t.Pid && p.ByRight):
-                Breach("I2", $"{t.Host} is about to kill {t.Vm}, which people had running before it came to the cluster");
+                Breach("I2", $"{t.Host} is about to kill {t.Vm}, which was running before the cluster managed it");
                 break;
             case VmStrayFound t:
                 _copies.Add((t.Vm, t.Host, t.Pid, entry.Index));
@@ -245,7 +247,7 @@ public sealed partial class Audit(WorldModel world)
                 _permissions[(entry.Index, w.Host.Value)] = (entry.Who, w.Request);
                 Unchallenged(s, entry, w);
                 if (w.Executor != entry.Who) Breach("I3", $"{entry.Who} lets {w.Executor} send SETs");
-                if (s.Maintenance is not null) Breach("I3", $"{w.Host} is to be switched off under maintenance");
+                if (s.Maintenance is not null) Breach("I3", $"{w.Host} is to be powered off under maintenance");
                 break;
             case FenceRequested q:
                 Asked(s, sender, q);
@@ -271,10 +273,11 @@ public sealed partial class Audit(WorldModel world)
                 var left = world.Member(owner.Host).Machine;
                 if (left.Powered && left.Boot == s.Host(owner.Host).Boot
                     && left.Processes.Exists(p => p.Vm == r.Vm && !p.ByHand && !p.Guest.IsInert))
-                    Breach("I2", $"{r.Vm} is given up by {owner.Host}, where its process still runs");
+                    Breach("I2", $"{r.Vm} is released by {owner.Host}, where its process still runs");
                 break;
             case VmAssigned a:
                 _failed.Remove(a.Vm);
+                if (s.Vm(a.Vm).Epoch == Epoch.None) ExcuseUnreadableHosts(s, a);
                 TookTheRoom(s, a.Apply(s, entry.Index), a);
                 if (Running(a.Vm, null, except: a.Host) is { } other) Breach("I2", $"{a.Vm} is assigned to {a.Host} while it runs on {other.Name}");
                 if (Used(a.Apply(s, entry.Index), a.Host) > s.Config.Hosts[a.Host].MemoryMb) Breach("I2", $"{a.Host} is given more than its memory holds");
@@ -283,7 +286,7 @@ public sealed partial class Audit(WorldModel world)
                 NotTried(s, sender, waits);
                 break;
             case HostJoined j when j.Host != entry.Who:
-                Breach("I2", $"{entry.Who} declares a new life of {j.Host}");
+                Breach("I2", $"{entry.Who} declares a new boot of {j.Host}");
                 break;
             case HostReported r when r.Host != entry.Who:
                 Breach("I2", $"{entry.Who} reports what runs on {r.Host}");
@@ -296,10 +299,10 @@ public sealed partial class Audit(WorldModel world)
                 if (h.Request.Operator is null && !wasShutDown) _fences[f.Host] = _fences.GetValueOrDefault(f.Host) + 1;
                 if (f.Incarnation == Incarnation.None) machine.Disown();
                 if (lives && f.Proof.Method == "person") _declaredOver.Add((f.Host, machine.Boot));
-                else if (lives) Breach("I2", f.Proof.Method == "watchdog" ? $"{f.Host} is taken for reset by its watchdog while that life goes on" : $"{f.Host} is proven off while it has power");
+                else if (lives) Breach("I2", f.Proof.Method == "watchdog" ? $"{f.Host} counts as reset by its watchdog while that boot still runs" : $"{f.Host} is proven off while it has power");
                 break;
             case HostReleased { By: "time" } r when (world.Time.Now - world.Member(r.Host).Machine.PoweredAt) * world.Member(r.Host).Machine.ClockRate < s.Config.Timers.FenceWindow:
-                Breach("I5", $"the fences of {r.Host} are forgotten though it was not well for the whole window");
+                Breach("I5", $"the fences of {r.Host} are forgotten though it was not healthy for the whole window");
                 break;
             case HostReleased r:
                 _fences[r.Host] = 0;

@@ -58,12 +58,11 @@ public sealed partial class Audit
         _replacements.RemoveAll(r => disks.Has(r.Old));
     }
 
-    /// <summary>Only ActorHa's own start asks what a disk is, and an unmanaged guest's is known only by name (docs/storage.md).</summary>
+    /// <summary>Only ActorHa's own start asks what a disk is (docs/storage.md).</summary>
     private bool IsUnderTwoNames(SimProcess one, SimProcess other) => one.Definition.Length > 0 && other.Definition.Length > 0
         && world.Storage.DisksOf(one.Definition).Names.Select(SimStorage.RealName)
             .Intersect(world.Storage.DisksOf(other.Definition).Names.Where(world.Storage.DisksOf(other).Has).Select(SimStorage.RealName))
                 .Any()
-        && world.Journal.State.Config.Vms.ContainsKey(other.Vm)
         && !other.Guest.CameByMigration && !one.Guest.CameByMigration;
 
     /// <summary>What an entry means for the checks above.</summary>
@@ -150,7 +149,7 @@ public sealed partial class Audit
     {
         public bool Matters(ClusterState s)
         {
-            if (!s.Config.Vms.ContainsKey(Vm) || !s.Host(Host.Name).IsLiving) return false;
+            if (!s.Config.Vms.ContainsKey(Vm) || !s.Config.Hosts.ContainsKey(Host.Name) || !s.Host(Host.Name).IsLiving) return false;
             // A failover waits for no search.
             if (Source is not null && s.IsOver(Source.Host, Source.Incarnation)) return false;
             return Host.Machine.Processes.Exists(p => p.Pid == Pid);

@@ -25,7 +25,7 @@ public sealed partial class Audit
     {
         if (!_began.Add((by.Number, by.Life, order)) || world.Journal.State.Host(host).Request is not { Operator: null }) return;
         // Of one that is dark already (an earlier SET struck it) a mind that is behind may still hear the last beats: no VM is hit there.
-        if (world.Member(host).Machine.Powered && by.Mind?.View.Peer(host) is { Verdict: Verdict.Alive }) Breach("I3", $"{by.Name} begins to switch {host} off, which it hears");
+        if (world.Member(host).Machine.Powered && by.Mind?.View.Peer(host) is { Verdict: Verdict.Alive }) Breach("I3", $"{by.Name} begins to power {host} off, which it hears");
     }
 
     /// <summary>
@@ -36,7 +36,7 @@ public sealed partial class Audit
     {
         var (h, machine) = (s.Host(w.Host), world.Member(w.Host).Machine);
         if (h.Request is { Operator: null } r && r.Index == entry.Index && machine.Powered && machine.Boot == h.Boot && _decidedAt[world.Member(entry.Who).Number] - world.Chassis.SaidOff(world.Member(entry.Who), machine) > SimChassis.Patience * 2)
-            Breach("I3", $"{entry.Who} asks for {w.Host} and switches it in one entry, and no reading has said off of that life");
+            Breach("I3", $"{entry.Who} requests the fence of {w.Host} and powers it off in one entry, without an off reading of that boot");
     }
 
     /// <summary>
@@ -56,9 +56,9 @@ public sealed partial class Audit
         // It saw this host come up after the target went dark, and before it decided: of others it knows by their join, of itself only by its first agent.
         bool CameUp(SimMember m) => m.Machine.PoweredAt is var on && on > target.Machine.DarkAt && on < decided && InGrace(on) && (m == by ? by.IsFirst : by.Began < on && s.Host(m.Name).Boot == m.Machine.Boot);
         if (by.Mind?.View.Peer(q.Host).EverHeard == false && InGrace(by.Began))
-            Breach("I3", $"{by.Name}, just begun, asks for {q.Host}, which it has never seen alive, and which is booting");
+            Breach("I3", $"{by.Name} has just started, and requests the fence of {q.Host}, which it has never heard and which is booting");
         else if (world.Members.All(m => m == target || !m.IsHost || CameUp(m)))
-            Breach("I3", $"{by.Name} asks for {q.Host}, which lost its power with the other host and is still booting");
+            Breach("I3", $"{by.Name} requests the fence of {q.Host}, which lost its power with the other host and is still booting");
     }
 
     /// <summary>I3: a host is switched on when it is recorded of each VM of its that somebody has taken it, or why it waits.</summary>
@@ -68,7 +68,7 @@ public sealed partial class Audit
         if (s.Host(host).Drill is not null) return;
         foreach (var (vm, v) in s.Vms)
             if (s.Config.Vms.ContainsKey(vm) && v is { Wanted: true, Waiting: null, Owner: { } owner } && owner.Host == host && owner.Incarnation <= s.Host(host).Over)
-                Breach("I3", $"{host} is to be switched on before it is recorded what became of {vm}");
+                Breach("I3", $"{host} is to be powered on before the outcome for {vm} is recorded");
     }
 
     /// <summary>A majority has taken a write that was sent at that time, and the member knows it.</summary>
@@ -85,14 +85,14 @@ public sealed partial class Audit
         {
             Checks++;
             if (order.Switch < by.Mind!.State.Host(host).LastFenced)
-                Breach("I3", $"{by.Name} switches {host} on by an order from before its fence");
+                Breach("I3", $"{by.Name} powers {host} on by an order from before its fence");
         }
         foreach (var host in orders.Fences.Where(o => o.Value.Switch < 0).Select(o => o.Key))
         {
             Checks++;
-            if (by.Mind!.State.Host(host).SwitchedOff is null) Breach("I3", $"{by.Name} switches {host} on without an entry, and we have not switched it off");
+            if (by.Mind!.State.Host(host).SwitchedOff is null) Breach("I3", $"{by.Name} powers {host} on without an entry, though the cluster has not powered it off");
             if (world.Journal.TakenAt(by.Mind.Head) is { } at && (world.Time.Now - at) * by.Machine.ClockRate is var since && since < Alone)
-                Breach("I3", FormattableString.Invariant($"{by.Name} switches {host} on without an entry, and has read what a majority recorded {since.TotalSeconds:0} s ago"));
+                Breach("I3", FormattableString.Invariant($"{by.Name} powers {host} on without an entry, and has read what a majority recorded {since.TotalSeconds:0} s ago"));
         }
     }
 
@@ -105,9 +105,9 @@ public sealed partial class Audit
         Checks++;
         Acts(by, $"powers {host} on");
         if (world.Chassis.IsAboutToStrike(world.Member(host).Machine))
-            Breach("I3", $"{by.Name} switches {host} on, and an order to switch it off is still to strike");
+            Breach("I3", $"{by.Name} powers {host} on while a power-off command can still take effect");
         if (order is { Switch: > 0 and var index } && _acknowledged.Contains((by.Number, by.Life, index)) && IsPermitted(by, (index, host.Value))) return;
         if (by.Machine.Now - _accepted[by.Number] is var since && since < Alone)
-            Breach("I3", FormattableString.Invariant($"{by.Name} switches {host} on without an entry, {since.TotalSeconds:0} s after a majority took a write of its"));
+            Breach("I3", FormattableString.Invariant($"{by.Name} powers {host} on without an entry, {since.TotalSeconds:0} s after a majority accepted its write"));
     }
 }

@@ -21,6 +21,7 @@ public sealed partial class Audit
     {
         Checks++;
         CheckDisks(machine, process);
+        SimReplication.Of(world, process.Vm)?.Audit.Executes(world.Member(machine.Name), process);
         if (process.ByHand || IsDeclaredOver(machine)) return;
         CheckPresence(machine, process);
         if (Running(process.Vm, process) is { } other)

@@ -50,10 +50,12 @@ public sealed partial class Audit
             return;
         }
         if (config.Action == HealthAction.Notify) Breach("I9", $"{vm} is restarted, and should only have raised an alarm");
-        if (host.Machine.Processes.Find(p => p.Vm == vm) is not { Guest.WasSick: false }) return;
+        if (host.Machine.Processes.Find(p => p.Vm == vm) is not { Guest: { WasSick: false } guest }) return;
+        // A task that begins and ends between two scans leaves no trace (docs/health.md).
+        if (world.Time.Now - guest.SilencedUnseenAt < world.Cadence.Look && !host.Hypervisor.HasTask(vm)) return;
         // Without a guest agent, a guest that nobody reaches cannot be told from one that hangs. Several at once: see the scenarios.
         if (_lostBridge.Contains(host.Name) && config.Probes.Values.All(p => p.Kind != ProbeKind.GuestAgent)) return;
         // Nor can a guest whose storage has stalled between two readings of its disks.
-        if (!_lostStorage.Contains(host.Name)) Breach("I9", $"{vm} is restarted on {host.Name}, and its guest was never sick");
+        if (!_lostStorage.Contains(host.Name)) Breach("I9", $"{vm} is restarted on {host.Name}, and its guest never failed");
     }
 }

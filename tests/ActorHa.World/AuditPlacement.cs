@@ -19,7 +19,7 @@ public sealed partial class Audit
             // Preemptible VMs on another host may be making room for it.
             if (Placer.Displaced(before, before.Config.Hosts.Keys.Where(h => before.Host(h).IsFit).ToHashSet()).ContainsValue(vm)) continue;
             if (Fits(before, taken.Host) && !before.Config.Hosts.Keys.Any(host => Fits(after, host)))
-                Breach("I6", $"{taken.Vm} takes the last room on {taken.Host}, which {vm} needs and matters more");
+                Breach("I6", $"{taken.Vm} takes the last memory on {taken.Host}, which {vm} needs with a higher priority");
 
             bool Fits(ClusterState s, MemberName host) => s.Host(host).IsFit && Used(s, host) + config.MemoryMb <= s.Config.Hosts[host].MemoryMb;
         }

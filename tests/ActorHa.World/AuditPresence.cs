@@ -145,4 +145,13 @@ public sealed partial class Audit
         foreach (var outside in world.Outside.Guests.ToList()) world.Outside.ShutDown(outside.Vm);
         foreach (var vm in world.Inventory.Destroyed.ToList()) world.Inventory.Restore(vm);
     }
+
+    /// <summary>A new VM does not wait for a host that was proven off and whose power cannot be read (docs/safety.md).</summary>
+    private void ExcuseUnreadableHosts(ClusterState s, VmAssigned first)
+    {
+        var view = world.Member(first.Host).Mind?.View;
+        foreach (var host in world.Hosts.Where(host => !s.Host(host.Name).IsLiving && view?.Peer(host.Name).Power == Power.Unknown))
+            if (host.Machine.Processes.FindIndex(p => p.Vm == first.Vm && p.Epoch is null) is >= 0 and var at)
+                host.Machine.Processes[at] = host.Machine.Processes[at] with { ByHand = true };
+    }
 }

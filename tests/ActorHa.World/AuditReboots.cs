@@ -34,6 +34,8 @@ public sealed partial class Audit
             && s.OperationOf(vm) is { Task.Kind: OperationKind.Stop };
         if (s.PhaseOf(vm) != VmPhase.Stopped && !isJustStopped) return;
         if (s.IsStopped || s.Vm(vm).Stray is not null || world.RunsOn(vm.Value).Length > 1) return;
+        // It cannot be told from the process that an open migration has brought.
+        if (s.Vm(vm).Operation is { IsMigration: true }) return;
         if (!HasOldOrUsedDisks(process)) _onlyCopies[vm] = process.Guest;
     }
 
@@ -59,6 +61,10 @@ public sealed partial class Audit
             case VmAdopted adopted: _failedOn.Remove((adopted.Vm, adopted.Host)); break;
             case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
             case VmReleased { GaveUp: true } left: _failedOn[(left.Vm, entry.Who)] = s.Host(entry.Who).Boot; break;
+            // Another VM's start has shown that the hosts were not to blame.
+            case VmTriedAgain again when entry.Because.EndsWith("runs again", StringComparison.Ordinal):
+                foreach (var host in s.Vm(again.Vm).GaveUpOn) _mayGoBackLive.Add((again.Vm, host));
+                break;
             case VmSteady steady:
                 foreach (var host in s.Vm(steady.Vm).GaveUpOn) _mayGoBackLive.Add((steady.Vm, host));
                 break;
@@ -144,6 +150,9 @@ public sealed partial class Audit
     {
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
         if (!process.Guest.IsExecuting || s.Restored > 0 || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
+        if (Replicas.OnlyHost(s, s.Vm(vm)) is { } newest && newest != host) return;
+        // It has appeared between the agent's last search and the entry.
+        if (world.Time.Now - process.Guest.StartedAt < TimeSpan.FromMilliseconds(20)) return;
         Breach("I9", $"{host} stops the only copy of {vm}, which a person has started");
     }
 
@@ -164,7 +173,9 @@ public sealed partial class Audit
         return world.Hosts.SelectMany(host => host.Machine.Processes).Select(other => other.Guest)
             .Concat(world.Inventory.Unmanaged.Select(other => other.Guest))
             .Concat(world.Outside.Guests.Select(other => other.Guest))
-            .Any(other => other != process.Guest && other.Disks?.Names.Any(disks.Has) == true);
+            .Any(other => other != process.Guest && RealNames(other.Disks).Intersect(RealNames(disks)).Any());
+
+        static IEnumerable<string> RealNames(DiskSet? disks) => disks?.Names.Select(SimStorage.RealName) ?? [];
     }
 
     /// <param name="Index">The entry that ordered it.</param>

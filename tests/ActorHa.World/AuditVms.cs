@@ -29,7 +29,7 @@ public sealed partial class Audit
     private void GivenUp(ClusterState s, VmName vm)
     {
         if (s.Config.Vms.GetValueOrDefault(vm) is { } config && _failed.GetValueOrDefault(vm) is var failures && failures <= config.MaxRestarts)
-            Breach("I6", $"{vm} is given up by {s.Vm(vm).Owner?.Host} because it failed {s.Vm(vm).Failures} times, and it failed {failures} times");
+            Breach("I6", $"{vm} is released by {s.Vm(vm).Owner?.Host} because it failed {s.Vm(vm).Failures} times, and it failed {failures} times");
     }
 
     /// <summary>I6: what runs well where it belongs is not stopped for failures that never were.</summary>

@@ -16,7 +16,7 @@ public static class HealthStories
     };
 
     /// <summary><c>health=VM:WORD,WORD,…</c></summary>
-    internal static void Configure(Site.Builder site, Words w, string setting)
+    internal static void Configure(Site.Builder site, ScenarioLine w, string setting)
     {
         if (setting.Split(':') is not [var vm, var list]) throw w.Unknown();
         var words = list.Split(',');
@@ -30,7 +30,7 @@ public static class HealthStories
     }
 
     /// <summary>Executes a command; false if it is about something else.</summary>
-    internal static bool Do(WorldModel world, Words w)
+    internal static bool Do(WorldModel world, ScenarioLine w)
     {
         var guests = world.Guests;
         switch (w[0])

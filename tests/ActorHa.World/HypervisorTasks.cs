@@ -58,7 +58,7 @@ public sealed class HypervisorTasks
     public static void Begin(WorldModel world, SimMember host, VmName vm, TaskScript script, TimeSpan takes)
     {
         if (!world.Operations || host.Machine is not { Runs: true, Booted: true } || !world.HasOtherStarters(vm)) return;
-        if (world.Inventory.Destroyed.Contains(vm)) return;
+        if (world.Inventory.Destroyed.Contains(vm) || SimReplication.IsElsewhere(world, vm, host)) return;
         var run = new HypervisorTasks(world, host, vm, KindOf(script), takes);
         if (host.Hypervisor.ProcessOf(vm) is { Guest: { IsExecuting: false } or { IsMigrating: true } or { BlockJob.Length: > 0 } }) return;
         if (host.Hypervisor.Lock(vm, run._task)) run.Run(script, host.Hypervisor.ProcessOf(vm));
@@ -153,6 +153,7 @@ public sealed class HypervisorTasks
 
     private void MoveDefinition()
     {
+        if (Hypervisor.ProcessOf(_vm) is null) SimReplication.Of(_world, _vm)?.Migrate(_host, Target, isByPeople: true);
         Hypervisor.Defined.Remove(_vm);
         Target.Hypervisor.Defined.Add(_vm);
         Hypervisor.Unlock(_vm);

@@ -11,7 +11,7 @@ public static class People
     /// <summary>Starts a VM, where it runs nowhere and the cluster does not have it.</summary>
     public static void Start(WorldModel world, SimMember on, VmName vm)
     {
-        if (!on.Machine.Runs || !on.Machine.Booted || !on.IsInstalled) return;
+        if (!on.Machine.Runs || !on.Machine.Booted || !on.IsInstalled || SimReplication.IsElsewhere(world, vm, on)) return;
         var s = world.Journal.State;
         if (s.Config.Vms.ContainsKey(vm) || s.Vm(vm) is not { Owner: null, Stray: null }) return;
         if (world.Members.Any(m => m.Machine.Processes.Exists(p => p.Vm == vm))) return;
@@ -22,6 +22,7 @@ public static class People
     /// <summary>Starts a managed VM without asking the hook, as after a restore or just after <c>protect</c>.</summary>
     public static void StartPastTheHook(WorldModel world, SimMember on, VmName vm)
     {
+        if (SimReplication.IsElsewhere(world, vm, on)) return;
         if (on.Machine.Runs && on.Hypervisor.ProcessOf(vm) is null && !world.Inventory.Destroyed.Contains(vm)) on.Machine.Spawn(vm, null);
     }
 }

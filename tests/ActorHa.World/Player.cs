@@ -66,7 +66,7 @@ public sealed class Player
 
     private void Do(string line)
     {
-        var w = new Words(_world, line);
+        var w = new ScenarioLine(_world, line);
         if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w)) return;
         switch (w[0])
         {
@@ -122,6 +122,7 @@ public sealed class Player
                 HypervisorTasks.Begin(_world, w.Member, new(w[2]), w.OneOf<TaskScript>(3), takes);
                 break;
             case "copy-takes": _world.CopyTakes = w.Seconds(1); break;
+            case "slow-target": _world.ResumesDirectly = false; break;
             case "busy-guest": _world.BusyGuests.Add(new(w[1])); break;
             case "host-device": _world.HostDevices.Add(new(w[1])); break;
             case "at": At(w); break;
@@ -131,6 +132,7 @@ public sealed class Player
             case "storage-drivers": _world.Storage.HasDrivers = true; break;
             case "drbd": _world.Storage.Replicas.Add(new(_world, w[1], w.Is(2, "guarded", "plain"))); break;
             case "replication": _world.Storage.Replicas.ForEach(replica => replica.IsCut = w.Is(1, "cut", "mended")); break;
+            case "zfs": ReplicationStories.Play(_world, w); break;
             case "use-copy": _world.Admin.Command(new UseCopy(new(w[2]), w.Member.Name, "operator")); break;
             case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
             case "two-votes": _world.TwoVotes = true; break;
@@ -162,15 +164,15 @@ public sealed class Player
         }
     }
 
-    private SiteSize SizeOf(Words w)
+    private SiteSize SizeOf(ScenarioLine w)
     {
         if (_world.Time.Now != default) throw new StoryException($"\"{w.Line}\" must come first");
         return SiteSize.Of((int)w.Number(1)) ?? throw new StoryException($"\"{w.Line}\": a site has 2, 3, 4 or 6 hosts");
     }
 
-    private ClusterConfig Config(Words w) => Site.Config(b => Configure(b, w), _world.SiteSize);
+    private ClusterConfig Config(ScenarioLine w) => Site.Config(b => Configure(b, w), _world.SiteSize);
 
-    private void Split(Words w) => _world.Network.Separate([.. Enumerable.Range(1, w.Count - 1).Select(w.MemberAt)]);
+    private void Split(ScenarioLine w) => _world.Network.Separate([.. Enumerable.Range(1, w.Count - 1).Select(w.MemberAt)]);
 
     /// <summary>A second machine with that member's name records itself, as one did before it looked whether it is the only one.</summary>
     private void AnotherMachine(SimMember called)
@@ -189,7 +191,7 @@ public sealed class Player
     }
 
     /// <summary>Has the rest of the line done once, just before or after an append of that rule or a step of that name.</summary>
-    private void At(Words w)
+    private void At(ScenarioLine w)
     {
         var (isBefore, step, then) = (w.Is(1, "before", "after"), w[2], string.Join(' ', w.Rest[2..]));
         var isDone = false;
@@ -202,7 +204,7 @@ public sealed class Player
         };
     }
 
-    private void Apply(Words w)
+    private void Apply(ScenarioLine w)
     {
         IReadOnlyList<VmName> Named(string key) =>
             [.. w.Rest.Where(s => s.StartsWith(key, StringComparison.Ordinal)).Select(s => new VmName(s[key.Length..]))];
@@ -214,7 +216,7 @@ public sealed class Player
         });
     }
 
-    private void Vm(Words w) => _world.Admin.Command(w[1] switch
+    private void Vm(ScenarioLine w) => _world.Admin.Command(w[1] switch
     {
         "start" => new WantVm(new(w[2]), true, "operator"),
         "stop" => new WantVm(new(w[2]), false, "operator"),
@@ -233,7 +235,7 @@ public sealed class Player
             foreach (var b in _world.Members.Where(b => b != a)) _world.Network.Trouble(a, b, LinkTrouble.Of(weather));
     }
 
-    private void Chassis(Words w)
+    private void Chassis(ScenarioLine w)
     {
         var c = _world.Chassis;
         switch (w[1])
@@ -254,7 +256,7 @@ public sealed class Player
         }
     }
 
-    private static void Configure(Site.Builder b, Words w)
+    private static void Configure(Site.Builder b, ScenarioLine w)
     {
         foreach (var setting in w.Rest)
         {
@@ -274,6 +276,12 @@ public sealed class Player
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;
+                case "max-data-loss":
+                    b.Vms[new("mail")] = b.Vms[new("mail")] with { MaxDataLoss = TimeSpan.FromSeconds(w.Number(value)) };
+                    break;
+                case "wait-for-host":
+                    b.Vms[new("mail")] = b.Vms[new("mail")] with { WaitForHost = TimeSpan.FromSeconds(w.Number(value)) };
+                    break;
                 case "vm-hosts" when value == "any": ForAllVms(b, vm => vm.Failover ? vm with { Hosts = [] } : vm); break;
                 case "driver": ForAllVms(b, vm => vm with { Driver = value }); break;
                 case "health": HealthStories.Configure(b, w, value); break;
@@ -298,7 +306,7 @@ public sealed class Player
         foreach (var (name, vm) in b.Vms.ToList()) b.Vms[name] = change(vm);
     }
 
-    private void Expect(Words w)
+    private void Expect(ScenarioLine w)
     {
         bool met;
         string found;

@@ -6,7 +6,7 @@ namespace ActorHa.World;
 internal static class RuleSettings
 {
     /// <summary>Applies one; false if it is none of these.</summary>
-    public static bool Apply(Site.Builder site, string key, string setting, Words words)
+    public static bool Apply(Site.Builder site, string key, string setting, ScenarioLine words)
     {
         if (setting.Split(':') is not [var name, var value] || !site.Vms.TryGetValue(new(name), out var vm)) return false;
         var changed = key switch

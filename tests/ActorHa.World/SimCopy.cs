@@ -33,13 +33,16 @@ public sealed class SimCopy(WorldModel world, SimMember member)
         if (world.Copies is not { } dice || _newest is not { } newest) return;
         _isWrong = _before is not null && dice.Next(4) == 0;
         var state = JournalCodec.DecodeState((_isWrong ? _before!.Value : newest).State);
-        member.PostLater(Latest * dice.NextDouble(), member, new StateCopied(newest.Head, state with { Index = newest.Head.Index }));
+        state = state with { Index = newest.Head.Index };
+        // The entries in between may have cancelled each other out.
+        _isWrong = _isWrong && !JournalCodec.Encode(state).AsSpan().SequenceEqual(newest.State);
+        member.PostLater(Latest * dice.NextDouble(), member, new StateCopied(newest.Head, state));
     }
 
     internal void Judged(CopyJudged judged)
     {
         if (judged.Believed) Believed++;
         else Refused++;
-        if (judged.Believed && _isWrong) world.Audit.Breach("replay", $"{member.Name} begins from a wrong copy of the journal");
+        if (judged.Believed && _isWrong) world.Audit.Breach("replay", $"{member.Name} starts from a wrong history database");
     }
 }

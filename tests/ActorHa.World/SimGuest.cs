@@ -74,6 +74,9 @@ public sealed class SimGuest
     /// <summary>Something has been wrong that a restart would mend.</summary>
     internal bool WasSick { get; set; }
 
+    /// <summary>When it last missed a probe because of a task that no scan had seen.</summary>
+    internal Instant? SilencedUnseenAt { get; set; }
+
     /// <summary>How often it was resumed while its host could not read its disks.</summary>
     internal int Resumes { get; set; }
 

@@ -90,6 +90,8 @@ public sealed class SimGuestHealth(WorldModel world)
     {
         var (guest, isAgent) = (process.Guest, kind == ProbeKind.GuestAgent);
         if (Incurable.Contains((host.Name, process.Vm))) (guest.Sickness, guest.WasSick) = (Sickness.DeadService, true);
+        if (host.Hypervisor.ActivityOf(process.Vm).Task is not null)
+            guest.SilencedUnseenAt = host.Mind?.View.Vms.GetValueOrDefault(process.Vm)?.Activity.Task is null ? world.Time.Now : null;
         // A backup freezes the guest's file systems, and a snapshot pauses it.
         if (world.Time.Now - guest.StartedAt < BootTime || host.Hypervisor.ActivityOf(process.Vm).Task is not null) return Silence;
         if (host.Machine.StorageStalls) return isAgent ? ProbeAnswer.Ok : new(ProbeOutcome.Fails, "the request was not answered");

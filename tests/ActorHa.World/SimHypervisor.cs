@@ -103,8 +103,8 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         if (!Machine.Has(process)) return;
         if (world.DriverOf(process.Vm) == "proxmox") _endedBy[process.Vm] = by;
         world.Audit.Left++;
-        // An agent that is down cannot tell this from a crash.
-        if (host.Mind is null) world.Audit.Failed(process.Vm);
+        // An agent that is down, or is about to be restarted, cannot tell this from a crash.
+        if (host.Mind is null || host.MindStuck) world.Audit.Failed(process.Vm);
         Machine.End(process.Vm);
         host.Supervisors.Ended(process, by);
     }

@@ -11,6 +11,7 @@ public sealed class SimInventory(WorldModel world)
 
     private readonly List<UnmanagedGuest> _unmanaged = [];
     private readonly HashSet<VmName> _destroyed = [];
+    private readonly HashSet<(MemberName Host, int Life, string Guest)> _lookedAt = [];
     private int _created;
 
     /// <summary>All unmanaged guests, running or not.</summary>
@@ -79,7 +80,7 @@ public sealed class SimInventory(WorldModel world)
     }
 
     /// <summary>The identity of the guest that has the VM's name or number; null = there is none.</summary>
-    internal string? IdentityOf(VmName vm) => _destroyed.Contains(vm) ? Successor(vm)?.Identity : $"uuid-{vm}";
+    public string? IdentityOf(VmName vm) => _destroyed.Contains(vm) ? Successor(vm)?.Identity : $"uuid-{vm}";
 
     /// <summary>Another guest that this host's driver takes for the VM, because it was not told the VM's identity; null = none.</summary>
     internal UnmanagedGuest? MistakenFor(VmName vm, SimMember host)
@@ -109,8 +110,14 @@ public sealed class SimInventory(WorldModel world)
                 Disks = guest.IsShared ? DiskSet.Empty : guest.Guest.Disks!,
                 SharedDisks = guest.IsShared ? guest.Guest.Disks! : DiskSet.Empty,
             });
-        return guests.ToImmutable();
+        return [.. guests.Select(guest => WithDiskIds(host, guest))];
     }
+
+    /// <summary>The storage may be too slow for the first list that has the guest.</summary>
+    private HostGuest WithDiskIds(SimMember host, HostGuest guest) =>
+        world.Storage.HasDrivers && guest is { Vm: null, IsRunning: true } && !_lookedAt.Add((host.Name, host.Life, guest.Key))
+            ? guest with { DiskIds = new(guest.Disks.Union(guest.SharedDisks).Names.Select(SimStorage.IdOf)) }
+            : guest;
 
     private static HostGuest Listed(SimMember host, ClusterState s, VmName vm, string driver) => new(driver, vm.Value, vm.Value)
     {

@@ -33,7 +33,7 @@ public sealed class SimJournal(WorldModel world)
     private Instant _electedAt;
 
     /// <summary>The room that is left for it.</summary>
-    public SimRoom Room { get; } = new(world);
+    public SimJournalSpace Room { get; } = new(world);
 
     /// <summary>What the next append of a member meets.</summary>
     public Dictionary<MemberName, AppendFault> Faults { get; } = [];
@@ -260,7 +260,7 @@ public sealed class SimJournal(WorldModel world)
         {
             // The very entry that was lost, by an attempt that nobody answered, is no new past.
             if (_aside[0].Bytes.AsSpan().SequenceEqual(sent.Bytes)) return AppendFate.Conflict;
-            world.Audit.Breach("I6", $"{sent.Member.Name} writes ({entry.Because}) into a journal that was put back, of which it has seen more");
+            world.Audit.Breach("I6", $"{sent.Member.Name} writes ({entry.Because}) into a restored journal, of which it has seen more");
             return AppendFate.Conflict;
         }
         _entries.Add(new(sent.Bytes, sent.Next, entry, world.Time.Now));

@@ -33,6 +33,9 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
     /// <summary>Whether the agents' tunnel is still there.</summary>
     public Func<bool> HasTunnel { get; init; } = () => true;
 
+    /// <summary>QEMU: whether the agents try to resume the target without the journal.</summary>
+    public bool ResumesDirectly { get; init; }
+
     /// <summary>Whether the hypervisor is done with it.</summary>
     public bool IsOver => _isOver;
 
@@ -70,9 +73,18 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
         {
             from.Guest.State = GuestState.Sent;
             Deliver(from.Guest.Run, world.Time.Now);
-            End(MigrationAnswer.Done);
+            if (ResumesDirectly) source.Hypervisor.Step("confirm", Short * 2, GiveUp);
+            else End(MigrationAnswer.Done);
         }
     });
+
+    /// <summary>QEMU: the source's agent ends its process if the target has confirmed the copy in time.</summary>
+    private void GiveUp()
+    {
+        var isConfirmed = IsReachable && !IsBroken && _to!.Guest.State == GuestState.Paused;
+        if (isConfirmed && !_isAborted && source.Machine.Has(from)) ResumeTarget(MigrationAnswer.Done with { HasLeft = true });
+        else End(MigrationAnswer.Done);
+    }
 
     private void CreateTarget()
     {
@@ -150,18 +162,23 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
             Fail("the target's answer is lost");
             return;
         }
+        ResumeTarget(MigrationAnswer.Done);
+    }
+
+    /// <summary>The source's agent does that through the tunnel.</summary>
+    private void ResumeTarget(MigrationAnswer answer)
+    {
         from.Guest.State = GuestState.Left;
-        // The source's agent resumes the target through the tunnel.
         Step("resume", () =>
         {
             if (IsReachable && HasTarget && HasTunnel()) _target.Machine.Resume(_to!);
-            Leave(MigrationAnswer.Done);
+            Leave(answer);
         }, needsProcess: false);
     }
 
     private void Commit()
     {
-        if (!IsReachable || !HasTarget || _isAborted)
+        if (!IsReachable || !HasTarget || _isAborted || SimReplication.Of(world, Vm)?.Migrate(source, _target, task is not null) == false)
         {
             Fail("the target does not answer");
             return;

@@ -36,7 +36,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         switch (order.Step)
         {
             case MigrationStep.Check:
-                Answer(order, Check());
+                Answer(order, Check(order));
                 break;
             case MigrationStep.CheckStart:
                 Answer(order, CannotStart ? Failed("its disk is missing") : MigrationAnswer.Done);
@@ -72,14 +72,23 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         }
     }
 
-    private MigrationAnswer Check()
+    private MigrationAnswer Check(MigrationOrder order)
     {
         if (host.Hypervisor.IsRestarting) return Failed("its hypervisor does not answer");
         if (Process is { Guest.BlockJob: { Length: > 0 } job }) return Failed(job);
-        var isReplicated = Process is { } process && world.Storage.Replicas.Exists(one => world.Storage.DisksOf(process).Has(one.Name));
-        if (!world.HostDevices.Contains(vm) && !isReplicated) return MigrationAnswer.Done;
+        if (Obstacle(order) is not { } obstacle) return MigrationAnswer.Done;
         world.Audit.CannotMigrate(vm);
-        return new(MigrationOutcome.Impossible, isReplicated ? "its DRBD resource is Primary on one host only" : "it uses a host device");
+        return new(MigrationOutcome.Impossible, obstacle);
+    }
+
+    private string? Obstacle(MigrationOrder order)
+    {
+        if (Process is not { } process) return world.HostDevices.Contains(vm) ? "it uses a host device" : null;
+        var disks = world.Storage.DisksOf(process);
+        if (world.Storage.Replicas.Exists(one => disks.Has(one.Name))) return "its DRBD resource is Primary on one host only";
+        if (world.HostDevices.Contains(vm)) return "it uses a host device";
+        var isForeign = order.Driver == "qemu" && !world.Storage.DisksOf(order.Definition).Except(disks).IsEmpty;
+        return isForeign ? "its definition has a disk which its process has not" : null;
     }
 
     private MigrationAnswer Receive(MigrationOrder order, long startNumber)
@@ -106,6 +115,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
         new SimMigration(world, host, target, process, task: null)
         {
             Takes = world.CopyTakes,
+            ResumesDirectly = world.Copies is { } random ? random.Next(3) > 0 : world.ResumesDirectly,
             HasTunnel = () => isTask || (HasTunnel(host, _life, order.Id) && HasTunnel(target, targetLife, order.Id)),
             Ended = answer =>
             {

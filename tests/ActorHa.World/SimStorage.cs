@@ -26,8 +26,14 @@ public sealed class SimStorage(WorldModel world)
     /// <summary>The disks that are DRBD resources.</summary>
     public List<SimReplica> Replicas { get; } = [];
 
+    /// <summary>The VM that is replicated at intervals; null = none is.</summary>
+    public SimReplication? Replication { get; set; }
+
     /// <summary>A disk's first name: <c>one~2</c> is another name of <c>one</c>.</summary>
     public static string RealName(string disk) => disk.Split('~')[0];
+
+    /// <summary>What a disk is, under each of its names.</summary>
+    public static string IdOf(string disk) => $"wwid-{RealName(disk)}";
 
     /// <summary>The definition that names these disks.</summary>
     public static string Definition(IEnumerable<string> disks) => string.Concat(disks.Select(disk => $"@{disk}"));

@@ -19,7 +19,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     public DiskFacts FactsOf(DiskSet disks) => new()
     {
         AsOf = member.Mind?.State.Index ?? 0,
-        Identities = [.. disks.Names.Select(disk => new DiskIdentity(disk, $"wwid-{SimStorage.RealName(disk)}", IsExact: true))],
+        Identities = [.. disks.Names.Select(disk => new DiskIdentity(disk, SimStorage.IdOf(disk), IsExact: true))],
         Replicas = [.. ReplicasOf(disks).Select(replica => replica.CopyOn(member)).OfType<ReplicaCopy>()],
         Clients = Storage.Lease == TimeSpan.Zero ? [] : [Storage.ClientOf(member.Machine)],
     };
@@ -33,6 +33,10 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         {
             if (member.Mind is not { State: var s } || member.Machine.StorageStalls) return;
             var facts = s.Config.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => FactsOf(Storage.DisksOf(vm.Value.Definition)));
+            foreach (var vm in facts.Keys.Where(vm => Replicas.IsLeftPrimary(s, member.Name, vm, facts[vm])))
+                foreach (var replica in ReplicasOf(Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
+            if (Storage.Replication is { Vm: var replicated } replication && facts.TryGetValue(replicated, out var its))
+                facts = facts.SetItem(replicated, its with { Replication = new SimReplicationDriver(replication, member).Look() });
             member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageSaid(facts));
         });
     }

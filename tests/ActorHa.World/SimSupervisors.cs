@@ -101,6 +101,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     private VmDescription Describe(VmName vm, bool hasIdentity)
     {
         var isLocal = world.Storage.Local.TryGetValue(vm, out var home);
+        if (SimReplication.Of(world, vm) is { } replication) (isLocal, home) = (true, replication.Home.Name);
         var identity = hasIdentity ? world.Inventory.IdentityOf(vm) : null;
         return new(vm, 0, isLocal ? home : null, "")
         {
@@ -108,9 +109,19 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
             IsUnderOtherHa = false,
             NeedsOthersOff = !isLocal && LacksVotes(),
             WasDefinedHere = !isLocal && member.Hypervisor.Defined.Contains(vm),
+            Disks = UnknownDisks(vm),
             Identity = identity,
             IsMissing = hasIdentity && identity is null,
         };
+    }
+
+    /// <summary>Proxmox VE's own configuration names a running VM's disks, whatever the definition says.</summary>
+    private DiskSet? UnknownDisks(VmName vm)
+    {
+        if (world.DriverOf(vm) != "proxmox" || world.Storage.Configured(vm) is not { } configured) return null;
+        var known = configured.Union(world.Journal.State.Vm(vm).Writes);
+        return world.Hosts.Select(host => host.Hypervisor.ProcessOf(vm)?.Guest.Disks)
+            .FirstOrDefault(disks => disks?.Except(known).IsEmpty == false);
     }
 
     /// <summary>Whether the disks of VMs that failed here are there again.</summary>

@@ -6,7 +6,7 @@ namespace ActorHa.World;
 internal static class SiteStories
 {
     /// <summary>Executes a command; false if it is about something else.</summary>
-    public static bool Do(WorldModel world, Words w)
+    public static bool Do(WorldModel world, ScenarioLine w)
     {
         switch (w[0])
         {
@@ -40,11 +40,11 @@ internal static class SiteStories
         return true;
     }
 
-    private static UnmanagedGuest Unmanaged(WorldModel world, Words w, SimMember host, string name) =>
+    private static UnmanagedGuest Unmanaged(WorldModel world, ScenarioLine w, SimMember host, string name) =>
         world.Inventory.Unmanaged.FirstOrDefault(guest => guest.Host == host && guest.Name == name)
         ?? throw new StoryException($"\"{w.Line}\": {host.Name} has no unmanaged guest {name}");
 
-    private static void Expect(WorldModel world, Words w, bool isMet)
+    private static void Expect(WorldModel world, ScenarioLine w, bool isMet)
     {
         if (!isMet) throw new StoryException($"\"{w.Line}\" is not met\n{string.Join("\n", world.Story)}");
     }

@@ -26,6 +26,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
                 case WakeVm w: member.PostLater(w.After, this, Tick); break;
                 case PollVm p: member.PostLater(p.After, this, Poll); break;
                 case MigrateVm m: (_migrations ??= new(world, member, vm, this)).Execute(m.Order); break;
+                case ReplicateVm r: Replicate(r.Order); break;
                 case StartVm s: Start(s); break;
                 case StopVm s: Stop(s.Grace); break;
             }
@@ -50,6 +51,9 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         var now = disks.Equals(world.Storage.DisksOf(known)) ? known : SimStorage.Definition(disks.Names);
         return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
     }
+
+    private void Replicate(ReplicationOrder order) => new SimReplicationDriver(world.Storage.Replication!, member)
+        .Execute(order.Step, answer => member.Post(this, new VmReplicated(order.Index, answer)));
 
     private void LookSoon()
     {
@@ -139,6 +143,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
     private string? Blocked(StartVm start)
     {
         if (member.Supervisors.LacksVotes()) return "its hypervisor has no quorum";
+        if (SimReplication.IsElsewhere(world, vm, member)) return "its configuration is on another host";
         return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
     }
 

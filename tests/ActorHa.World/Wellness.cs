@@ -14,7 +14,7 @@ internal static class Wellness
     /// <summary>What excuses switching it off; null = nothing does.</summary>
     public static string? WhyNot(WorldModel world, SimMember host)
     {
-        if (world.Time.Now - host.Unwell < Lasting) return "it was not well a moment ago";
+        if (world.Time.Now - host.Unwell < Lasting) return "it was unhealthy a moment ago";
         if (world.Time.Now - world.Chassis.LastLie < Lasting) return "the device said that it was off";
         return Now(world, host);
     }
@@ -24,23 +24,23 @@ internal static class Wellness
     {
         if (!host.Machine.Runs || !host.Machine.Booted) return "it does not run";
         if (host.IsVoter && !host.EtcdUp) return "its etcd member does not answer";
-        if (world.Network.AnyTrouble || !world.Journal.IsSound(host)) return "the network or the journal is in trouble";
+        if (world.Network.AnyTrouble || !world.Journal.IsSound(host)) return "the network or the journal has a fault";
         if (host.Machine.Hardware > 0 && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot)
-            return "it is another machine than the one that was asked about";
+            return "it is not the machine whose fence was requested";
         if (host.Machine.StorageStalls) return "its storage stalls";
         var linked = 0;
         foreach (var m in world.Members)
             if (m.IsVoter && (m == host || world.Network.Linked(m, host))) linked++;
         if (linked * 2 <= world.Voters) return "it is cut off from the majority";
         // The policy is about asking: what was asked for goes on until somebody speaks for the new life, and its VMs wait for it.
-        if (host is { Mind: null } or { MindStuck: true } && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot) return "the life that was asked about is over, and no agent speaks for the new one";
+        if (host is { Mind: null } or { MindStuck: true } && world.Journal.State.Host(host.Name).Boot != host.Machine.Boot) return "the boot whose fence was requested has ended, and the new one has no agent";
         if (host.Mind is null && world.Time.Now < host.StopsUntil) return null;
         // Not before its grace is over by the fastest clock: a second less, because silence counts from its last beat.
         var config = world.Journal.State.Config;
         var lost = config.Policies.FenceWhenAgentLost && world.Time.Now - host.AwaySince > (config.Timers.AgentGrace / world.Members.Max(m => m.Machine.ClockRate)) - TimeSpan.FromSeconds(1);
         if (host.Mind is null || host.MindStuck)
-            return lost ? "its agent is lost, and the policy says fence" : IsSpokenFor(world, host) ? null : "its agent is away, and nobody whom it answers could say so";
-        if (host.Mind.ReadOnly is not null || host.Lag > TimeSpan.Zero || host.BeatLag > TimeSpan.Zero || host.WatchSilent || host.WatchConfused) return "its agent is hindered";
+            return lost ? "its agent is lost, and the policy says fence" : IsSpokenFor(world, host) ? null : "its agent is down, and no member that it answers could record that";
+        if (host.Mind.ReadOnly is not null || host.Lag > TimeSpan.Zero || host.BeatLag > TimeSpan.Zero || host.WatchSilent || host.WatchConfused) return "its agent cannot work";
         return null;
     }
 

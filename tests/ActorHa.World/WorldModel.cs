@@ -96,6 +96,9 @@ public sealed class WorldModel
     /// <summary>VMs whose guest writes memory faster than the network carries it.</summary>
     public HashSet<VmName> BusyGuests { get; } = [];
 
+    /// <summary>Whether the target of a plain QEMU migration confirms in time, and is resumed before the hand-over.</summary>
+    public bool ResumesDirectly { get; set; } = true;
+
     /// <summary>VMs that cannot be migrated live.</summary>
     public HashSet<VmName> HostDevices { get; } = [];
 
@@ -162,7 +165,7 @@ public sealed class WorldModel
     public SimMember OtherHost(SimMember host, int salt) => Hosts[(host.Number + 1 + (salt % (Hosts.Length - 1))) % Hosts.Length];
 
     /// <summary>The members' common secret and format.</summary>
-    internal BeatCodec Codec { get; } = new("ppnrw", "a key for worlds that are not real"u8);
+    internal BeatCodec Codec { get; } = new("ppnrw", "a key for the simulator"u8);
 
     /// <summary>Beats whose mind is older count as missing.</summary>
     internal uint StuckMs { get; } = WireIds.Milliseconds(new Timers().MindTimeout);

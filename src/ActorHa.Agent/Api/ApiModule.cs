@@ -34,6 +34,7 @@ public sealed class ApiModule : IAsyncDisposable
                 Stores = () => agent.Parts.Figures.Members,
                 IsPaused = monitors.PeerAlarms.IsPaused,
                 CopiedPercent = monitors.PeerAlarms.CopiedPercent,
+                SnapshotOn = monitors.PeerAlarms.SnapshotOn,
             };
         _server = new ApiServer(agent.Settings.ApiSocket, who.Cluster, page, model, agent.Commands, agent.Logs, history.Queries)
         {

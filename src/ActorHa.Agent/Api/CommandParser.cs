@@ -36,6 +36,7 @@ public sealed class CommandParser
             },
         });
         Add<UseCopyCommand>(ApiContract.UseCopy, c => new UseCopy(new(c.Vm), new(c.Host), c.Operator));
+        Add<DiscardCopyCommand>(ApiContract.DiscardCopy, c => new DiscardCopy(new(c.Vm), c.Copy, c.Operator));
         Add<PauseChecksCommand>(ApiContract.PauseChecks, c => new PauseChecks(new(c.Vm), LengthOf(c.ForSeconds), c.Operator));
         Add<MaintenanceCommand>(ApiContract.Maintenance, c => new SetMaintenance(c.On, LengthOf(c.ForSeconds), c.Operator));
         Add<ClusterStopCommand>(ApiContract.ClusterStop, c => new StopCluster(c.Operator) { Hold = c.Hold, For = LengthOf(c.ForSeconds) });

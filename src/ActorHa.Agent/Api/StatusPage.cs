@@ -38,12 +38,16 @@ public sealed class StatusPage(
     /// <summary>What the source of a migration says of its progress.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
+    /// <summary>The newest snapshot that a host has of a replicated VM.</summary>
+    public Func<MemberName, VmName, ReplicaSnapshot?> SnapshotOn { get; init; } = (_, _) => null;
+
     /// <summary>The page now.</summary>
     public StatusDto Page()
     {
         if (readModel.Now is not { } now) return Unread();
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
+        var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
         return new StatusDto(
             Cluster: s.ConfigNumber == 0 ? who.Cluster : s.Config.Name,
             Member: who.Name.Value,
@@ -57,7 +61,7 @@ public sealed class StatusPage(
             Alarms: [.. alarms(now)],
             Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
             Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
-            Vms: [.. new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause)],
+            Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
         {
             Observing = s.IsObserving,

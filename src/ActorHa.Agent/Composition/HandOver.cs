@@ -14,8 +14,11 @@ public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan 
     /// <summary>How long one of them may wait for others to stop first.</summary>
     public TimeSpan OrderTime { get; init; }
 
+    /// <summary>How long it may take to send the last writes of replicated VMs; zero = none is left to send.</summary>
+    public TimeSpan SendTime { get; init; }
+
     /// <summary>How long it may take until all have stopped.</summary>
-    public TimeSpan LongestTime => MigrationTime + OrderTime + Vms.Select(vm => vm.Grace).DefaultIfEmpty().Max();
+    public TimeSpan LongestTime => MigrationTime + OrderTime + SendTime + Vms.Select(vm => vm.Grace).DefaultIfEmpty().Max();
 
     /// <summary>What a host owns by what its mind knows.</summary>
     public static OwnedVms By(MemberName host, ClusterState s, View v) =>
@@ -25,6 +28,7 @@ public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan 
         {
             MigrationTime = s.Config.Policies.Shutdown == ShutdownPolicy.Migrate ? s.Config.Policies.MigrationTimeout : TimeSpan.Zero,
             OrderTime = VmRelations.Of(s.Config.Vms).Ordered.Any(vm => s.Owns(host, vm)) ? StopOrder.Limit : TimeSpan.Zero,
+            SendTime = s.Vms.Keys.Any(vm => ReplicaHosts.IsToSend(s, vm, host)) ? s.Config.Policies.MigrationTimeout : TimeSpan.Zero,
         };
 }
 
@@ -63,7 +67,7 @@ public sealed class HandOver(Func<OwnedVms?> look, IHypervisor? hypervisor, Acti
         await UntilAsync(() => (ends.All(e => e.IsCompleted) && !(accepted && IsAwaited())) || Past() > most + most);
     }
 
-    private bool IsAwaited() => look() is { HandsOff: false, Vms.Count: > 0 };
+    private bool IsAwaited() => look() is { HandsOff: false } and ({ Vms.Count: > 0 } or { SendTime.Ticks: > 0 });
 
     private async Task UntilAsync(Func<bool> done)
     {

@@ -149,7 +149,8 @@ public sealed class FencerActor(
             switch (effect)
             {
                 case SayFence s:
-                    FencerLog.Report(log, host, s.Report.Outcome, s.Report.Sent, s.Report.Detail);
+                    var report = $"{s.Report.Outcome} after {s.Report.Sent} power command(s): {s.Report.Detail}";
+                    FencerLog.Report(log, host.Value, report);
                     quorum.Tell(new FencerSaid(host, s.Report));
                     break;
                 case WakeFencer w:
@@ -161,7 +162,8 @@ public sealed class FencerActor(
                     break;
                 case SendPowerOff s:
                     _level = s.Level;
-                    FencerLog.Set(log, host, s.Level + 1);
+                    var level = $"{s.Level + 1}";
+                    FencerLog.Set(log, host.Value, level);
                     Pipe(async ct => new Walk(await bench.OffAsync(host, s.Level, _timers.DevicePatience, ct)), Unanswered);
                     break;
                 case SendPowerOn s:
@@ -198,11 +200,12 @@ public sealed class FencerActor(
     private static TimeSpan Jitter(TimeSpan period) => period * (0.8 + (Random.Shared.NextDouble() * 0.4));
 }
 
+/// <summary>Two strings each: for any other argument types, the logger's code would be compiled during the first failover.</summary>
 internal static partial class FencerLog
 {
-    [LoggerMessage(300, LogLevel.Warning, "{Host}: {Outcome} after {Sent} power command(s): {Detail}")]
-    public static partial void Report(ILogger log, MemberName host, FencerOutcome outcome, int sent, string detail);
+    [LoggerMessage(300, LogLevel.Warning, "{Host}: {Report}")]
+    public static partial void Report(ILogger log, string host, string report);
 
     [LoggerMessage(301, LogLevel.Warning, "{Host}: sending power-off (level {Level})")]
-    public static partial void Set(ILogger log, MemberName host, int level);
+    public static partial void Set(ILogger log, string host, string level);
 }

@@ -4,7 +4,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Forecasting;
 
-/// <summary>Reads the newest failovers from this member's history, and again only when the journal has grown.</summary>
+/// <summary>Reads the newest failovers and starts from this member's history, and again only when the journal has grown.</summary>
 /// <param name="find">Answers queries; it may block.</param>
 public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
 {
@@ -14,9 +14,13 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
     /// <summary>A request is a few entries before its proof; 200 VMs need 400 after it.</summary>
     private const int Before = 50, After = 950;
 
+    /// <summary>How many entries about starts are looked at.</summary>
+    private const int StartEntries = 200;
+
     private readonly Lock _lock = new();
     private Dictionary<long, PastFailover?> _finished = [];
     private (long Position, IReadOnlyList<PastFailover> Failovers) _known = (0, []);
+    private (long Position, ILookup<VmName, TimeSpan> Times) _starts = (0, FailoverTimes.StartsIn([]));
 
     /// <summary>The failovers, newest first.</summary>
     public IReadOnlyList<PastFailover> Newest(Snapshot now)
@@ -25,6 +29,17 @@ public sealed class FailoverHistory(Func<HistoryQuery, HistoryAnswer> find)
         {
             if (_known.Position != now.Head.Position) _known = (now.Head.Position, Read(now.State.Config.Timers));
             return _known.Failovers;
+        }
+    }
+
+    /// <summary>How long the newest starts have taken.</summary>
+    public ILookup<VmName, TimeSpan> Starts(Snapshot now)
+    {
+        lock (_lock)
+        {
+            if (_starts.Position == now.Head.Position) return _starts.Times;
+            var entries = find(new(StartEntries) { Kinds = [nameof(VmStarting), nameof(VmActive)] }).Entries.Select(found => found.Entry);
+            return (_starts = (now.Head.Position, FailoverTimes.StartsIn(entries))).Times;
         }
     }
 

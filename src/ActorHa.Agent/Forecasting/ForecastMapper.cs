@@ -23,10 +23,14 @@ public static class ForecastMapper
         }
     }
 
+    /// <summary>The longest that the other members' checks have waited for a host's fence device.</summary>
+    public static TimeSpan DeviceCall(SiteDto? site, MemberName host) => TimeSpan.FromMilliseconds((site?.Members ?? [])
+        .SelectMany(member => member.Word?.Checks ?? []).Where(check => check.Ready && check.Host == host.Value)
+        .Max(check => check.RoundTripMs) ?? 0);
+
     /// <summary>The forecast for every host that is not off.</summary>
-    public static ForecastDto Of(ClusterState s, View v, ForecastFacts facts, IEnumerable<PastFailover> past)
+    public static ForecastDto Of(ClusterState s, View v, ForecastFacts facts, FailoverTimes times)
     {
-        var times = new FailoverTimes(s.Config, past);
         var hosts = s.Config.Hosts.Keys.Where(host => s.Host(host).IsLiving).Select(host => Forecast.Of(s, v, host, facts));
         return new(s.IsObserving, times.Count, [.. hosts.Select(host => Of(s, host, times.Of(host)))]);
     }
@@ -38,7 +42,10 @@ public static class ForecastMapper
             vm.Target?.Value,
             times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
             vm.Reason,
-            vm.IsIntended));
+            vm.IsIntended)
+        {
+            LossSeconds = (long?)vm.Loss?.TotalSeconds,
+        });
         return new(forecast.Host.Value, forecast.Obstacle, times.Count > 0 ? Caveat(s, forecast) : null, [.. vms])
         {
             Unprotected = [.. NewGuests.Unprotected(s, forecast.Host).Where(guest => guest.IsRunning).Select(guest => $"{guest}")],

@@ -13,12 +13,13 @@ public sealed class ForecastModule
 {
     private readonly AgentContext _agent;
     private readonly EtcdHealthMonitor _etcd;
+    private readonly PeerAlarmExchange _peers;
     private readonly ClusterModule _cluster;
 
     /// <summary>Lets this host tell the others what it lacks for a failover.</summary>
     public ForecastModule(AgentContext agent, VmModule vms, MonitorModule monitors, HistoryModule history, ClusterModule cluster)
     {
-        (_agent, _etcd, _cluster) = (agent, monitors.Etcd, cluster);
+        (_agent, _etcd, _peers, _cluster) = (agent, monitors.Etcd, monitors.PeerAlarms, cluster);
         Past = new FailoverHistory(history.Queries.Find);
         cluster.LocalStatus.Lacks = () => vms.Failover?.Lacks;
     }
@@ -38,7 +39,16 @@ public sealed class ForecastModule
     public ForecastDto Of(SiteDto? site)
     {
         if (_agent.ReadModel.Now is not { } now) return new(false, 0, []);
-        var facts = ForecastMapper.Facts(now.State, site, _etcd.Voters) with { SilentVoters = [.. _etcd.Silent.Select(s => s.Voter)] };
-        return ForecastMapper.Of(now.State, now.View, facts, Past.Newest(now));
+        var facts = ForecastMapper.Facts(now.State, site, _etcd.Voters) with
+        {
+            SilentVoters = [.. _etcd.Silent.Select(s => s.Voter)],
+            Snapshot = _peers.SnapshotOn,
+        };
+        var times = new FailoverTimes(now.State.Config, Past.Newest(now))
+        {
+            DeviceCall = host => ForecastMapper.DeviceCall(site, host),
+            Starts = Past.Starts(now),
+        };
+        return ForecastMapper.Of(now.State, now.View, facts, times);
     }
 }

@@ -41,6 +41,8 @@ public static class GuestListMapper
             (true, _, _) => (GuestProtection.Unprotected, "observe mode: run actorha protect"),
             (_, { Wanted: false }, _) => (GuestProtection.Protected, vm.Reason),
             (_, { State: VmState.Waiting }, _) or (_, _, null) => (GuestProtection.Unprotected, vm.Reason),
+            (_, _, { LossSeconds: not null }) => (GuestProtection.Protected, $"a failover {outcome.Reason}"),
+            (_, { Replication.Problem: { } problem }, _) => (GuestProtection.Unprotected, problem),
             (_, _, { Target: not null }) => (GuestProtection.Protected, ""),
             (_, _, { Intended: true }) => (GuestProtection.Ignored, outcome.Reason),
             _ => (GuestProtection.Unprotected, outcome.Reason),

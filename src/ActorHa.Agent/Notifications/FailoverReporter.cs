@@ -96,6 +96,11 @@ public sealed class FailoverReporter
             case GuestAnswered g:
                 Runs(g.Vm, entry.Who, entry.When);
                 break;
+            case VmSourceChanged c:
+                if (!_open.Exists(outage => outage.Vms.ContainsKey(c.Vm)))
+                    Open(new Outage($"{KeyOf(entry)}/{c.Vm}", entry.When, "its host was lost"), [c.Vm], entry.When);
+                _open.Find(outage => outage.Vms.ContainsKey(c.Vm))!.Losses[c.Vm] = c;
+                break;
             case VmAssigned a:
                 _hosts[a.Vm] = a.Host;
                 _stranded.Remove(a.Vm);

@@ -25,6 +25,9 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     /// <summary>Each VM, with the time at which it last began to run or to answer.</summary>
     public SortedDictionary<VmName, DateTimeOffset?> Vms { get; } = [];
 
+    /// <summary>The VMs that go on with a replica.</summary>
+    public Dictionary<VmName, VmSourceChanged> Losses { get; } = [];
+
     /// <summary>Adds a VM that has stopped at this time.</summary>
     public void Add(VmName vm, DateTimeOffset at)
     {
@@ -99,6 +102,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     {
         var parts = up.GroupBy(vm => HostOf(state, vm))
             .Select(on => $"{Names([.. on])} {(on.Count() == 1 ? "runs" : "run")} on {on.Key} again");
+        if (up.FindAll(Losses.ContainsKey) is [_, ..] behind) parts = parts.Append($"{Names(behind)} lost recent writes");
         if (down.Count == 0) return string.Join("; ", parts.Append(cause));
         var what = down.Exists(vm => IsSilent(state, vm)) ? "answer" : "run";
         var missing = $"{Names(down)} {(down.Count == 1 ? "does" : "do")} not {what}";
@@ -111,6 +115,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
         var running = up.Select(vm => $"{vm} {(state.HasProbes(vm) ? "answers" : "runs")} on {HostOf(state, vm)}{After(Vms[vm])}");
         var results = missing.Concat(running).Take(MostListed).ToList();
         if (Vms.Count > MostListed) results.Add($"{Vms.Count - MostListed} more VMs are not listed");
+        results.AddRange(up.Where(Losses.ContainsKey).Take(MostListed).Select(vm => Losses[vm].Describe()));
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));
     }
 

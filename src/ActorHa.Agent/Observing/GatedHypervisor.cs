@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Observing;
 /// </summary>
 internal sealed class GatedHypervisor
     : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IFollowsOperations, IMigratesVms, IObservesVms,
-        IChecksGuests, IUsesStorage
+        IChecksGuests, IUsesStorage, IReplicatesDisks
 {
     private static readonly Task<IReadOnlyList<VmDescription>> Nothing = Task.FromResult<IReadOnlyList<VmDescription>>([]);
     private static readonly Task<ProbeAnswer> CannotCheck = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "the driver cannot"));
@@ -104,14 +104,25 @@ internal sealed class GatedHypervisor
     public Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) =>
         _gate.IsOpen && _inner is IChecksGuests checks ? checks.ResumeAfterIoErrorAsync(vm, cancel) : Task.FromResult(false);
 
-    /// <summary>The driver changes storage only in a start or a stop.</summary>
+    /// <summary>The driver changes storage only in a start, a stop or a release.</summary>
     public void Use(IStorageAuthority authority) => (_inner as IUsesStorage)?.Use(authority);
 
     public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
         (_inner as IUsesStorage)?.LookAtDisksAsync(vm, definition, cancel) ?? Task.FromResult(DiskFacts.None);
 
+    public Task ReleaseDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+        _gate.IsOpen && _inner is IUsesStorage storage ? storage.ReleaseDisksAsync(vm, definition, cancel) : Task.CompletedTask;
+
     public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
         (_inner as IUsesStorage)?.LookAtReplicaAsync(resource, cancel) ?? Task.FromResult<ReplicaCopy?>(null);
+
+    public Task<ReplicationFacts> LookAtReplicationAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+        (_inner as IReplicatesDisks)?.LookAtReplicationAsync(vm, definition, cancel) ?? Task.FromResult(ReplicationFacts.Shared);
+
+    public Task<ReplicationAnswer> ReplicateAsync(VmName vm, ReplicationOrder order, CancellationToken cancel) =>
+        _gate.IsOpen && _inner is IReplicatesDisks replicates
+            ? replicates.ReplicateAsync(vm, order, cancel)
+            : Task.FromResult(new ReplicationAnswer(ActionGate.Refusal));
 
     public LiveDisks? DisksOf(VmName vm) => (_inner as IFollowsDisks)?.DisksOf(vm);
 

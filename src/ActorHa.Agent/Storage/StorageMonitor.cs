@@ -34,16 +34,16 @@ public sealed class StorageMonitor(
     {
         if (readModel.Now is not { State: var s }) return;
         var before = _facts;
-        foreach (var gone in _looks.Keys.Where(vm => s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(self) != true && !s.Owns(self, vm))
-            .ToList())
+        foreach (var gone in _looks.Keys.Where(vm => !IsOfInterest(s, vm)).ToList())
             _facts = _looks.Remove(gone) ? _facts.Remove(gone) : _facts;
         List<Task> open = [];
-        foreach (var (vm, config) in s.Config.Vms.Where(vm => vm.Value.MayRunOn(self) || s.Owns(self, vm.Key)))
+        foreach (var (vm, config) in s.Config.Vms.Where(vm => IsOfInterest(s, vm.Key)))
         {
-            var subject = (new VmDefinition(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies);
+            long? replication = ReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
+            var subject = new Subject(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication);
             if (_looks.GetValueOrDefault(vm) is { } last && (!last.Facts.IsCompleted || (last.Subject == subject && !IsOld(vm, last))))
                 continue;
-            open.Add((_looks[vm] = new(subject, time.GetTimestamp(), storage.LookAtDisksAsync(vm, subject.Item1, cancel))).Facts);
+            open.Add((_looks[vm] = new(subject, time.GetTimestamp(), LookAtAsync(vm, subject, cancel))).Facts);
             if (open.Count == MostAtOnce) await AwaitAsync(open, cancel);
         }
         await AwaitAsync(open, cancel);
@@ -53,8 +53,24 @@ public sealed class StorageMonitor(
         if (_facts != before) tell(new(_facts));
     }
 
-    private bool IsOld(VmName vm, Look last) => time.GetElapsedTime(last.At)
-        >= (last.Facts.Exception is null && _facts.GetValueOrDefault(vm)?.Replicas.IsEmpty != false ? OthersEvery : ReplicasEvery);
+    private bool IsOfInterest(ClusterState s, VmName vm) =>
+        s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(self) == true || s.Owns(self, vm) || ReplicaHosts.AreFollowed(s, vm);
+
+    private async Task<DiskFacts> LookAtAsync(VmName vm, Subject subject, CancellationToken cancel)
+    {
+        var definition = subject.Definition;
+        var facts = await storage.LookAtDisksAsync(vm, definition, cancel);
+        if (readModel.Now is { State: var s } && Replicas.IsLeftPrimary(s, self, vm, facts))
+            await storage.ReleaseDisksAsync(vm, definition, cancel);
+        if (subject.Replication is null || storage is not IReplicatesDisks replicates) return facts;
+        return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
+    }
+
+    private bool IsOld(VmName vm, Look last)
+    {
+        var hasReplicas = last.Subject.Replication is not null || _facts.GetValueOrDefault(vm)?.Replicas.IsEmpty == false;
+        return time.GetElapsedTime(last.At) >= (hasReplicas || last.Facts.Exception is not null ? ReplicasEvery : OthersEvery);
+    }
 
     private async Task AwaitAsync(List<Task> open, CancellationToken cancel)
     {
@@ -63,5 +79,8 @@ public sealed class StorageMonitor(
         open.Clear();
     }
 
-    private sealed record Look((VmDefinition, long, Policies) Subject, long At, Task<DiskFacts> Facts);
+    /// <summary>When any of this changes, the VM is looked at again at once.</summary>
+    private sealed record Subject(VmDefinition Definition, long Since, Policies Policies, long? Replication);
+
+    private sealed record Look(Subject Subject, long At, Task<DiskFacts> Facts);
 }

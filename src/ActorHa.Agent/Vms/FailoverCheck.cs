@@ -52,8 +52,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
             var before = _results.GetValueOrDefault(vm);
             if (before is not null && !IsDue(before, definition)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
-            if (missing.Length == 0 && now.View.Storage.GetValueOrDefault(vm) is { } disks)
-                missing = DiskClaims.WhichIsOther(s, vm, self, disks) ?? "";
+            if (missing.Length == 0) missing = DiskClaims.Lacks(s, now.View, vm) ?? "";
             // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
             _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());

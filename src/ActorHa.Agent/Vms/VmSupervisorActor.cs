@@ -54,6 +54,9 @@ public sealed class VmSupervisorActor(
                 case StartVm s:
                     Pipe(_ => StartAsync(s), e => new VmStarted(s.Epoch, false, 0, e.Message));
                     break;
+                case ReplicateVm r:
+                    Pipe(_ => ReplicateAsync(r.Order), e => new VmReplicated(r.Order.Index, new(e.Message)));
+                    break;
                 case StopVm s:
                     Pipe(_ => StopAsync(s), e => new VmStopped(false, e.Message));
                     break;
@@ -69,6 +72,9 @@ public sealed class VmSupervisorActor(
         VmMigrated Answer(MigrationAnswer result) => new(order.Id, order.Step!.Value, result);
         Pipe(async _ => Answer(await answer), e => Answer(new(MigrationOutcome.Failed, e.Message)));
     }
+
+    private async Task<VmMessage> ReplicateAsync(ReplicationOrder order) =>
+        new VmReplicated(order.Index, await ((IReplicatesDisks)hypervisor).ReplicateAsync(vm, order, CancellationToken.None));
 
     private async Task<VmMessage> StartAsync(StartVm s)
     {

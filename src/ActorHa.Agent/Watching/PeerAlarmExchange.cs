@@ -18,6 +18,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     private const int Most = 8;
     private const int Longest = 400;
     private const int MostPaused = 100;
+    private const int MostReplicas = 250;
 
     /// <summary>A member's pulse stays when it dies; then others tell of it.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
@@ -44,6 +45,17 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>How much of the VMs that this member is migrating away has been copied, in percent.</summary>
     public Func<IReadOnlyDictionary<VmName, int>?> CopiedHere { get; init; } = () => null;
 
+    /// <summary>What this host knows of the VMs' disks.</summary>
+    public Func<IReadOnlyDictionary<VmName, DiskFacts>?> DisksHere { get; init; } = () => null;
+
+    /// <summary>The newest snapshot that a host says it has of a replicated VM, without its name; null = none.</summary>
+    public ReplicaSnapshot? SnapshotOn(MemberName host, VmName vm)
+    {
+        if (host == self) return DisksHere()?.GetValueOrDefault(vm)?.Replication?.Snapshot;
+        lock (_door)
+            return _heard.GetValueOrDefault(host)?.Replicas is { } told && told.TryGetValue(vm.Value, out var at) ? new("", at) : null;
+    }
+
     /// <summary>What the source of a migration says of its progress; null = nothing.</summary>
     public int? CopiedPercent(MemberName host, VmName vm)
     {
@@ -68,6 +80,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         if (PausedHere().Take(MostPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
         if (CopiedHere()?.Take(MostPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
             notes.Add(new Item(Copied: copied));
+        if (ReplicasHere() is { Count: > 0 } replicas) notes.Add(new Item(Replicas: replicas));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
@@ -93,6 +106,11 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         }
     }
 
+    private Dictionary<string, DateTimeOffset>? ReplicasHere() => DisksHere()
+        ?.Where(vm => vm.Value.Replication is { Snapshot: not null } facts && facts.Home != self)
+        .Take(MostReplicas)
+        .ToDictionary(vm => vm.Key.Value, vm => vm.Value.Replication!.Snapshot!.TakenAt);
+
     private static Item ItemOf(AlarmDto alarm) => new(
         alarm.Name,
         PlainText.Short(alarm.Because, Longest),
@@ -106,6 +124,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)])
         {
             Copied = items.Find(n => n.Copied is not null)?.Copied,
+            Replicas = items.Find(n => n.Replicas is not null)?.Replicas,
         };
     }
 
@@ -126,14 +145,17 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     private sealed record Note(string Sign, long At, IReadOnlyList<AlarmDto> Alarms, IReadOnlyList<string> Paused)
     {
         public IReadOnlyDictionary<string, int>? Copied { get; init; }
+
+        public IReadOnlyDictionary<string, DateTimeOffset>? Replicas { get; init; }
     }
 
-    /// <summary>An alarm, the paused VMs, or the progress of migrations. Members of earlier versions skip what has no name.</summary>
+    /// <summary>An alarm, the paused VMs, the progress of migrations, or replicas. Earlier versions skip what has no name.</summary>
     private sealed record Item(
         string? Name = null,
         string? Because = null,
         DateTimeOffset? Since = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? Copied = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, DateTimeOffset>? Replicas = null);
 }

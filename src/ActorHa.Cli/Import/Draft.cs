@@ -111,6 +111,9 @@ internal sealed record VmDraft(string Name, string Driver)
     /// <summary>Comments above it.</summary>
     public List<string> Notes { get; } = [];
 
+    /// <summary>Keys that only the operator may set. They are written as comments.</summary>
+    public List<(string Key, string Value)> Proposals { get; } = [];
+
     /// <summary>What the driver starts; null = another source says it.</summary>
     public string? Definition { get; set; }
 

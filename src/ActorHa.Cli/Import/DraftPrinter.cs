@@ -223,6 +223,7 @@ internal sealed class DraftPrinter(string source)
         if (vm.MaxRestarts is { } restarts) Line(string.Create(CultureInfo.InvariantCulture, $"max-restarts = {restarts}"));
         if (vm.SteadyAfter is { } steady) Line($"steady-after = {Units.Print(steady)}");
         if (vm.StopGrace is { } grace) Line($"stop-grace = {Units.Print(grace)}");
+        foreach (var (key, value) in vm.Proposals) Note($"{key} = {value}");
         // The lines of a text stand as they are: one more blank would be one more in the text.
         if (vm.Definition is { } definition) Line($"definition = {HoconPrinter.Quoted(definition)}");
         Close();

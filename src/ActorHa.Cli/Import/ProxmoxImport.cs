@@ -109,7 +109,10 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             vm.Placement = Placement.Rather([home], draft);
         ReadMemory(config, vm);
         ha.Judge(from.Vmid, vm, home, draft);
-        Bind(new ProxmoxNodeDependencies(config, storages, from.Vmid, draft), vm, home);
+        var replication = new ProxmoxReplication(storages, from);
+        var ties = new ProxmoxNodeDependencies(config, storages, from.Vmid, draft, replication);
+        Bind(ties, vm, home);
+        replication.Propose(vm, ties, report);
         ReadStart(config, vm);
         ReadState(config, from.Vmid, vm);
     }

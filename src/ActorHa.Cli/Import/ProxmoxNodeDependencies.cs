@@ -8,10 +8,12 @@ internal sealed class ProxmoxNodeDependencies
     private readonly ProxmoxStorages storages;
     private readonly string vmid;
     private readonly Draft draft;
+    private readonly ProxmoxReplication replication;
 
-    public ProxmoxNodeDependencies(ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft)
+    public ProxmoxNodeDependencies(
+        ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft, ProxmoxReplication replication)
     {
-        (this.storages, this.vmid, this.draft) = (storages, vmid, draft);
+        (this.storages, this.vmid, this.draft, this.replication) = (storages, vmid, draft, replication);
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);
         foreach (var (key, value, at) in config.Numbered("hostpci", "usb")) PassedThrough(key, value, at);
         foreach (var (key, value, at) in config.Numbered("serial", "parallel"))
@@ -23,7 +25,6 @@ internal sealed class ProxmoxNodeDependencies
         foreach (var (key, value, at) in config.Named("hookscript")) Snippet(key, value, at);
         foreach (var (key, value, at) in config.Named("cicustom"))
             foreach (var snippet in ProxmoxConfig.Parts(value).Others.Values) Snippet(key, snippet, at);
-        if (storages.ReplicationOf(vmid) is { } job) Replication(job);
     }
 
     /// <summary>What keeps it from starting on another host.</summary>
@@ -31,6 +32,12 @@ internal sealed class ProxmoxNodeDependencies
 
     /// <summary>What a person must look at, with its place.</summary>
     public List<(Origin At, string Text)> Dangers { get; } = [];
+
+    /// <summary>Whether a job copies any of its disks to another node.</summary>
+    public bool HasReplicatedDisks { get; private set; }
+
+    /// <summary>Whether it writes to a disk on shared storage.</summary>
+    public bool HasSharedDisks { get; private set; }
 
     private void Disk(string key, string value, Origin at)
     {
@@ -52,6 +59,7 @@ internal sealed class ProxmoxNodeDependencies
         switch (storages.IsShared(storage) is { } isShared ? isShared || isCloudInit : (bool?)null)
         {
             case true:
+                HasSharedDisks |= !isMedium && !isCloudInit && others.GetValueOrDefault("ro") != "1";
                 if (storages.NodesOf(storage) is { Count: > 0 } nodes && LackIt(nodes) is { Length: > 0 } without)
                     Dangers.Add((at, $"{key} is on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
                 if (others.GetValueOrDefault("cache") is "writeback" or "unsafe" or "writethrough")
@@ -60,6 +68,9 @@ internal sealed class ProxmoxNodeDependencies
             case false when isMedium:
                 var drive = key.Split(' ')[^1];
                 Dangers.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {vmid} --{drive} none,media=cdrom"));
+                return;
+            case false when replication.Sends(value, storage):
+                HasReplicatedDisks = true;
                 return;
             case false:
                 Bind(at, $"{key} is on {storage}, which is local to one host");
@@ -79,15 +90,6 @@ internal sealed class ProxmoxNodeDependencies
         if (volume.EndsWith(":snippets/actorha-hook", StringComparison.Ordinal)) return;
         if (storages.IsShared(volume.Split(':')[0]) == true) return;
         Dangers.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
-    }
-
-    private void Replication(SectionEntry job)
-    {
-        var target = job.Keys.GetValueOrDefault("target", "another node");
-        Dangers.Add((job.At,
-            $"the replication job {job.Id} copies its disks to {target}. The job keeps running, "
-            + "but ActorHa never starts the VM from a replica, "
-            + "which lacks the newest writes: it is neither moved nor failed over until its disks are on shared storage"));
     }
 
     /// <summary>The hosts for which a storage is not.</summary>

@@ -1,4 +1,5 @@
 using ActorHa.Configuration.Proxmox;
+using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
 
@@ -6,7 +7,7 @@ namespace ActorHa.Cli.Import;
 internal sealed class ProxmoxStorages
 {
     private readonly Dictionary<string, ProxmoxStorage> storages = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, SectionEntry> replications = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (ProxmoxJob Job, Origin At)> replications = new(StringComparer.Ordinal);
 
     /// <summary>Whether a storage.cfg was read.</summary>
     public bool IsGiven { get; private set; }
@@ -18,14 +19,18 @@ internal sealed class ProxmoxStorages
         foreach (var section in SectionConfig.Sections(file)) storages[section.Id] = new ProxmoxStorage(section);
     }
 
-    /// <summary>Takes a replication.cfg. Its jobs are named VMID-NUMBER.</summary>
+    /// <summary>Takes a replication.cfg.</summary>
     public void ReadReplications(SourceFile file)
     {
-        foreach (var job in SectionConfig.Read(file)) replications[job.Id.Split('-')[0]] = job;
+        foreach (var job in SectionConfig.Sections(file)) replications[job.Id] = (new(job), new(file.Name, job.Line, 1));
     }
 
-    /// <summary>A job that replicates a VM; null where there is none.</summary>
-    public SectionEntry? ReplicationOf(string vmid) => replications.GetValueOrDefault(vmid);
+    /// <summary>The jobs that replicate a VM from its node.</summary>
+    public List<(ProxmoxJob Job, Origin At)> JobsOf(string vmid, string? node) =>
+        [.. replications.Values.Where(each => each.Job.Guest == vmid && each.Job.TargetFrom(node) is not null)];
+
+    /// <summary>Null where no storage.cfg has it.</summary>
+    public ProxmoxStorage? Find(string storage) => storages.GetValueOrDefault(storage);
 
     /// <summary>The nodes that a storage is for; none where it is for all.</summary>
     public IReadOnlyList<string> NodesOf(string storage) => storages.GetValueOrDefault(storage)?.Nodes ?? [];

@@ -49,7 +49,16 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
     /// <summary>The volume group of an LVM storage; null for other types.</summary>
     public string? VolumeGroup => Type == "lvm" ? section["vgname"] : null;
 
+    /// <summary>The dataset that has the volumes of a local ZFS storage; null for other types.</summary>
+    public string? ZfsPool => Type == "zfspool" && section["pool"] is [not '-', ..] pool ? pool : null;
+
+    /// <summary>Whether new ZFS volumes reserve no space.</summary>
+    public bool IsSparse => section.Is("sparse");
+
     private string Root => section["path"] ?? $"/mnt/pve/{Id}";
+
+    /// <summary>Whether a node has it.</summary>
+    public bool IsFor(string node) => Nodes.Count == 0 || Nodes.Contains(node);
 
     /// <summary>The directory for one kind of content: <c>images</c>, <c>iso</c> or <c>snippets</c>.</summary>
     public string FolderOf(string content)

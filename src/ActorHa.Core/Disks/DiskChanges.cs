@@ -58,11 +58,18 @@ internal sealed class DiskChanges
         var old = _s.ReplacedDisks.Where(disk => named.Has(disk.Name)).ToList();
         if (!isAllowed && old.Find(disk => !now.Has(disk.Name)) is { } stale)
             return $"the file gives {vm} the disk {stale.Name}, which {stale.Vm} has left for a newer one: {wayOut}";
+        if (!isAllowed && UnsettledUser(vm, named.Except(now)) is { } other)
+            return $"the file gives {vm} a disk that {other} may have left for a newer one, because {_s.Vm(other).Unsettled}: {wayOut}";
         if (!isAllowed && file is not null && now.Except(file.Disks).Except(named) is { IsEmpty: false } missing)
             return $"{vm} now writes to {missing}, which the file does not name: {wayOut}";
         if (_s.Vm(vm).File is not null || (isAllowed && old.Count > 0)) _events.Add(new VmDisksConfigured(vm, named));
         return null;
     }
+
+    /// <summary>A VM that waits for an operator to check its disks would not wait under another name.</summary>
+    private VmName? UnsettledUser(VmName vm, DiskSet gained) => _s.Config.Vms.Keys
+        .Where(other => other != vm && _s.Vm(other).Unsettled is not null && Before(other).Names.Any(gained.Has))
+        .Select(other => (VmName?)other).FirstOrDefault();
 
     /// <summary>
     /// The target of a migration builds its process from the definition in force, and would get other disks than the guest has.

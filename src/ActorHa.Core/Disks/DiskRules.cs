@@ -9,6 +9,11 @@ internal static class DiskRules
         if (!s.IsPresentBoot(v)) return null;
         foreach (var own in s.Derived.Seen(v))
         {
+            if (HasOutlivedOthers(s, v, own))
+                return Decision.Record(
+                    "disks",
+                    $"the process of {own.Vm} on {v.Self} is its only one again",
+                    new VmProcessAdopted(own.Vm, own.State.Epoch, own.Seen.Pid));
             if (RunningDisks.LiveOf(s, v, own) is not { } live) continue;
             var change = RunningDisks.Change(s, v, own, live);
             if (change is not null && !s.AllRead(change))
@@ -33,7 +38,8 @@ internal static class DiskRules
         foreach (var (vm, told) in v.Described)
         {
             if (told.LocalDisk is not { } local || !s.Config.Vms.TryGetValue(vm, out var config)) continue;
-            var pin = local.Length > 0 && config.Failover && told.Home is { } home ? new VmPin(home, local) : null;
+            var isTied = local.Length > 0 && config.Failover && s.Vm(vm).Replication is null;
+            var pin = isTied && told.Home is { } home ? new VmPin(home, local) : null;
             if (pin == s.Vm(vm).Pin || !DescribeRules.IsMine(s, v, vm)) continue;
             var pinned = new VmPinned(vm, pin);
             if (s.AllRead(pinned))
@@ -58,6 +64,12 @@ internal static class DiskRules
         }
         return null;
     }
+
+    /// <summary>A copy that an operator ran beside the owner's process is gone, so that process has the newest disks.</summary>
+    private static bool HasOutlivedOthers(ClusterState s, View v, in SeenVm own) =>
+        own is { Owned: true, State: { RanByHand: true, Active: true, Search: null, Outside: null }, Seen.Condition: VmCondition.Running }
+        && own.Seen.Epoch == own.State.Epoch && s.Maintenance is null && s.OperationOf(own.Vm) is null
+        && !Copies.RunsElsewhere(s, v, own.Vm);
 
     private static string Tied(VmName vm, VmPin pin) => $"{vm} is neither moved from {pin.Host} nor failed over: {pin.Reason}";
 

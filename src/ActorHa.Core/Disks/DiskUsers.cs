@@ -53,7 +53,7 @@ internal sealed class DiskUsers
             from host in s.Config.Hosts.Keys
             from guest in HostInventory.Unmanaged(s, host)
             where guest.IsRunning
-            from disk in guest.Disks.Union(guest.SharedDisks).Names
+            from disk in guest.Disks.Union(guest.SharedDisks).Union(guest.DiskIds).Names
             select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
         _unsettled = [.. s.Derived.Vms.Where(vm => vm.Value.Unsettled is not null)];
         Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];

@@ -14,6 +14,12 @@ internal static class DiskAccess
             LocalDisk when q.VmState.Pin is { } pin && v is null => q.Say($"cannot leave {pin.Host}: {pin.Reason}"),
             LocalDisk when q.VmState.Pin is { } pin && pin.Host != host => q.Say($"has a disk that only {pin.Host} has"),
             OldCopy when Replicas.OnlyHost(s, q.VmState) is { } newest && newest != host => q.Say($"has its newest data only on {newest}"),
+            OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
+                q.Say($"may have newer data on {r.Source} than on {host}"),
+            // An operator's own migration can copy whole disks.
+            NoReplica when q is { VmState.Replication: { } r, Request: null } && ReplicaHosts.WhyNot(s, q.Config, r, host) is { } why =>
+                q.Say($"has its newest data on {r.Source}, and {why}"),
+            DataElsewhere => q.Say(WhyDataElsewhere(s, q.VmState, host)),
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),
             FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm) => q.Say("leaves the disks of its former definition"),
             UnsettledDisks => q.Say(WhyUnsettled(vm, q.VmState)),
@@ -24,6 +30,16 @@ internal static class DiskAccess
             _ => null,
         };
     }
+
+    /// <summary>Why a replicated VM cannot start on a host yet; null if its current data is there, and stays there.</summary>
+    public static string? WhyDataElsewhere(ClusterState s, VmState state, MemberName host) => state.Replication switch
+    {
+        null => null,
+        { Takeover.Host: var other } => $"waits while {other} prepares its replica",
+        var r when r.Source != host => $"waits for its newest data, which is on {r.Source}",
+        var r when r.StepOf(s, host)?.Step is { Action: ReplicationAction.Migrate } step => $"is being sent to {step.Peer}",
+        _ => null,
+    };
 
     /// <summary>Why a VM that does not run waits for an operator; null if its disks are settled.</summary>
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason

@@ -64,6 +64,9 @@ internal enum ObstacleKind
     // DiskAccess: whether the host has the VM's current data.
     LocalDisk,
     OldCopy,
+    OutdatedCopy,
+    NoReplica,
+    DataElsewhere,
     DiskInUse,
     FormerDisks,
     UnsettledDisks,

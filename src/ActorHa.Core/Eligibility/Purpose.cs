@@ -20,7 +20,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.None, [Unlooked, Search, Operation, Reported, Outside, Destroyed, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
 
     /// <summary>The owner keeps a VM that does not run. Otherwise it releases the VM, because others may wait for what it holds.</summary>
-    public static readonly Purpose Keep = new(Subject.It, [LocalDisk, OldCopy, DiskInUse, FormerDisks]);
+    public static readonly Purpose Keep = new(Subject.It, [LocalDisk, OldCopy, NoReplica, DiskInUse, FormerDisks]);
 
     /// <summary>The owner starts or restarts a VM.</summary>
     public static readonly Purpose Start = new(
@@ -28,15 +28,27 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         [
             NotWanted, AwaitedReport, ObstacleKind.Maintenance, ClusterStopped, AgentStopping, FencePending, WatchdogUnarmed, NotConfigured,
             Stray, Operation, Search, Reported, Outside, Destroyed, .. Keep.Obstacles, UnsettledDisks, UnrecordedDisks, StartOrder,
-            TooManyStarts, FailedTooOften, Backoff,
+            DataElsewhere, TooManyStarts, FailedTooOften, Backoff,
         ]);
+
+    /// <summary>A replicated VM's data is brought to its owner, by a migration or from the replica there.</summary>
+    public static readonly Purpose GetData = new(
+        Subject.It,
+        [
+            NotWanted, AwaitedReport, ClusterStopped, NotAdmitted, Leaving, Stray, Operation, Search, Reported, Outside, Destroyed,
+            NoReplica,
+        ]);
+
+    /// <summary>An operator chooses this host's replica, whatever it lacks.</summary>
+    public static readonly Purpose UseCopy = new(Subject.Name, [NotConfigured, NotAHost, NotAllowed, NoFailover]);
 
     /// <summary>This member's host gets a process of a VM by a migration, or by an operator's start.</summary>
     public static readonly Purpose Receive = new(
         Subject.Name, [NotJoined, NotAdmitted, AgentStopping, Leaving, Unhealthy, AwaitedReport, NotAllowed, NoMemory]);
 
     /// <summary>The hook lets anything pass.</summary>
-    public static readonly Purpose Hook = new(Subject.Name, [NotConfigured, ObstacleKind.Maintenance, .. Receive.Obstacles, Stray, Search]);
+    public static readonly Purpose Hook = new(
+        Subject.Name, [NotConfigured, ObstacleKind.Maintenance, .. Receive.Obstacles, Stray, Search, OutdatedCopy]);
 
     /// <summary>The hook lets a start pass that is no migration.</summary>
     public static readonly Purpose HookStart = new(
@@ -51,7 +63,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.Name,
         [
             NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, OldCopy,
-            DiskInUse, RequestedDisks,
+            OutdatedCopy, DiskInUse, RequestedDisks,
         ]);
 
     /// <summary>An operator moves a VM, wherever to.</summary>
@@ -59,14 +71,14 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);
 
     /// <summary>A move to this host is ordered, or stays in force.</summary>
-    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving, OldCopy]);
+    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving, OldCopy, NoReplica]);
 
     /// <summary>ActorHa chooses this host as the target of a move: for standby, failback, an evacuation or a failed guest.</summary>
     public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Leaving]);
 
     /// <summary>A VM moves to this host with its group.</summary>
     public static readonly Purpose MoveAlong = new(
-        Subject.Name, [NoFailover, LocalDisk, OldCopy, NotAllowed, StartedByHand, Migration, MovingAway]);
+        Subject.Name, [NoFailover, LocalDisk, OldCopy, NoReplica, NotAllowed, StartedByHand, Migration, MovingAway]);
 
     /// <summary>The guest is migrated to this host now, or shut down to be started there.</summary>
     public static readonly Purpose BeginMove = new(Subject.It, [.. Target.Obstacles, NoMemory, PlacementRule]);

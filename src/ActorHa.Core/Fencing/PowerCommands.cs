@@ -15,9 +15,16 @@ internal static class PowerCommands
             return Decision.Refused(
                 $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
         if (!c.Force && WhyNotForGuests(s, c.Host) is { } guests) return Decision.Refused(guests);
+        var note = HostInventory.Note(s, c.Host);
+        return Off(s, v, c.Host, c.Operator, "power off", request => $"{c.Operator} powers {c.Host} off ({request}){note}");
+    }
+
+    /// <summary>Powers a running host off in the name of an operator or a policy, after <see cref="RefuseOff"/> has allowed it.</summary>
+    public static Decision Off(ClusterState s, View v, MemberName host, string by, string rule, Func<Epoch, string> because)
+    {
         var request = s.LastEpoch.Next();
-        return Decision.Record("power off", $"{c.Operator} powers {c.Host} off ({request}){HostInventory.Note(s, c.Host)}",
-            FenceBrake.Requested(s, request, c.Host, v.Self, c.Operator), new FenceSwitching(request, c.Host, v.Self, v.Run));
+        return Decision.Record(
+            rule, because(request), FenceBrake.Requested(s, request, host, v.Self, by), new FenceSwitching(request, host, v.Self, v.Run));
     }
 
     public static Decision PowerOn(ClusterState s, View v, PowerHost c)

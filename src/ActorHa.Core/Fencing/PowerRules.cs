@@ -54,7 +54,8 @@ internal static class PowerRules
         if (h.IsClosed) return $"{host} is being fenced: it cannot be powered on until that has finished";
         if (v.Peer(host).Verdict == Verdict.Alive || host == v.Self) return $"{host} is alive";
         // Its hypervisor would start a second copy of a VM that is still configured there.
-        var there = s.Vms.FirstOrDefault(vm => HomeOf(s, v, vm.Key) == host && s.IsOwned(vm.Key) && !s.Owns(host, vm.Key));
+        var there = s.Vms.FirstOrDefault(vm => HomeOf(s, v, vm.Key) == host && s.IsOwned(vm.Key) && !s.Owns(host, vm.Key)
+            && (vm.Value.Replication is not { Takeover: null } r || r.Source != host));
         if (there.Value is not null)
             return $"{there.Key} runs on {there.Value.Owner!.Host}, and is still configured on {host}, which would also start it: "
                 + "it can be powered on when the hypervisor has moved the configuration (actorha alarm hypervisor-says)";
@@ -115,10 +116,9 @@ internal static class PowerRules
     /// <summary>The policy that powers a fenced host on once its failover is recorded, unless it has been fenced too often.</summary>
     public static Decision? Again(ClusterState s, View v, Refusals no)
     {
-        if (s.Config.Policies.PowerOnAfterFence == PowerOnPolicy.StayOff) return null;
         foreach (var (host, h) in s.EachHost())
         {
-            if (!StaysOff(h) || h.Drill is not null) continue;
+            if (!StaysOff(h) || h.Drill is not null || !IsWantedBack(s, v, host)) continue;
             if (h.PowerOn is { } order && !(order.Executor == v.Self && order.Run != v.Run) && v.SinceLearned(order.Index) < s.Config.Timers.TakeoverAfter * 4) continue;
             if (s.Maintenance is not null) { no.Say(host.Value, $"{host} is not powered on: maintenance is on"); continue; }
             if (h.Fences >= s.Config.Policies.MaxFences)
@@ -143,6 +143,10 @@ internal static class PowerRules
         }
         return null;
     }
+
+    private static bool IsWantedBack(ClusterState s, View v, MemberName host) =>
+        s.Config.Policies.PowerOnAfterFence != PowerOnPolicy.StayOff
+        || s.Derived.FollowedReplicas.Any(vm => s.Vm(vm).Replication?.Source == host && ReplicaHosts.IsSourceAwaited(s, v, vm));
 
     /// <summary>Hosts that the policy powers on without quorum, because quorum may never return without them.</summary>
     public static IEnumerable<MemberName> AgainWithoutQuorum(ClusterState s, View v) =>

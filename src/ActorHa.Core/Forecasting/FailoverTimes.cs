@@ -5,23 +5,46 @@ namespace ActorHa.Core;
 /// <param name="past">Past failovers.</param>
 public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover> past)
 {
+    /// <summary>A reading, the power-off command, and a second reading.</summary>
+    private const int CallsOfAProof = 3;
+
     /// <summary>The time that an operator took to confirm a fence says nothing about the next failover.</summary>
     private readonly List<PastFailover> _past =
         [.. past.Where(failover => failover.Proof.Method != Proof.Person && failover.Took is not null)];
 
-    /// <summary>How many failovers the estimates are based on. With none, they go by the timers and by usual start times.</summary>
+    /// <summary>How many failovers the estimates are based on. With none, they go by the timers and the two measures below.</summary>
     public int Count => _past.Count;
+
+    /// <summary>How long a host's fence device took to answer in its newest check.</summary>
+    public Func<MemberName, TimeSpan> DeviceCall { get; init; } = _ => TimeSpan.Zero;
+
+    /// <summary>How long recent starts of any kind have taken.</summary>
+    public ILookup<VmName, TimeSpan> Starts { get; init; } = StartsIn([]);
+
+    /// <summary>For each start in these entries, the time from its order until its process ran.</summary>
+    public static ILookup<VmName, TimeSpan> StartsIn(IEnumerable<JournalEntry> entries)
+    {
+        Dictionary<(VmName, Epoch), DateTimeOffset> ordered = [];
+        List<(VmName Vm, TimeSpan Took)> starts = [];
+        foreach (var (entry, e) in entries.SelectMany(entry => entry.Events.Select(e => (entry, e))))
+        {
+            if (e is VmStarting s) ordered[(s.Vm, s.Epoch)] = entry.When;
+            else if (e is VmActive a && ordered.Remove((a.Vm, a.Epoch), out var at) && entry.When > at) starts.Add((a.Vm, entry.When - at));
+        }
+        return starts.ToLookup(start => start.Vm, start => start.Took);
+    }
 
     /// <summary>For each VM that would start, the time from the host's death until its process runs.</summary>
     public Dictionary<VmName, TimeSpan> Of(HostForecast forecast)
     {
         var timers = config.Timers;
-        var byDevice = Median(_past.Where(f => f.Proof.Method == Proof.Device).Select(f => f.Fenced)) ?? timers.LookAfter + timers.Settle;
+        var byDevice = Median(_past.Where(f => f.Proof.Method == Proof.Device).Select(f => f.Fenced))
+            ?? timers.LookAfter + timers.Settle + (DeviceCall(forecast.Host) * CallsOfAProof);
         var fenced = forecast.WatchdogWait is { } wait ? timers.SuspectAfter - timers.Challenge + wait : byDevice;
         var starts = _past.SelectMany(f => f.Vms)
             .Where(vm => vm.Running >= vm.Started)
             .ToLookup(vm => vm.Vm, vm => vm.Running!.Value - vm.Started!.Value);
-        var usual = Median(starts.SelectMany(times => times));
+        var usual = Median(starts.SelectMany(times => times)) ?? Median(Starts.SelectMany(times => times));
         Dictionary<VmName, TimeSpan> running = [];
         // A host starts only so many at once: each further one waits for the first start that ends.
         Dictionary<MemberName, PriorityQueue<VmName, TimeSpan>> hosts = [];
@@ -32,7 +55,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             var begins = underWay.Count >= config.Policies.StartsAtOnce && underWay.TryDequeue(out _, out var free) ? free : fenced;
             // How long a guest needs from its start until its probes answer is not counted.
             begins = vm.After.Select(running.GetValueOrDefault).Append(begins).Append(fenced + (vm.Timeout ?? TimeSpan.Zero)).Max();
-            var takes = Median(starts[vm.Vm]) ?? usual ?? config.Vms[vm.Vm].Capabilities.UsualStart;
+            var takes = Median(starts[vm.Vm]) ?? Median(Starts[vm.Vm]) ?? usual ?? config.Vms[vm.Vm].Capabilities.UsualStart;
             underWay.Enqueue(vm.Vm, begins + takes);
             // A start that waits for a lock keeps no other from starting.
             running[vm.Vm] = (begins > vm.StorageDelay ? begins : vm.StorageDelay) + takes;

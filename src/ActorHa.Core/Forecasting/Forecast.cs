@@ -14,6 +14,9 @@ public sealed record ForecastFacts(IReadOnlyCollection<MemberName> Voters)
 
     /// <summary>What a host lacks for a VM; null = nothing that is known.</summary>
     public Func<MemberName, VmName, string?> Lacks { get; init; } = (_, _) => null;
+
+    /// <summary>The newest snapshot that a host has of a replicated VM; null = not known.</summary>
+    public Func<MemberName, VmName, ReplicaSnapshot?> Snapshot { get; init; } = (_, _) => null;
 }
 
 /// <summary>What would become of one VM.</summary>
@@ -31,6 +34,9 @@ public sealed record VmForecast(VmName Vm, MemberName? Target, string Reason, bo
 
     /// <summary>How long after the host's death the storage would let go of it.</summary>
     public TimeSpan StorageDelay { get; init; }
+
+    /// <summary>How much of its writes the replica on its target lacks at most; null = it would lose none.</summary>
+    public TimeSpan? Loss { get; init; }
 }
 
 /// <summary>What would happen if a host lost its power now.</summary>
@@ -52,7 +58,8 @@ public static class Forecast
         var (whyNoProof, wait) = ProofOf(s, v, host, facts, state.IsObserving);
         var noQuorum = WhyNoQuorum(v, host, facts);
         var obstacle = noQuorum ?? WhyNoFailover(s, host, usable) ?? whyNoProof;
-        if (obstacle is null) return new(host, null, wait, new PlacementTrial(Fenced(s, v, host), v, usable, facts).Play(VmsOf(s, host)));
+        if (obstacle is null)
+            return new(host, null, wait, new PlacementTrial(Fenced(s, v, host, facts), v, usable, facts).Play(VmsOf(s, host)));
         var lost = VmsOf(s, host).Select(vm => new VmForecast(vm, null, WhyTied(s, vm), !s.Config.Vms[vm].Failover));
         // A host that cannot write to the journal stops feeding its watchdog.
         var reset =
@@ -109,7 +116,7 @@ public static class Forecast
         return (null, needsWatchdog ? wait : null);
     }
 
-    private static ClusterState Fenced(ClusterState s, View v, MemberName host)
+    private static ClusterState Fenced(ClusterState s, View v, MemberName host, ForecastFacts facts)
     {
         var h = s.Host(host);
         var request = h.Request?.Number ?? s.LastEpoch.Next();
@@ -121,6 +128,13 @@ public static class Forecast
             if (s.OperationOf(vm)?.Involves(s, host) == true) events.Add(new VmMigrationEnded(vm));
             if (s.Owns(host, vm)) events.Add(new VmSearchEnded(vm));
         }
+        // The hosts would report their newest snapshots.
+        events.AddRange(
+            from vm in s.Derived.FollowedReplicas
+            from other in s.Config.Hosts.Keys
+            let report = s.Vm(vm).Replication?.ReportOf(s, other)
+            where report is not null
+            select new VmReplicaReported(vm, other, report with { Snapshot = facts.Snapshot(other, vm) }, []));
         return s.Evolve(events, s.Index + 1);
     }
 }

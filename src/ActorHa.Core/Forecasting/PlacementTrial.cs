@@ -20,12 +20,25 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         // A VM that was waiting for a rule may start now, because the loss has taken the other VM out of its way.
         var freed = _s.Derived.Relations.Placed.Where(vm => _outcomes.GetValueOrDefault(vm)?.Target is not null);
         var affected = lost.Concat(_displaced).Concat(freed).ToHashSet();
-        var outcomes = _outcomes.Values.Where(vm => affected.Contains(vm.Vm)).Select(WithOrder);
+        var outcomes = _outcomes.Values.Where(vm => affected.Contains(vm.Vm)).Select(WithLoss).Select(WithOrder);
         // The longest wait of a VM exceeds that of every VM before it in its chain.
         return [.. outcomes.OrderBy(vm => (vm.Target is null, vm is { After.Count: 0, Timeout: null } ? default : LongestWait(vm.Vm)))];
     }
 
     private TimeSpan LongestWait(VmName vm) => _s.Derived.Relations.LongestWait(vm);
+
+    private VmForecast WithLoss(VmForecast outcome)
+    {
+        if (outcome.Target is not { } host || _s.Vm(outcome.Vm).Replication is not { } r || _s.Host(r.Source).IsLiving) return outcome;
+        var config = _s.Config.Vms[outcome.Vm];
+        if ((facts.Snapshot(host, outcome.Vm)?.LossAt(v.Wall) ?? config.MaxDataLoss) is not { } loss) return outcome;
+        return outcome with
+        {
+            Loss = loss,
+            Reason = $"loses at most {Spans.Rounded(loss)} of writes{(outcome.Reason.Length > 0 ? "; " : "")}{outcome.Reason}",
+            StorageDelay = new[] { outcome.StorageDelay, config.WaitForHost, config.Capabilities.DefinitionsLocked }.Max(),
+        };
+    }
 
     private VmForecast WithOrder(VmForecast outcome)
     {
@@ -53,7 +66,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         var epoch = _s.LastEpoch;
         foreach (var (vm, target, reason) in plan.Placed)
         {
-            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events);
+            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? Replicas.WhyNeedsBoth(_s, _s.Vm(vm));
             if (target is not { } host || inUse is not null)
             {
                 Waits(vm, inUse ?? reason);

@@ -28,12 +28,8 @@ public static class StorageRules
                 no.Say(vm.Value, $"{owner} is not fenced for {vm}: {refusal.Because}");
                 continue;
             }
-            var request = s.LastEpoch.Next();
-            return Decision.Record(
-                "storage-fence",
-                $"{owner} has lost its storage and cannot release {vm}: {v.Self} powers it off ({request})",
-                FenceBrake.Requested(s, request, owner, v.Self, Policy),
-                new FenceSwitching(request, owner, v.Self, v.Run));
+            return PowerCommands.Off(s, v, owner, Policy, "storage-fence", request =>
+                $"{owner} has lost its storage and cannot release {vm}: {v.Self} powers it off ({request})");
         }
         return null;
     }

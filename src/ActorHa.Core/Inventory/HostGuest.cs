@@ -24,6 +24,9 @@ public sealed record HostGuest(string Driver, string Id, string Name)
     /// <summary>Disks that it writes to, and whose mark as shared may only mean that every host has them.</summary>
     public DiskSet SharedDisks { get; init; } = DiskSet.Empty;
 
+    /// <summary>What its disks are, whatever their names (<see cref="DiskIdentity.Id"/>); null = it is stopped, or not known yet.</summary>
+    public DiskSet? DiskIds { get; init; }
+
     /// <summary>Whether its hypervisor holds saved memory of it.</summary>
     public bool HasSavedMemory { get; init; }
 

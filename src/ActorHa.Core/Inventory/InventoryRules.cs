@@ -15,7 +15,7 @@ internal static class InventoryRules
         var last = s.Host(v.Self).Inventory;
         var known = Current(s, v);
         var guests = listed.Guests.Where(guest => guest.Vm is not { } vm || !s.Vms.ContainsKey(vm))
-            .Select(guest => guest with { Vm = null }).DistinctBy(guest => guest.Key).ToList();
+            .Select(guest => guest with { Vm = null, DiskIds = DiskIds(guest, known) }).DistinctBy(guest => guest.Key).ToList();
         ImmutableArray<HostGuest> changed =
         [
             .. guests.Where(guest => known.Guests.GetValueOrDefault(guest.Key) != guest)
@@ -59,6 +59,10 @@ internal static class InventoryRules
         }
         return null;
     }
+
+    /// <summary>What is recorded of a running guest stands until its host has looked at the disks again.</summary>
+    private static DiskSet? DiskIds(HostGuest guest, HostInventory known) =>
+        guest.DiskIds ?? (guest.IsRunning ? known.Guests.GetValueOrDefault(guest.Key)?.DiskIds : null);
 
     private static HostInventory Current(ClusterState s, View v) =>
         s.Host(v.Self) is { Inventory: { } last } me && last.Incarnation == me.Joined ? last : new(s.Host(v.Self).Joined);

@@ -68,6 +68,10 @@ public readonly record struct Presence(PresenceReason Reason)
         return s.IsObserving && h.IsLiving && ObservedHost.Of(s, host).Running.Contains(vm);
     }
 
+    /// <summary>Whether the VM is known to run on this host, and nobody is stopping it for lack of permission.</summary>
+    public static bool HasProcess(ClusterState s, VmName vm, MemberName host) =>
+        (s.Owns(host, vm) && s.Vm(vm).Active) || IsReported(s, vm, host);
+
     /// <summary>For messages, after the host's name: "owns mail".</summary>
     public string Describe(VmName vm) => Reason switch
     {

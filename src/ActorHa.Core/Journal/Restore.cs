@@ -207,6 +207,8 @@ internal static class RestoreRules
         // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
         var isJustStopped = state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
         var isNew = (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
-        return isNew && (seen.Epoch is { } epoch ? GiveBackRules.IsComingBack(s, vm, epoch) : config.HasOtherStarters);
+        // One that was released may come back under another driver.
+        var needsNoEpoch = config.HasOtherStarters || s.GivenBack.GetValueOrDefault(vm)?.Release is not null;
+        return isNew && (seen.Epoch is { } epoch ? GiveBackRules.IsComingBack(s, vm, epoch) : needsNoEpoch);
     }
 }

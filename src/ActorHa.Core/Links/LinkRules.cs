@@ -61,13 +61,9 @@ public static class LinkRules
             && (s.Vm(vm).MoveTo is not null || MoveTargets.Best(s, v, vm) is not null));
         if (stuck.Count == 0 || v.IsLate(s.Config.Timers)) return null;
         if (PowerCommands.RefuseOff(s, v, host) is { } refusal) return no.Say(host.Value, $"{host} is not fenced: {refusal.Because}");
-        var request = s.LastEpoch.Next();
-        return Decision.Record(
-            "isolation-fence",
+        return PowerCommands.Off(s, v, host, Policy, "isolation-fence", request =>
             $"{host} is isolated, and {stuck[0]} has not left it within {Spans.Of(s.Config.Policies.IsolationLimit)}: "
-            + $"{v.Self} powers it off ({request})",
-            FenceBrake.Requested(s, request, host, v.Self, Policy),
-            new FenceSwitching(request, host, v.Self, v.Run));
+            + $"{v.Self} powers it off ({request})");
     }
 
     /// <summary>Whether this host could take the VMs. A restarting switch brings its ports up at different times (decision 0037).</summary>

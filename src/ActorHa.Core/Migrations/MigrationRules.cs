@@ -1,8 +1,9 @@
 namespace ActorHa.Core;
 
 /// <summary>
-/// Rule 22: during a migration both hosts count as owners. The target resumes the guest only after it has committed the hand-over, and the
-/// source only after it has committed the cancellation; the journal accepts one of the two. Every migration ends with a search (rule 20).
+/// Rule 22: during a migration both hosts count as owners. The target resumes the guest after it has committed the hand-over, or once the
+/// source's process has ended. The source resumes it only after it has committed the cancellation; the journal accepts one of the two.
+/// Every migration ends with a search (rule 20).
 /// </summary>
 internal static class MigrationRules
 {

@@ -37,7 +37,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
     /// <summary>A hypervisor that commits by itself has resumed the target if its task succeeded.</summary>
     private bool HasLeft => m.IsCommittedByHypervisor
         ? m.Phase >= MigrationPhase.Sending && IsIdle && !_report.IsDone(MigrationStep.Send) && HasNoGuest
-        : _report.IsDone(MigrationStep.Send);
+        : _report.IsDone(MigrationStep.Send) || _report[MigrationStep.Finish] is { HasLeft: true };
 
     private bool IsIdle => OperationRecords.IsIdle(found.Seen, operation);
 
@@ -49,7 +49,7 @@ internal readonly struct MigrationSource(ClusterState s, View v, SeenVm found, V
     {
         var because = m.IsCommittedByHypervisor
             ? $"{v.Self} no longer has the guest of {_vm}: {m.Target} takes it over if it has arrived"
-            : $"{v.Self} has sent all of {_vm}, and its guest is paused";
+            : $"{v.Self} has sent all of {_vm}, and no longer runs its guest";
         return Decision.Record("migration-sent", because, Advance(MigrationPhase.Sent));
     }
 

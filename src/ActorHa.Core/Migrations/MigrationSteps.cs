@@ -14,7 +14,7 @@ public enum MigrationStep
     /// <summary>Source: copy the guest. Done means that the source's process can never run it again.</summary>
     Send,
 
-    /// <summary>Source, after <see cref="MigrationOutcome.AtSwitchover"/>: let the copy complete. The guest stays paused.</summary>
+    /// <summary>Source, after <see cref="MigrationOutcome.AtSwitchover"/>: let the copy complete.</summary>
     Finish,
 
     /// <summary>Target: wait until a process has the whole guest. Touches nothing; the answer names the process.</summary>
@@ -99,6 +99,9 @@ public sealed record MigrationAnswer(MigrationOutcome Outcome, string Text = "")
 
     /// <summary>The epoch that this process carries.</summary>
     public Epoch? Epoch { get; init; }
+
+    /// <summary>For <see cref="MigrationStep.Finish"/>: the source's process was ended, and the target may be running the guest.</summary>
+    public bool HasLeft { get; init; }
 
     /// <summary>Whether the step has failed.</summary>
     public bool HasFailed => Outcome is MigrationOutcome.Failed or MigrationOutcome.Impossible;

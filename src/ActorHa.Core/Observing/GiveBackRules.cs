@@ -164,6 +164,7 @@ public static class GiveBackRules
         {
             IsRunning = true,
             Disks = v.DisksOf(vm, s.Config.Vms[vm]).Union(s.Vm(vm).Writes),
+            DiskIds = s.Vm(vm).Storage is { } storage ? new(storage.Identities.Select(disk => disk.Id)) : null,
         });
         var h = s.Host(host);
         return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty)], [])

@@ -81,6 +81,7 @@ public sealed record ProtectionEnded(string Operator) : Event
         Outside = vm.Outside,
         Storage = vm.Storage,
         Delays = vm.Delays,
+        Replication = vm.Replication,
         Since = index,
     };
 }

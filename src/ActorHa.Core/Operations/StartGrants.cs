@@ -42,7 +42,8 @@ internal static class StartGrants
         if (!s.IsOwned(vm) || state.Owner!.Host == v.Self) return Decision.Refused($"{vm} does not run on another host");
         if (state.Stop is not null) return Decision.Refused($"{vm} is being stopped on {state.Owner.Host}");
         if (!state.Active) return Later($"{vm} is not running on {state.Owner.Host}");
-        if (Eligibility.Of(Purpose.Target, s, null, vm, v.Self) is { } obstacle) return Decision.Refused(obstacle.Text);
+        if (Eligibility.Of(Purpose.Target, new Question(s, null, vm, v.Self) { Request = c }) is { } obstacle)
+            return Decision.Refused(obstacle.Text);
         // The source knows who asked. The target's task is started by the hypervisor itself.
         var task = open?.Task ?? c.Task;
         var began = new VmOperationBegan(vm, state.Owner.Host, state.Owner.Incarnation, task)

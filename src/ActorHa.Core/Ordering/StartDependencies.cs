@@ -19,11 +19,12 @@ public static class StartDependencies
         s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
         && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
 
-    /// <summary>A VM that only waits for the end of its group's move is not.</summary>
+    /// <summary>A VM that only waits for the end of a related VM's move is not.</summary>
     private static bool IsKeptDown(ClusterState s, VmName vm)
     {
         if (s.IsOwned(vm) || !s.Derived.Relations.HasPlacementRules(vm)) return false;
-        if (s.Derived.Relations.With(vm).Any(other => s.IsOwned(other) && s.Vm(other).MoveTo is not null)) return false;
+        var related = s.Derived.Relations.With(vm).Concat(s.Derived.Relations.ApartFrom(vm));
+        if (related.Any(other => s.IsOwned(other) && s.Vm(other).MoveTo is not null)) return false;
         return new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
     }
 

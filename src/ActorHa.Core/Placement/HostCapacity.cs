@@ -19,6 +19,7 @@ public static class HostCapacity
         var all = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
         // Not marked for failover: it waits for its home, the first host of its list, or the host that owned it last.
         if (!vm.Failover) all = [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
+        if (state.Replication is { } r) return all.Where(host => ReplicaHosts.WhyNot(s, vm, r, host) is null);
         return Replicas.OnlyHost(s, state) is { } newest ? all.Where(host => host == newest) : all;
     }
 }

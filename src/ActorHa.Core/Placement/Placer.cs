@@ -111,6 +111,7 @@ public static class Placer
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
         var another = (state.Stray?.Host == host && s.HasStray(vm)) || (state.Wanted && Presence.IsReported(s, vm, host));
         if (state.Epoch == Epoch.None) another |= Array.Exists(s.Derived.Leaving, left => s.Owns(host, left));
+        if (s.MayMove(vm) && ReplicaHosts.WaitsFor(s, vm, host)) return true;
         return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !HostCapacity.Allowed(s, config, state).Contains(host);
     }
 
@@ -129,7 +130,7 @@ public static class Placer
         reason = WhyWait(s, name) ?? "";
         if (reason.Length > 0) return null;
         var spread = Spreading.Rank(s, vm, HostCapacity.Allowed(s, vm, state).Where(s.Config.Hosts.ContainsKey), h => free[h]);
-        var allowed = affinity.Rank(name, spread, usable.Contains, h => free[h]).ToList();
+        var allowed = affinity.Rank(name, ReplicaHosts.Rank(s, state.Replication, spread), usable.Contains, h => free[h]).ToList();
         var rule = allowed.Where(usable.Contains).Select(h => affinity.WhyNot(name, h)).FirstOrDefault(why => why is not null);
         if (rule is not null) allowed.RemoveAll(h => usable.Contains(h) && !affinity.Allows(name, h));
         var wanted = state.MoveTo ?? state.SavedOn ?? state.Health?.Restart?.Host;
@@ -155,6 +156,7 @@ public static class Placer
         var (vm, state) = (s.Config.Vms[name], s.Vm(name));
         if (Replicas.OnlyHost(s, state) is { } newest)
             return $"waits for {newest}, which alone is known to have its newest data ({Replicas.WayOut(name, "HOST")})";
+        if (state.Replication is { } r && vm.Failover) return ReplicaHosts.WhyWait(s, name, r);
         if (state.Pin is { } pin) return $"waits for its host {pin.Host}, which alone has one of its disks";
         if (vm.Failover) return "waits for a host that may run it";
         if (allowed.Count > 0) return $"waits for its host {allowed[0]}: not marked for failover";

@@ -12,6 +12,7 @@ internal static class Takeover
         var usable = Eligibility.UsableHosts(s, v);
         // The VMs of a lost host are placed together, or the first whose search ends would go before those that matter more.
         if (Placer.Place(s, usable).Any(placed => Searches.IsBriefAfterLoss(s, v, placed.Vm))) return Taking.Nothing;
+        if (Placer.Place(s, usable).Any(placed => ReplicaHosts.AreReporting(s, v, placed.Vm))) return Taking.Nothing;
         var isArmed = HostEligibility.WhyUnarmed(s, v) is null;
         var (events, words) = (ImmutableArray.CreateBuilder<Event>(), new List<string>());
         var (epoch, starts) = (s.LastEpoch, StartRules.StartsUnderWay(s, v));
@@ -38,6 +39,7 @@ internal static class Takeover
             if (v.Vms.GetValueOrDefault(vm) is not { } seen || !seen.IsGone) continue;
             if (starts >= s.Config.Policies.StartsAtOnce) continue;
             if (StartDependencies.WhyWait(s, vm) is not null) continue;
+            if (DiskAccess.WhyDataElsewhere(s, s.Vm(vm), v.Self) is not null) continue;
             events.Add(new VmStarting(vm, epoch, s.Host(v.Self).Joined, v.Run));
             starts++;
         }
@@ -68,6 +70,7 @@ internal static class Takeover
     /// <summary>During <c>startup-grace</c>, a VM that never ran waits for its preferred host, unless that host is proven off.</summary>
     private static bool AwaitsItsHost(ClusterState s, View v, VmName vm, MemberName chosen)
     {
+        if (s.Vm(vm).Replication is not null) return false;
         if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
         var first = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).FirstOrDefault();
         return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, IsAvoided: false }

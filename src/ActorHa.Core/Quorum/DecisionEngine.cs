@@ -100,7 +100,7 @@ public sealed partial class DecisionEngine
     /// <summary>Processes a message, and returns the effects.</summary>
     /// <param name="message">The message.</param>
     /// <param name="now">This member's monotonic clock.</param>
-    /// <param name="wall">Its wall clock, for the record only.</param>
+    /// <param name="wall">Its wall clock.</param>
     /// <param name="waited">How long the message waited in the mailbox.</param>
     public IReadOnlyList<QuorumEffect> Receive(QuorumMessage message, Instant now, DateTimeOffset wall, TimeSpan waited = default)
     {
@@ -118,7 +118,7 @@ public sealed partial class DecisionEngine
         var quorate = _majority.IsQuorate(now, timers);
         if (quorate && !_view.Quorate && MustListen(now)) _view = _view with { DeafEntries = _view.OwnEntries };
         var missing = _majority.IsThere(now, timers) ? (Instant?)null : NotQuorateSince(now);
-        _view = _view with { Now = now, Quorate = quorate, NotQuorateSince = missing };
+        _view = _view with { Now = now, Wall = wall, Quorate = quorate, NotQuorateSince = missing };
         Beat(now, todo);
         Think(now, wall, todo);
         Hold(todo);

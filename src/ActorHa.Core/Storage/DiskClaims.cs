@@ -12,8 +12,17 @@ public sealed record UseCopy(VmName Vm, MemberName Host, string Operator) : Comm
 /// <summary>Decides who may write to which copy of a disk.</summary>
 public static class DiskClaims
 {
+    /// <summary>What this host's newest look at a VM's disks says that it would lack for a start; null = nothing.</summary>
+    public static string? Lacks(ClusterState s, View v, VmName vm) => v.Storage.GetValueOrDefault(vm) is { } facts
+        ? WhichIsOther(s, vm, v.Self, facts)
+            ?? (InUse(s, v, vm, facts) is { } other ? $"a disk of its own ({other.Writer} has {other.Disk} too)" : null)
+        : null;
+
+    private static DiskConflict? InUse(ClusterState s, View v, VmName vm, DiskFacts facts) =>
+        s.Derived.Disks(v).Conflict(vm, new(facts.Identities.Select(disk => disk.Id)));
+
     /// <summary>The first of a host's disks that only has the name of the VM's; null = none.</summary>
-    public static string? WhichIsOther(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
+    private static string? WhichIsOther(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
     {
         if (s.Vm(vm).Storage is not { } used || used.Host == host) return null;
         return facts.Identities.Where(here => here.IsExact && used.Identities.Any(there => there.Name == here.Name && there.Id != here.Id))
@@ -27,7 +36,7 @@ public static class DiskClaims
         if (!s.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm}");
         if (WhichIsOther(s, vm, self, facts) is { } other)
             return Decision.Refused($"{self} lacks {other}; {Replicas.WayOut(vm, self.Value)}");
-        if (s.Derived.Disks(v).Conflict(vm, new(facts.Identities.Select(disk => disk.Id))) is { } conflict)
+        if (InUse(s, v, vm, facts) is { } conflict)
             return Decision.Refused($"it {conflict.Reason}", isTemporary: true);
         // The target of a live migration writes only after the hand-over, and DRBD allows one only between two Primaries.
         if (!s.Owns(self, vm))

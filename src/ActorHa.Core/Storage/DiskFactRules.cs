@@ -36,6 +36,14 @@ internal static class DiskFactRules
             var delay = facts.Delay is { } d ? $"would wait {Spans.Of(d.Length)}: {d.Reason}" : "would no longer wait for its storage";
             yield return ($"a failover of {vm} from or to {self} {delay}", new VmDelayRecorded(vm, self, facts.Delay));
         }
+        // An operator can accept a copy only of disks that are recorded, and a start that is refused records none.
+        if (state.Waiting is not null && s.Owns(self, vm) && VmStorage.Of(self, facts) is { } found
+            && !found.Replicas.Except(state.Storage?.Replicas ?? DiskSet.Empty).IsEmpty)
+        {
+            var recorded = (state.Storage ?? found) with { Replicas = found.Replicas };
+            yield return ($"{vm} needs the DRBD resource {found.Replicas}", new VmStorageRecorded(vm, recorded));
+            yield break;
+        }
         // The VM has had another process since, or its process has other disks than the definition that was looked at.
         if (facts.AsOf < state.Since || state.Writes is not null) yield break;
         var runs = Trial.Of(s) is var trial && trial.Owns(self, vm) && trial.Vm(vm).Active;

@@ -20,6 +20,9 @@ public sealed record DiskFacts
     /// <summary>This host's clients that the storage would wait for if the host died.</summary>
     public ImmutableArray<StorageClient> Clients { get; init; } = [];
 
+    /// <summary>Null unless <see cref="ReplicaHosts.AreFollowed"/>.</summary>
+    public ReplicationFacts? Replication { get; init; }
+
     /// <summary>Null unless a failover from or to this host would have to wait for the storage.</summary>
     public StorageDelay? Delay { get; init; }
 }

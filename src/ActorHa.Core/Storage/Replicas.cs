@@ -19,6 +19,13 @@ public static class Replicas
         return null;
     }
 
+    /// <summary>
+    /// Whether a host keeps another from writing, because its copy has stayed Primary: as when the VM ended in observe mode, or had another
+    /// definition that the agent no longer knew.
+    /// </summary>
+    public static bool IsLeftPrimary(ClusterState s, MemberName host, VmName vm, DiskFacts facts) =>
+        facts.Replicas.Any(copy => copy.IsPrimary) && s.IsOwned(vm) && Presence.Of(s, vm, host).IsThere == false;
+
     /// <summary>The command by which a person accepts the loss of what only another host has.</summary>
     internal static string WayOut(VmName vm, string host) => $"actorha vm start {vm} --use-copy-on {host} accepts the loss";
 
@@ -78,6 +85,10 @@ public static class Replicas
         }
         return null;
     }
+
+    /// <summary>Why a VM can start only while its copies are connected, as after a restore of the journal; null = it can.</summary>
+    internal static string? WhyNeedsBoth(ClusterState s, VmState vm) => vm.Storage?.Replicas.Names.Where(one => Of(s, one) is null)
+        .Select(one => $"no copy of its DRBD resource {one} is known to have the newest data").FirstOrDefault();
 
     /// <summary>Of two hosts that have lost their link, the one that runs the VM goes on.</summary>
     private static string? UserElsewhere(ClusterState s, MemberName host, string resource) => (

@@ -59,6 +59,10 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>When the newest step of a migration was answered. A search from before that may have missed its process.</summary>
     private Instant _migratedAt = started;
 
+    /// <summary>The newest step with its replicated disks that was begun, and the newest answer.</summary>
+    private long _replicating;
+    private VmReplicated? _replicated;
+
     /// <summary>What is seen now.</summary>
     public VmObservation Seen => _seen;
 
@@ -127,6 +131,10 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             case VmMigrated m:
                 Migrated(m, now, todo);
                 break;
+            case VmReplicated r when r.Index == _replicating:
+                _replicated = r;
+                See(_seen, todo);
+                break;
             case VmPoll:
                 _isPolling = false;
                 if (_order.IsPolled) todo.Add(new LookForVm());
@@ -134,6 +142,11 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
         }
         Work(now, todo);
         _migration.Work(_order.Migration, now, todo);
+        if (_order.Replication is { } step && step.Index > _replicating)
+        {
+            _replicating = step.Index;
+            todo.Add(new ReplicateVm(step));
+        }
         if (_known || disks is not null) See(_seen, todo);
         if (_order.IsPolled && !_isPolling)
         {
@@ -258,6 +271,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             Activity = _migration.IsWorking && !_activity.IsBusy ? _activity with { IsBusy = true } : _activity,
             EndedBy = _endedBy,
             Migration = _migration.Report,
+            Replicated = _replicated,
             MigrationSince = _migration.Report.Steps.IsEmpty ? default : _migratedAt,
         };
         if (seen with { Since = _seen.Since } == _seen) return;

@@ -45,6 +45,9 @@ public sealed record VmObservation(VmCondition Condition, Epoch? Epoch, long Ord
     /// <summary>When the last of those steps was answered.</summary>
     public Instant MigrationSince { get; init; }
 
+    /// <summary>The answer to this host's last step with its replicated disks; null = there was none.</summary>
+    public VmReplicated? Replicated { get; init; }
+
     /// <summary>Whether it is known that no process is here, and that none is on its way.</summary>
     internal bool IsGone => Condition is VmCondition.Absent or VmCondition.StartFailed or VmCondition.Ended or VmCondition.GuestShutdown;
 }

@@ -188,6 +188,10 @@ public sealed record VmState
     public ImmutableSortedDictionary<MemberName, StorageDelay> Delays { get; init; } =
         ImmutableSortedDictionary<MemberName, StorageDelay>.Empty;
 
+    /// <summary>Where its replicated disks are; null = it has none, or no <see cref="VmConfig.MaxDataLoss"/>.</summary>
+    [Since("0.4.0")]
+    public VmReplication? Replication { get; init; }
+
     /// <summary>It is not started until an operator acts, and has an alarm of its own for that.</summary>
     internal bool WaitsForAPerson => Outside is not null || Destroyed is not null;
 

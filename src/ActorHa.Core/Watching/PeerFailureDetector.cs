@@ -101,8 +101,9 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan HintAgain = TimeSpan.FromSeconds(1);
 
-    /// <summary>A heartbeat that is merely late must not keep a slow fence device busy.</summary>
-    private static readonly TimeSpan ReadEarlyAgain = TimeSpan.FromSeconds(10);
+    /// <summary>A heartbeat that is merely late must not keep a fence device busy: early readings take a twentieth of its time.</summary>
+    private const int EarlyPauseFactor = 20;
+    private static readonly TimeSpan ShortestEarlyPause = TimeSpan.FromMilliseconds(50), LongestEarlyPause = TimeSpan.FromSeconds(10);
 
     // A response counts until three further probes have gone unanswered.
     private static TimeSpan AnswerHolds => AskAgain * 3;
@@ -126,6 +127,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     private Instant? _askedByHint;
     private Instant? _askedEarly;
     private Instant? _readEarly;
+    private TimeSpan _earlyPause;
     private (Instant Asked, PowerReading Reading)? _power;
     private (Instant Asked, bool Answers)? _probe;
     private Instant? _answered;
@@ -149,6 +151,8 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         Sooner(_direct + _timers.SuspectAfter);
         Sooner(_firstHeard + _timers.SuspectAfter);
         Sooner(_askedPower + AskAgain);
+        Sooner(_readEarly + ShortestEarlyPause);
+        Sooner(_readEarly + _earlyPause);
         Sooner(_readEarly + AskAgain);
         Sooner(_askedProbe + AskAgain);
         Sooner(_answered + AnswerHolds);
@@ -167,7 +171,7 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         {
             case BeatHeard beat: Hear(beat); break;
             case PeerSighted sighting: Life(sighting.Boot, sighting.Sequence, sighting.At); break;
-            case PowerAnswered power when power.Asked.IsNewerThan(_power?.Asked): _power = (power.Asked, power.Reading); break;
+            case PowerAnswered power when power.Asked.IsNewerThan(_power?.Asked): Read(power, now); break;
             case ProbeAnswered probe: Probed(probe); break;
             case LifeKnown known: Learn(known, now); break;
         }
@@ -190,6 +194,14 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
         // The heartbeat thread must not hide a stalled agent.
         if (beat.MindAge > _timers.MindTimeout) return;
         if (Life(beat.Boot, beat.Sequence, beat.At)) (_well, _config, _journal) = (beat.Well, beat.ConfigNumber, beat.JournalPosition);
+    }
+
+    private void Read(PowerAnswered power, Instant now)
+    {
+        _power = (power.Asked, power.Reading);
+        if (power.Reading.Power == Power.Unknown) return;
+        var pause = (now - power.Asked) * EarlyPauseFactor;
+        _earlyPause = TimeSpan.FromTicks(Math.Clamp(pause.Ticks, ShortestEarlyPause.Ticks, LongestEarlyPause.Ticks));
     }
 
     private void Probed(ProbeAnswered probe)
@@ -267,11 +279,12 @@ public sealed class PeerFailureDetector(MemberName peer, bool isHost, Timers tim
     /// <summary>The power is read then too: an "off" is the first of the two readings, so <c>settle</c> runs beside look-after.</summary>
     private WatchAsk AskEarly(Instant now)
     {
-        if (EarlyProbeAt is not { } at || now < at || _askedEarly > LastSign) return WatchAsk.None;
-        _askedEarly = now;
-        if (now - _readEarly < ReadEarlyAgain) return WatchAsk.Probe;
-        _readEarly = now;
-        return WatchAsk.Probe | WatchAsk.Power;
+        if (EarlyProbeAt is not { } at || now < at) return WatchAsk.None;
+        var ask = WatchAsk.None;
+        if (_askedEarly is not { } asked || asked <= LastSign) (ask, _askedEarly) = (WatchAsk.Probe, now);
+        if (now - _readEarly < _earlyPause || IsReadEarly(now)) return ask;
+        (_readEarly, _earlyPause) = (now, LongestEarlyPause);
+        return ask | WatchAsk.Power;
     }
 
     /// <summary>Whether the early reading is on its way or has said "off". After any other answer the power may have gone since.</summary>

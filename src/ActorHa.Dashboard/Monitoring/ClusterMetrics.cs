@@ -24,6 +24,7 @@ internal sealed class ClusterMetrics
         metrics.AddCluster(picture);
         metrics.AddMembers(picture.Status.Members);
         metrics.AddVms(picture.Status.Vms);
+        metrics.AddReplicas([.. picture.Status.Vms.Where(vm => vm.Replication is not null)]);
         metrics.AddUnprotected(picture.Status.Members);
         metrics.AddFailovers(picture);
         using var text = new MemoryStream();
@@ -80,6 +81,17 @@ internal sealed class ClusterMetrics
         foreach (var vm in vms.Where(vm => vm.Host is not null)) places.WithLabels(vm.Name, vm.Host!).Set(1);
 
         void Vm(string name, string help, Func<VmDto, bool> of) => Gauges($"vm_{name}", help, "vm", vms, vm => vm.Name, vm => One(of(vm)));
+    }
+
+    private void AddReplicas(IReadOnlyList<VmDto> vms)
+    {
+        Replica("loss_seconds", "How much of the VM's writes its newest replica lacks at most.", r => r.LossSeconds);
+        Replica("max_loss_seconds", "The VM's max-data-loss.", r => r.MaxLossSeconds);
+        Replica("usable", "1 if the VM could fail over to a replica.", r => One(r.IsProtected));
+        Replica("kept_bytes", "Space that the copies take which were kept after failovers.", r => r.Kept.Sum(copy => copy.Bytes));
+
+        void Replica(string name, string help, Func<ReplicationDto, double?> of) =>
+            Gauges($"replica_{name}", help, "vm", vms, vm => vm.Name, vm => of(vm.Replication!));
     }
 
     private void AddUnprotected(IReadOnlyList<MemberDto> members)

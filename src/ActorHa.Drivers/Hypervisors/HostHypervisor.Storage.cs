@@ -26,6 +26,10 @@ public sealed partial class HostHypervisor : IUsesStorage
     }
 
     /// <inheritdoc/>
+    public Task ReleaseDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
+        _storage.ReleaseAsync(vm, () => PartsOf(vm, definition), cancel);
+
+    /// <inheritdoc/>
     public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
         HostStorage.OnThread(() => _storage.Drbd.CopyOf(resource)).WaitAsync(cancel);
 

@@ -31,6 +31,12 @@ internal sealed class AnswerCache<T>(TimeProvider time, TimeSpan lifetime, TimeS
         }
     }
 
+    /// <summary>The next caller asks again.</summary>
+    public void Forget(object key)
+    {
+        lock (_entries) _entries.Remove(key);
+    }
+
     private bool HasExpired(Entry entry) =>
         entry.AnsweredAt is { } at && time.GetElapsedTime(at) >= (entry.Answer.IsValueCreated ? lifetime : failureLifetime);
 

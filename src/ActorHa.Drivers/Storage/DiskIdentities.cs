@@ -12,7 +12,8 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
     public DiskFacts Check(VmStorageParts vm, DiskFacts facts) =>
         facts with { Identities = [.. facts.Identities, .. vm.Paths.Select(Of).OfType<DiskIdentity>()] };
 
-    private DiskIdentity? Of(string path)
+    /// <summary>Null if the path is missing, or nothing tells its disk from others.</summary>
+    public DiskIdentity? Of(string path)
     {
         if (system.Resolve(path) is not { } real) return null;
         if (system.DeviceOf(real) is { } device) return OfDevice(device) is { } id ? new(path, PlainText.Short(id), IsExact: true) : null;

@@ -73,7 +73,7 @@ internal sealed class HostStorage
             }
 
             isAllowed = true;
-            if (facts.Replicas.Any(copy => !copy.IsPrimary)) await StepAsync(vm, () => Each(kind => kind.Open(parts)), cancel);
+            if (facts.Replicas.Any(copy => !copy.IsPrimary)) await StepAsync(vm, () => Each(kind => kind.Open(facts)), cancel);
             return null;
         }
         catch (Exception e) when (e is IOException or TimeoutException)

@@ -22,9 +22,9 @@ internal interface IStorageKind
     {
     }
 
-    /// <summary>Makes the disks writable, after the cluster has allowed the start.</summary>
+    /// <summary>Makes the disks writable, after the cluster has allowed the start on these facts.</summary>
     /// <exception cref="IOException">Not yet.</exception>
-    void Open(VmStorageParts vm)
+    void Open(DiskFacts facts)
     {
     }
 

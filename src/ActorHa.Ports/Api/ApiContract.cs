@@ -58,6 +58,9 @@ public static class ApiContract
     /// <summary>POST <see cref="UseCopyCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string UseCopy = "/vm/use-copy";
 
+    /// <summary>POST <see cref="DiscardCopyCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string DiscardCopy = "/replica/discard";
+
     /// <summary>POST <see cref="FencePeerCommand"/> → <see cref="CommandResult"/>; accepted when the other copy is outdated.</summary>
     public const string FencePeer = "/hook/fence-peer";
 

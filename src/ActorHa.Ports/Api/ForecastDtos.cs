@@ -1,8 +1,10 @@
+using System.Text.Json.Serialization;
+
 namespace ActorHa.Ports.Api;
 
 /// <summary>What would happen if a host died now.</summary>
 /// <param name="Observing">The cluster is in observe mode: nothing would be done. The forecast is that of a protected cluster.</param>
-/// <param name="PastFailovers">How many failovers the times go by. With none, they go by the timers and by usual start times.</param>
+/// <param name="PastFailovers">How many failovers the times go by. With none, they go by the timers and by recent starts.</param>
 /// <param name="Hosts">One forecast for each host that is not off.</param>
 public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyList<HostForecastDto> Hosts)
 {
@@ -12,7 +14,7 @@ public sealed record ForecastDto(bool Observing, int PastFailovers, IReadOnlyLis
     /// <summary>What the times go by, for people.</summary>
     public string Basis => PastFailovers switch
     {
-        0 => "No failover is recorded yet, so times go by the timers and by usual start times. A guest's boot comes on top.",
+        0 => "No failover is recorded yet, so times go by the timers and by recent starts. A guest's boot comes on top.",
         1 => "Times go by the last failover. A guest's boot comes on top.",
         _ => $"Times go by the last {PastFailovers} failovers. A guest's boot comes on top.",
     };
@@ -59,4 +61,9 @@ public sealed record HostForecastDto(string Host, string? Obstacle, string? Cave
 /// <param name="Seconds">The estimated time until its process runs there, without the guest's boot.</param>
 /// <param name="Reason">Why it would not run, or what it would wait for first; may be empty.</param>
 /// <param name="Intended">It would not run because it is configured so: without failover, or preemptible.</param>
-public sealed record VmForecastDto(string Vm, string? Target, double? Seconds, string Reason, bool Intended);
+public sealed record VmForecastDto(string Vm, string? Target, double? Seconds, string Reason, bool Intended)
+{
+    /// <summary>How much of its writes it would lose at most, by starting on a replica. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? LossSeconds { get; init; }
+}

@@ -294,6 +294,10 @@ public sealed record VmDto(
     /// <summary>How its guest is, if it runs and has a health block. Left out of the JSON otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GuestDto? Guest { get; init; }
+
+    /// <summary>Its replicas, if it may fail over to one. Left out of the JSON otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReplicationDto? Replication { get; init; }
 }
 
 /// <summary>The health of a monitored guest.</summary>

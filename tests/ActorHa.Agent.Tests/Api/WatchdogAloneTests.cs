@@ -35,7 +35,7 @@ public sealed class WatchdogAloneTests
         Assert.Equal((isDrilled, seconds), (WatchdogStatusMapper.Alone(s, AtB, A, watchdog).Ready, watchdog.FailoverSeconds));
         var missing = ReadinessMapper.Of(s, AtB, 3, new(true, "", [], [])).Missing;
         Assert.Equal(!isDrilled, missing.Any(line => line.Contains("drill a --watchdog", StringComparison.Ordinal)));
-        var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), []).Hosts[0];
+        var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
         Assert.Equal((null, isDrilled), (forecast.Obstacle, forecast.Caveat is null));
         Assert.InRange(forecast.Vms[0].Seconds!.Value, seconds, seconds + 5);
     }

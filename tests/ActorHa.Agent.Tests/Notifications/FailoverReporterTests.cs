@@ -33,6 +33,19 @@ public sealed class FailoverReporterTests
     }
 
     [Fact]
+    public void A_start_on_a_replica_names_the_snapshot_and_the_loss()
+    {
+        _story.IsFenced(Applejack);
+        _story.Starts(Lists, Rainbowdash);
+        _story.Record(
+            Rainbowdash, "", new VmSourceChanged(Mail, Rainbowdash, _story.Now, new("run7", _story.Now), TimeSpan.FromSeconds(250)));
+        _story.Starts(Mail, Rainbowdash);
+        var item = Assert.Single(Read());
+        Assert.Contains("mail lost recent writes", item.Headline, StringComparison.Ordinal);
+        Assert.Matches("snapshot run7 .* at most 4 min 10 s", item.Text);
+    }
+
+    [Fact]
     public void A_vm_that_does_not_come_back_is_not_called_recovered_until_it_runs()
     {
         _story.IsFenced(Applejack);

@@ -34,11 +34,26 @@ public sealed class FailoverObstacleTests : IDisposable
         Assert.Empty(Unsafe(report));
     }
 
+    [Theory]
+    [InlineData("", "ide2: nas:iso/a.iso,media=cdrom", "30m")]
+    [InlineData("schedule */1", "", "5m")]
+    [InlineData("schedule monthly", "", "DURATION")]
+    [InlineData("schedule */2:00", "scsi1: nas:101/vm-101-disk-0.raw", "4h mixed-disks=yes")]
+    public async Task A_loss_is_proposed_for_a_replicated_vm_and_never_set(string job, string disk, string proposal)
+    {
+        bench.File("pve/replication.cfg", $"local: 101-0\n\ttarget birch\n\t{job}\n");
+        var (text, report) = await ProxmoxAsync($"scsi0: tank:vm-101-disk-0\n{disk}");
+        Assert.EndsWith($"actorha vm set mail max-data-loss={proposal}", Assert.Single(Unsafe(report)).Trim(), StringComparison.Ordinal);
+        Assert.Contains($"# max-data-loss = {proposal.Split(' ')[0]}", text, StringComparison.Ordinal);
+        Assert.Contains("hosts = [ ash, birch ]", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("failover = no", text, StringComparison.Ordinal);
+    }
+
     [Fact]
-    public async Task A_replication_is_named_with_what_becomes_of_it()
+    public async Task A_disk_that_the_job_does_not_send_binds_the_vm()
     {
         bench.File("pve/replication.cfg", "local: 101-0\n\ttarget birch\n\nlocal: 1010-0\n\ttarget birch\n");
-        var (text, report) = await ProxmoxAsync("scsi0: tank:vm-101-disk-0");
+        var (text, report) = await ProxmoxAsync("scsi0: tank:vm-101-disk-0\nscsi1: tank:vm-101-disk-1,replicate=0");
         var line = Assert.Single(Unsafe(report), l => l.Contains("replication", StringComparison.Ordinal));
         Assert.Contains("job 101-0 copies its disks to birch. The job keeps running", line, StringComparison.Ordinal);
         Assert.Contains("failover = no", text, StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using ActorHa.World;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Who plays, and short words for what they say.</summary>
+/// <summary>The members and VMs of the tests, and short forms of their events.</summary>
 internal static class Cast
 {
     public static readonly MemberName A = new("applejack");

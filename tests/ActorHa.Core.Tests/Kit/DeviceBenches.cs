@@ -1,6 +1,6 @@
 namespace ActorHa.Core.Tests;
 
-/// <summary>One fencer, its device played by hand.</summary>
+/// <summary>One fencer, whose device the test plays.</summary>
 internal sealed class WalkBench
 {
     private readonly FenceExecutor _walk;
@@ -51,7 +51,7 @@ internal sealed class WalkBench
     public WalkBench Sees(Verdict verdict, Instant? heard, Instant? hearsUs = null) => Hear(new TargetSeen(Cast.Hears(verdict, heard, hearsUs)));
 }
 
-/// <summary>One watcher of applejack, its beats played by hand; boot 1 is the newest life.</summary>
+/// <summary>One failure detector for applejack, whose heartbeats the test sends; boot 1 is the newest.</summary>
 internal sealed class WatchBench
 {
     private readonly PeerFailureDetector _watch;
@@ -67,7 +67,7 @@ internal sealed class WatchBench
 
     public WatchAsk Ask { get; private set; }
 
-    /// <summary>What the mind was told last; null = nothing.</summary>
+    /// <summary>The last view that the decision loop got; null = none.</summary>
     public PeerView? News { get; private set; }
 
     /// <summary>What the fencer was told last; null = nothing.</summary>

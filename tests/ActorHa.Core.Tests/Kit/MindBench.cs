@@ -33,7 +33,7 @@ internal sealed class JournalLine
     }
 }
 
-/// <summary>One mind, its journal, and a clock that moves only when told.</summary>
+/// <summary>One decision loop, its journal, and a clock that the test moves.</summary>
 internal sealed class MindBench
 {
     public MindBench(JournalLine journal, MemberName? self = null, JournalHead? seen = null, bool listens = true, IEnumerable<long>? own = null)
@@ -64,7 +64,7 @@ internal sealed class MindBench
 
     public IReadOnlyList<string> Refusals => [.. Mind.Refusals.Select(r => r.Because)];
 
-    /// <summary>A mind that has read a journal with a configuration and is quorate.</summary>
+    /// <summary>A decision loop that has read a journal with a configuration and is quorate.</summary>
     public static MindBench Loaded(MemberName? self = null, params Event[] more)
     {
         var line = new JournalLine().Add(Cast.B, Cast.Configures());

@@ -7,7 +7,7 @@ namespace ActorHa.Core.Tests.Wire;
 public class BeatCodecTests
 {
     [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(8)]
-    public void What_is_written_is_read_back(int sightings)
+    public void Written_data_is_read_back(int sightings)
     {
         var sent = Of("applejack", sightings);
         Assert.True(Codec.TryDecode(Bytes(sent), out var got, out var refusal));
@@ -84,7 +84,7 @@ public class BeatCodecTests
     }
 
     [Fact]
-    public void A_foreign_key_and_a_foreign_cluster_are_told_apart()
+    public void A_foreign_key_and_a_foreign_cluster_are_distinguished()
     {
         var foreignKey = new BeatCodec("pony", [.. Key.Reverse()]);
         var foreignCluster = new BeatCodec("zebra", Key);
@@ -117,7 +117,7 @@ public class BeatCodecTests
     }
 
     [Fact]
-    public void A_beat_that_could_not_be_read_back_is_not_written()
+    public void A_heartbeat_that_could_not_be_read_back_is_not_written()
     {
         var nameless = Of("applejack") with { Sender = default };
         var unnumbered = Of("applejack") with { Sequence = 0 };
@@ -141,7 +141,7 @@ public class BeatCodecTests
         Assert.Throws<ArgumentException>(() => Name(name));
 
     [Fact]
-    public void What_is_no_name_on_the_wire_is_not_read()
+    public void An_invalid_name_in_a_heartbeat_is_not_read()
     {
         static bool Reads(int length, params byte[] text)
         {
@@ -161,7 +161,7 @@ public class BeatCodecTests
         Assert.Equal("12345678901234567890123456789012", Name("12345678901234567890123456789012").ToString());
 
     [Fact]
-    public void Writing_and_reading_beats_allocates_nothing()
+    public void Writing_and_reading_heartbeats_allocates_nothing()
     {
         var beat = Of("applejack", sightings: 8);
         var buffer = new byte[BeatCodec.MaxLength];

@@ -28,7 +28,7 @@ public class BeatReceiverTests
     }
 
     [Fact]
-    public void A_new_boot_begins_anew_and_the_old_one_cannot_be_played_again()
+    public void A_new_boot_begins_again_and_the_old_one_cannot_be_played_again()
     {
         Assert.Equal(BeatRefusal.None, Hear("applejack", 1_000_000, BootA));
         Assert.Equal(BeatRefusal.None, Hear("applejack", 5, BootB, incarnation: 0));
@@ -76,7 +76,7 @@ public class BeatReceiverTests
     }
 
     [Fact]
-    public void Our_own_beats_and_strangers_are_refused()
+    public void Our_own_heartbeats_and_strangers_are_refused()
     {
         Assert.Equal(BeatRefusal.OwnEcho, Hear("rainbowdash", 1));
         Assert.Equal(BeatRefusal.UnknownSender, Hear("stranger", 1));

@@ -12,7 +12,7 @@ public class DirectBeatTests
     private bool IsNews(long sequence, Guid? boot = null) => _newest.IsNews(new Sighting(Name("applejack"), WireIds.PrefixOf(boot ?? BootA), new Incarnation(3), sequence, 0));
 
     [Fact]
-    public void Only_a_newer_beat_or_another_boot_is_news()
+    public void Only_a_newer_heartbeat_or_another_boot_is_news()
     {
         Assert.True(IsNews(1));
         _newest.Heard(Of("applejack", sequence: 10), Stuck);
@@ -23,7 +23,7 @@ public class DirectBeatTests
     }
 
     [Fact]
-    public void A_beat_of_a_stuck_mind_takes_no_word_from_others()
+    public void A_heartbeat_of_a_stalled_agent_does_not_replace_other_members_sightings()
     {
         _newest.Heard(Of("applejack", sequence: 10), Stuck - 1);
         Assert.True(IsNews(10));

@@ -29,7 +29,8 @@ public sealed class DomainInventoryTests
 
         await bench.Daemon.VirshAsync("start", name);
         bench.Daemon.Freeze();
-        Assert.Equal(stopped with { IsRunning = true }, await agent.GuestAsync(name, guest => guest!.IsRunning));
+        var running = await agent.GuestAsync(name, guest => guest is { IsRunning: true, DiskIds.Names.Length: 2 });
+        Assert.Equal(stopped with { IsRunning = true }, running! with { DiskIds = null });
         bench.Daemon.Thaw();
         await bench.Daemon.VirshAsync("managedsave", name);
         var saved = await agent.GuestAsync(name, guest => guest is { HasSavedMemory: true, IsRunning: false });

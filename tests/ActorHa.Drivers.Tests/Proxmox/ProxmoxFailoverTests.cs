@@ -12,7 +12,7 @@ public sealed class ProxmoxFailoverTests
     private const string Card = "net0: virtio=BC:24:11:00:00:01,bridge=vmbr0";
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_vm_with_a_replicated_disk_is_neither_moved_nor_failed_over()
+    public async Task A_start_never_fetches_a_vm_with_a_local_disk()
     {
         await using var cluster = new StandInCluster();
         var vm = cluster.Add("hosta", "scsi0: tank:vm-1-disk-0,size=16G");
@@ -29,6 +29,9 @@ public sealed class ProxmoxFailoverTests
             Assert.Equal($"VM {vm.Id} cannot leave hosta: {described.LocalDisk}", refused.Detail);
         }
 
+        // Its job sends a volume that is its own, so the start waits for a takeover.
+        File.AppendAllText(cluster.NodeOf("hosta").ConfigurationOf(vm.Id, "hosta"), $"scsi0: tank:vm-{vm.Id}-disk-0\n");
+        Assert.True((await agent.StartAsync(Order(vm, 7, clear: ["hosta"]), None)).IsBlocked);
         Assert.True(cluster.StandsOn("hosta", vm.Id));
         await StartAsync(cluster.Agent("hosta", [vm]), vm, 8);
     }

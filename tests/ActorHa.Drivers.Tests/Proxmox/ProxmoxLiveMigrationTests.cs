@@ -34,7 +34,7 @@ public sealed class ProxmoxLiveMigrationTests
         ];
         foreach (var (line, obstacle) in cases)
         {
-            var found = MigrationObstacles.Of("1", new VmFile(new MemberName("hosta"), line), files);
+            var found = MigrationObstacles.Of("1", new VmFile(new MemberName("hosta"), line), files, new("hostb"));
             Assert.True(obstacle is null ? found is null : found?.Contains(obstacle, StringComparison.Ordinal) == true, $"{line}: {found}");
         }
 
@@ -63,6 +63,25 @@ public sealed class ProxmoxLiveMigrationTests
         Assert.Equal(MigrationOutcome.Failed, answer.Outcome);
         Assert.EndsWith("hostb is full", answer.Text, StringComparison.Ordinal);
         Assert.Equal("status: running", cluster.Call("hosta", "qm", "status", vm.Id).Said);
+    }
+
+    [NeedsTheory(StandInCluster.Programs, root: true)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_firewalls_connection_state_is_moved_only_by_version_9(bool isNine)
+    {
+        await using var cluster = new StandInCluster();
+        var vm = cluster.Add("hosta", Running);
+        var (agent, options) = (cluster.Agent("hosta", [vm]), cluster.OptionsOf("hosta"));
+        await StartAsync(agent, vm, 7);
+        var helpers = Directory.CreateDirectory($"{options.HostRoot}/usr/libexec/qemu-server");
+        if (isNine) await File.WriteAllTextAsync($"{helpers.FullName}/dbus-vmstate", "");
+        cluster.Hook("qm", $"echo \"$*\" >>{cluster.Dir}/calls; exit 1");
+        File.Move($"{cluster.Dir}/qm", options.Qm, overwrite: true);
+        await StepAsync(agent, vm, MigrationStep.Send);
+        Assert.Contains(
+            $"migrate {vm.Id} hostb --online --migration_type secure{(isNine ? " --with-conntrack-state 1" : "")}",
+            await File.ReadAllLinesAsync($"{cluster.Dir}/calls"));
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]

@@ -100,6 +100,24 @@ public sealed class MigrationTests
         Assert.Equal(VmNoticeKind.Resumed, (await bench.NoticeAsync(second)).Kind);
     }
 
+    [NeedsFact(Qemu)]
+    public async Task A_process_with_other_disks_than_its_definition_is_not_migrated()
+    {
+        await using var bench = new Bench();
+        var (driver, image, other) = (bench.Driver(), bench.Image(), Path.Combine(bench.Dir, "other.img"));
+        File.Copy(image, other);
+        var started = await driver.StartAsync(new StartOrder(bench.Vm, new Epoch(7), With(image)), None);
+        Assert.True(started.Started, started.Detail);
+        Assert.DoesNotContain("its definition", (await CheckAsync(image)).Text, StringComparison.Ordinal);
+        Assert.Equal(
+            new(MigrationOutcome.Impossible, $"its definition has the disk {other}, which its process has not"), await CheckAsync(other));
+
+        static string With(string disk) => Bench.Definition([.. Bench.Paused.Where(a => a != "-S"), "-drive", $"file={disk},format=raw"]);
+
+        Task<MigrationAnswer> CheckAsync(string disk) => driver.MigrateAsync(
+            bench.Vm, new(1, MigrationStep.Check, new("other")) { Driver = "qemu", Definition = With(disk), Epoch = new Epoch(7) });
+    }
+
     private static async Task<int> StartAsync(Bench bench, HostHypervisor driver)
     {
         string[] arguments = [.. Bench.Paused.Where(a => a != "-S"), "-qmp", $"unix:{bench.Dir}/own.sock,server=on,wait=off"];

@@ -61,6 +61,15 @@ public sealed class DrbdTests
         Assert.Equal(steps, string.Join(", ", _host.Steps.Where(step => !step.StartsWith("drbdsetup", StringComparison.Ordinal))));
     }
 
+    [Fact]
+    public async Task A_promotion_beside_a_dead_primary_is_tried_twice_at_once()
+    {
+        Has(Status("Secondary", "Connected", "UpToDate", "UpToDate").Replace("Connected role:Secondary", "Connected role:Primary"));
+        _host.Outputs["drbdadm primary"] = null;
+        Assert.True((await _host.PrepareAsync(Disk))!.IsTemporary);
+        Assert.Equal(["claim", "drbdadm primary mail", "drbdadm primary mail"], _host.Steps[^3..]);
+    }
+
     [Theory]
     [InlineData("Primary", false)]
     [InlineData("Secondary", true)]

@@ -3,6 +3,7 @@ using System.Net;
 using System.Xml.Linq;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Storage;
 using ActorHa.Drivers.Storage.Ceph;
 using ActorHa.Drivers.Storage.Nfs;
 using ActorHa.Testing;
@@ -113,5 +114,16 @@ public sealed class EvictionTests
             ScriptedHost.Vm, () => new([], [.. RbdImage.InDomain(domain)]) { KeyOf = _ => "secret" }, CancellationToken.None);
         Assert.Equal(["rbd lock remove -- vms/mail auto 9 client.41", "claim"], _host.Steps);
         Assert.Equal("CEPH_ARGS=--id=vm --key=secret", _host.Variables);
+    }
+
+    [Fact]
+    public async Task A_Ceph_client_is_found_though_its_process_was_first_seen_before_it_opened_the_image()
+    {
+        var parts = new VmStorageParts([], [.. RbdImage.InArguments(["-drive", "file=rbd:vms/mail"])]) { Pid = 7 };
+        Task<DiskFacts> LookAsync() => _host.Storage.LookAsync(ScriptedHost.Vm, () => parts, CancellationToken.None);
+        _host.Outputs["rbd status"] = """{"watchers":[]}""";
+        Assert.Empty((await LookAsync()).Clients);
+        _host.Outputs["rbd status"] = """{"watchers":[{"address":"127.0.0.1:0/7","client":41,"cookie":9}]}""";
+        Assert.Equal("client.41 9", Assert.Single((await LookAsync()).Clients).Id);
     }
 }

@@ -29,7 +29,7 @@ public sealed class BenchTests
     public void A_distribution_is_told_by_its_nearest_ranks_and_without_what_did_not_happen()
     {
         var row = Row.Of("started", [.. Enumerable.Range(1, 20).Select(i => i * 10d).Reverse(), double.NaN]);
-        Assert.Equal(new Row("started", 20, 10, 100, 190, 200), row);
+        Assert.Equal(new Row("started", 20, 10, 100, 190, 200, First: 200), row);
         Assert.True(double.IsNaN(Row.Of("proven off", [double.NaN]).Median));
     }
 

@@ -12,7 +12,7 @@ internal static class BeatCounts
         foreach (var member in members)
         {
             var status = await site.StatusAsync(member) ?? throw new LabException($"{member}'s agent does not answer");
-            var beats = status.Beats ?? throw new LabException($"{member}'s agent counts no beats: it is of another version");
+            var beats = status.Beats ?? throw new LabException($"{member}'s agent counts no heartbeats: it is of another version");
             counts[member] = new(beats.Sent, beats.Late);
         }
         return counts;

@@ -16,7 +16,7 @@ public static class Bench
                bench first-failover [--settle 30s] [--json]
                bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--json]
                bench busy [--for 10m] [--json]
-               each also takes [--agent FILE] [--light-witness] [--viewers N]
+               each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…]
         """;
 
     private const string Config = "--config {etc}/actorha.conf";
@@ -41,10 +41,11 @@ public static class Bench
         try
         {
             var running = await RunningSite.UpAsync(site, paths, Progress);
+            if (options.Timers is { } timers) await running.ConfigureAsync($"cluster.timers {{ {timers} }}\n");
             await using var viewers = new DashboardViewers(SiteDescription.Parse(await File.ReadAllTextAsync(paths.Site), paths.Site));
             if (options.Viewers > 0) await viewers.StartAsync(options.Viewers);
             using var probes = new ProbeLoad(site);
-            if (options.Probes > ProbeLoad.Own) await probes.StartAsync(running, paths, options.Probes);
+            if (options.Probes > ProbeLoad.Own) await probes.StartAsync(running, options.Probes);
             if (options.Unmanaged > 0) await UnmanagedGuests.StartAsync(running, options.Unmanaged);
             var result = await MeasureAsync(options, running, paths);
             if (options.Probes > ProbeLoad.Own) Progress(await probes.SummaryAsync(running));
@@ -115,6 +116,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>How many unmanaged guests run on the host that takes over.</summary>
     public int Unmanaged { get; init; }
 
+    /// <summary>Keys of <c>cluster.timers</c>, in HOCON; null = the defaults.</summary>
+    public string? Timers { get; init; }
+
     /// <summary>How long the agents run before the measurement; null = the bench's own default.</summary>
     public TimeSpan? Settle { get; init; }
 
@@ -130,6 +134,7 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
             {
                 (_, ["--json", ..]) => (options with { Json = true }, 1),
                 (_, ["--light-witness", ..]) => (options with { LightWitness = true }, 1),
+                (_, ["--timers", var timers, ..]) => (options with { Timers = timers }, 2),
                 (_, ["--viewers", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var viewers) && viewers > 0 =>
                     (options with { Viewers = viewers }, 2),
                 (_, ["--agent", var file, ..]) when File.Exists(file) => (options with { Agent = Path.GetFullPath(file) }, 2),

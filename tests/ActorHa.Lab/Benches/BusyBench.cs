@@ -60,6 +60,6 @@ public sealed record BusyResult(
     /// <inheritdoc/>
     public override string ToText() => string.Create(CultureInfo.InvariantCulture,
         $"busy for {Seconds:0} s, {Workers} threads of other work: {FenceRequests} fence requests, {Fences} fences\n")
-        + string.Concat(Beats.Select(b => string.Create(CultureInfo.InvariantCulture, $"{b.Key,-12} {b.Value.Sent} beats, {b.Value.Late} of them late\n")))
+        + string.Concat(Beats.Select(b => string.Create(CultureInfo.InvariantCulture, $"{b.Key,-12} {b.Value.Sent} heartbeats, {b.Value.Late} of them late\n")))
         + string.Concat(Doubts.Select(d => $"{d.Value} looks: {d.Key}\n"));
 }

@@ -45,6 +45,8 @@ public static class FailoverBench
         var after = (await site.StatusAsync("rainbowdash"))!.Index;
         // At once before the pull: the witness's agent takes leadership back when it looks again.
         if (fault == "leader") Bench.Progress((await lab.LeadAsync("applejack")).Text);
+        else if ((await site.SiteAsync(site.Third))?.Members.Any(m => m is { Name: "applejack", Word.Etcd.Leads: true }) == true)
+            Bench.Progress("applejack has recently led etcd, so this run may wait for an election");
         var reply = fault switch
         {
             "freeze" => await lab.FreezeAsync("applejack"),
@@ -116,20 +118,23 @@ public sealed record FailoverResult(string Fault, int Runs, double SecondsPerRun
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{Fault}: {Runs} runs of {SecondsPerRun:0} s each, ms since the fault\n");
-        text.Append(CultureInfo.InvariantCulture, $"{"phase",-16} {"min",7} {"median",7} {"p95",7} {"max",7}\n");
-        foreach (var row in Phases) text.Append(CultureInfo.InvariantCulture, $"{row.Phase,-16} {row.Min,7:0} {row.Median,7:0} {row.P95,7:0} {row.Max,7:0}\n");
+        text.Append(CultureInfo.InvariantCulture, $"{"phase",-16} {"min",7} {"first",7} {"median",7} {"p95",7} {"max",7}\n");
+        foreach (var row in Phases)
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"{row.Phase,-16} {row.Min,7:0} {row.First,7:0} {row.Median,7:0} {row.P95,7:0} {row.Max,7:0}\n");
         return text.ToString();
     }
 }
 
-/// <summary>A distribution.</summary>
-public sealed record Row(string Phase, int Count, double Min, double Median, double P95, double Max)
+/// <summary>A distribution, and the value that was measured first.</summary>
+public sealed record Row(string Phase, int Count, double Min, double Median, double P95, double Max, double First)
 {
     /// <summary>Of values; the nearest rank counts.</summary>
     public static Row Of(string phase, IReadOnlyList<double> values)
     {
         var sorted = values.Where(v => !double.IsNaN(v)).Order().ToList();
         double Rank(double p) => sorted.Count == 0 ? double.NaN : sorted[Math.Clamp((int)Math.Ceiling(p * sorted.Count) - 1, 0, sorted.Count - 1)];
-        return new Row(phase, sorted.Count, Rank(0), Rank(0.5), Rank(0.95), Rank(1));
+        return new Row(phase, sorted.Count, Rank(0), Rank(0.5), Rank(0.95), Rank(1), values.Count == 0 ? double.NaN : values[0]);
     }
 }

@@ -56,14 +56,14 @@ public sealed partial class HistoryBench : IAsyncDisposable
         WriteSettings();
         await SayAsync($"{entries} entries over ten years; start of an agent → its first accepted write");
         await SayAsync($"  from etcd alone                     {await StartAsync(journal, entries)}");
-        Bench.Progress("its copy is made");
+        Bench.Progress("its history database is built");
         var copied = Stopwatch.GetTimestamp();
         await CopiedAsync(entries);
-        await SayAsync($"  (its copy was complete after        {Stopwatch.GetElapsedTime(copied).TotalSeconds:0} s more)");
+        await SayAsync($"  (its database was complete after    {Stopwatch.GetElapsedTime(copied).TotalSeconds:0} s more)");
         for (var i = 1; i <= 3; i++)
         {
             await EndAgentAsync();
-            await SayAsync($"  from its own copy                   {await StartAsync(journal, entries + i)}");
+            await SayAsync($"  from its own history database       {await StartAsync(journal, entries + i)}");
         }
         string[] question = ["history", "--vm", "mail", "--since", $"{DateTime.Now.AddDays(-300):yyyy-MM-dd}"];
         var times = new List<double>();
@@ -94,7 +94,8 @@ public sealed partial class HistoryBench : IAsyncDisposable
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Patience; await Task.Delay(200))
             if (Held().Matches(LogOf("agent")).Any(m => long.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture) > entries)) return;
-        throw new LabException($"the copy has not {entries} entries after {Patience.TotalMinutes:0} min:\n{LogOf("agent")}");
+        throw new LabException(
+            $"the history database does not have {entries} entries after {Patience.TotalMinutes:0} min:\n{LogOf("agent")}");
     }
 
     /// <summary>Milliseconds that the command takes, from its start to its end.</summary>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ActorHa.Lab.Demo;
-using ActorHa.Ports.Api;
 
 namespace ActorHa.Lab.Benches;
 
@@ -20,7 +19,7 @@ public sealed class ProbeLoad(SiteDescription site) : IDisposable
     private Dictionary<string, BeatsUnderLoad> _survivors = [];
 
     /// <summary>Listens, applies the configuration with the probes, and counts late heartbeats once all answer.</summary>
-    public async Task StartAsync(RunningSite running, LabPaths paths, int probes)
+    public async Task StartAsync(RunningSite running, int probes)
     {
         _listener = await NamespaceSocket.CreateAsync(new LabNetwork(site).NamespaceFile(site.Chassis.Name));
         _listener.Bind(new IPEndPoint(IPAddress.Any, Port));
@@ -29,9 +28,7 @@ public sealed class ProbeLoad(SiteDescription site) : IDisposable
         var vms = SiteFiles.Vms.Skip(1).ToList();
         var lines = Enumerable.Range(0, probes - Own)
             .Select(i => $"cluster.vms.{vms[i % vms.Count]}.health.probes.p{i}.tcp = \"{site.Chassis.Address}:{Port}\"\n");
-        var text = await File.ReadAllTextAsync(paths.ClusterConf) + string.Concat(lines);
-        var answer = await running.PostAsync(running.Third, ApiContract.ConfigApply, new ApplyConfigCommand(text, 1, "bench"));
-        if (!answer.Accepted) throw new LabException(answer.Because);
+        await running.ConfigureAsync(string.Concat(lines));
         await running.AwaitAsync("all probes to answer", running.IsReadyAsync, TimeSpan.FromSeconds(120));
         var before = await BeatCounts.ReadAsync(running, ["applejack", "rainbowdash", running.Third]);
         await Task.Delay(CountedFor);

@@ -58,7 +58,7 @@ public static class SnmpBench
         memory = GC.GetTotalAllocatedBytes() - memory;
         await output.WriteLineAsync($"one device, {polls} polls one after the other, SHA, authNoPriv");
         await output.WriteLineAsync(Line("round trip, ms", trips));
-        await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  our CPU per poll        {cpu.TotalMilliseconds / polls:0.000} ms (aim 1), {memory / polls} octets allocated"));
+        await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  our CPU per poll        {cpu.TotalMilliseconds / polls:0.000} ms (target 1), {memory / polls} bytes allocated"));
     }
 
     private static async Task ManyDevicesAsync(IPEndPoint[] devices, int seconds, TextWriter output)

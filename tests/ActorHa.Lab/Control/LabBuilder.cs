@@ -32,7 +32,7 @@ public static class LabBuilder
                 await AwaitEtcdAsync(client, progress);
                 return client;
             }
-            progress($"clearing away what the lab {site.Name} left behind");
+            progress($"removing what the lab {site.Name} left behind");
             old.Sweep();
         }
         var record = LabRecord.Of(site, paths);

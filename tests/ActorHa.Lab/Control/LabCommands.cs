@@ -10,12 +10,12 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
     /// <summary>One line per command, for the help.</summary>
     public static readonly IReadOnlyList<string> Usage =
     [
-        "power HOST on|off|cycle        plug in, pull the plug, both",
-        "cut A B [--one-way]            nothing gets through between A and B; one way: B hears A no more",
+        "power HOST on|off|cycle        restore its power, cut it, or both",
+        "cut A B [--one-way]            nothing gets through between A and B; one way: B no longer hears A",
         "cut HOST [--all]               from every member; --all: from the chassis as well",
-        "deaf HOST                      no heartbeat reaches it; all else does",
+        "deaf HOST                      no heartbeat reaches it; other traffic does",
         "heal [HOST]                    lift the cuts of a host, or all",
-        "freeze HOST, thaw HOST         every process stands still, as in a hung host",
+        "freeze HOST, thaw HOST         every process is paused, as in a hung host",
         "kill HOST agent|etcd|vm:NAME   SIGKILL; agent and etcd start again after 0.2 s, libvirtd, where it runs the VMs, too",
         "cable HOST main|direct up|down one cable carries nothing, or works again",
         "stop HOST agent|etcd           SIGTERM, and it stays down until start",
@@ -24,7 +24,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
         "pause HOST agent|etcd|vm:NAME  SIGSTOP",
         "resume HOST agent|etcd|vm:NAME SIGCONT",
         "lead HOST                      its etcd leads; the witness's agent takes that back within 10 s",
-        "shutdown HOST                  orderly; the host switches itself off",
+        "shutdown HOST                  an orderly shutdown; the host powers itself off",
         "inside HOST PROGRAM [WORD...]  runs it there, as at the host's console",
         ChassisSettings.Usage,
     ];
@@ -39,7 +39,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
         var text = words switch
         {
             ["power", var h, "on"] => Do(Host(h), x => x.RestorePower(), "has power"),
-            ["power", var h, "off"] => Do(Host(h), x => x.CutPower(), "is off, all its processes gone"),
+            ["power", var h, "off"] => Do(Host(h), x => x.CutPower(), "is off, and all its processes have ended"),
             ["power", var h, "cycle"] => Do(Host(h), Cycle, "was off and has power again"),
             ["cut", var a, var b, "--one-way"] => CutOneWay(a, b),
             ["cut", var a, "--all"] => CutOff(a, [.. Others(a), site.Chassis.Name]),
@@ -55,7 +55,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
             ["kill", var h, var role] => Send(h, role, Signal.Kill, "killed"),
             ["pause", var h, var role] => Send(h, role, Signal.Stop, "stands still"),
             ["resume", var h, var role] => Send(h, role, Signal.Continue, "goes on"),
-            ["restart", var h, var role] => Send(h, Service(role), Signal.Terminate, "asked to end, starts again"),
+            ["restart", var h, var role] => Send(h, Service(role), Signal.Terminate, "is restarted"),
             ["stop", var h, var role] => Stop(h, Service(role)),
             ["start", var h, var role] => Do(Host(h), x => x.Hold(Service(role), false), $"may run its {role} again"),
             ["lead", var h] => await lead(site.Member(h).Name),
@@ -112,7 +112,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
     private string Heal(string? host)
     {
         network.Heal(host);
-        return host == null ? "all hear each other" : $"{host} is heard and hears";
+        return host == null ? "all hear each other" : $"{host} is connected again";
     }
 
     private string Send(string host, string role, Signal signal, string done)
@@ -126,7 +126,7 @@ public sealed class LabCommands(SiteDescription site, IReadOnlyList<LabHost> hos
         Host(host).Hold(service, true);
         try
         {
-            return Send(host, service, Signal.Terminate, "asked to end, stays down until start");
+            return Send(host, service, Signal.Terminate, "is stopped until the command start");
         }
         catch (LabException)
         {

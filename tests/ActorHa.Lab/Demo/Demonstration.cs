@@ -64,9 +64,10 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
         Title("What it took (ms since the pull)");
         foreach (var (name, ms) in new[]
         {
-            ("noticed: silent, nothing answers, reads off", recovery.Noticed), ("committed: the fence request is on a majority's disks", recovery.Committed),
-            ("proven off: two readings, the second after forced-off", recovery.Proven), ("started: QEMU's process on rainbowdash", recovery.Started),
-            ("both VMs that fit are started", recovery.AllStarted), ("guest alive: its first word on the serial line", recovery.GuestAlive),
+            ("detected: no heartbeat, no answer, power is off", recovery.Noticed), ("committed: the fence request is on a majority's disks", recovery.Committed),
+            ("proven off: two readings, the second after the command", recovery.Proven), ("started: QEMU's process on rainbowdash", recovery.Started),
+            ("both VMs that fit are started", recovery.AllStarted),
+            ("guest alive: its first output on the serial line", recovery.GuestAlive),
         })
             await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"  {ms,7:0}  {name}"));
         await output.WriteLineAsync("  (the last line includes the guest's boot, without hardware virtualisation)");
@@ -93,7 +94,7 @@ public sealed class Demonstration(LabPaths paths, string driver, TextWriter outp
             CultureInfo.InvariantCulture,
             $"  {outcome}; its longest silence was {marks.LongestPauseMs:0} ms (it writes a line every 55 ms)"));
 
-        Title("The referee, from disks, serial lines and process tables");
+        Title("The check for two writers, from disks, serial lines and process tables");
         var report = await site.Lab.RefereeAsync();
         await output.WriteAsync(report.ToText());
         return report.Clean && !marks.HasRebooted;

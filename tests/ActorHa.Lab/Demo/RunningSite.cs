@@ -95,7 +95,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             var runs = report.Vms.FirstOrDefault(v => v.Vm == vm)?.Runs ?? [];
             if (runs.Any(r => r.FirstWordMs is not null && report.NowMs - r.ToMs < 2000)) continue;
             return runs.MaxBy(r => r.ToMs) is { } last
-                ? $"the guest of {vm} does not speak: on {last.Host}, first seen {Ago(last.FromMs)}, last seen {Ago(last.ToMs)}, {(last.FirstWordMs is { } word ? $"spoke first {Ago(word)}" : "never spoke")}"
+                ? $"the guest of {vm} has no output: on {last.Host}, first seen {Ago(last.FromMs)}, last seen {Ago(last.ToMs)}, {(last.FirstWordMs is { } word ? $"first output {Ago(word)}" : "no output yet")}"
                 : $"no process of {vm} was seen";
         }
         return null;
@@ -123,6 +123,14 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             : throw new LabException($"{member}: {await answer.Content.ReadAsStringAsync()}");
     }
 
+    /// <summary>Applies the lab's configuration with these lines added.</summary>
+    /// <exception cref="LabException">It was refused.</exception>
+    public async Task ConfigureAsync(string lines)
+    {
+        var command = new ApplyConfigCommand(await File.ReadAllTextAsync(paths.ClusterConf) + lines, 1, "bench");
+        if (await PostAsync(Third, ApiContract.ConfigApply, command) is { Accepted: false } refusal) throw new LabException(refusal.Because);
+    }
+
     /// <summary>Migrates a VM live, and waits until that is over.</summary>
     /// <exception cref="LabException">The move is refused or given up.</exception>
     public async Task MigrateAsync(string vm, string host)
@@ -143,7 +151,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         var end = LabClock.Now + patience.TotalMilliseconds;
         while (!await condition())
         {
-            if (LabClock.Now > end) throw new LabException($"waited {patience.TotalSeconds:0} s in vain for {what}");
+            if (LabClock.Now > end) throw new LabException($"timed out after {patience.TotalSeconds:0} s while waiting for {what}");
             await Task.Delay(Poll);
         }
     }
@@ -161,7 +169,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             var vms = string.Join(", ", last?.Vms.Select(v => $"{v.Name} {v.State} {v.Host} {v.Reason}") ?? []);
             var alarms = string.Join("; ", last?.Alarms.Select(a => a.Because) ?? []);
             var failure = await LastFailureAsync(last?.Index ?? 0);
-            var why = await WhyNotReadyAsync() ?? "the site is whole";
+            var why = await WhyNotReadyAsync() ?? "the site is ready";
             throw new LabException(
                 $"{e.Message} ({why}; journal at {last?.Index}; {vms}; {failure}{alarms}; logs in {paths.Dir}/hosts/*/log)", e);
         }

@@ -77,7 +77,7 @@ public static class Judge
             });
             if (hands.Count > 2)
                 yield return new Violation(Witness.Disk, hands[1].SeenMs, hands[^1].SeenMs,
-                    $"{Who(hands[0].Host, epoch.Key)} and {hands[1].Host} wrote in turn, {hands.Count - 1} changes of hands");
+                    $"{Who(hands[0].Host, epoch.Key)} and {hands[1].Host} wrote in turn, {hands.Count - 1} changes of the writer");
         }
     }
 
@@ -94,7 +94,7 @@ public static class Judge
                 var late = Array.FindAll(a, l => l.ArrivalMs > convicts || (isMigrated && l.Counter >= b.Counter));
                 if (late.Length > 0)
                     yield return new Violation(Witness.Serial, b.ArrivalMs, late[^1].ArrivalMs,
-                        $"{Who(a[0].Host, a[0].Epoch)} (connection {a[0].Connection}) said {late[0].Counter} at {late[0].ArrivalMs:0.0}, {Who(b.Host, b.Epoch)} (connection {b.Connection}) spoke first at {b.ArrivalMs:0.0} ({late.Length} such lines)");
+                        $"{Who(a[0].Host, a[0].Epoch)} (connection {a[0].Connection}) said {late[0].Counter} at {late[0].ArrivalMs:0.0}, {Who(b.Host, b.Epoch)} (connection {b.Connection}) first wrote at {b.ArrivalMs:0.0} ({late.Length} such lines)");
             }
     }
 

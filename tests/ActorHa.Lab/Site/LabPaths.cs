@@ -61,7 +61,7 @@ public sealed record LabPaths(string Dir)
     {
         var full = Path.GetFullPath(dir).TrimEnd('/');
         if (full.StartsWith("/run/", StringComparison.Ordinal) || full.StartsWith("/dev/", StringComparison.Ordinal) || full is "/run" or "")
-            throw new LabException($"a lab cannot live in {dir}: each host has its own /run and /dev/shm");
+            throw new LabException($"a lab cannot be in {dir}: each host has its own /run and /dev/shm");
         // sockaddr_un holds 108 bytes with the final zero.
         if (Encoding.UTF8.GetByteCount(full + "/lab.sock") > 107) throw new LabException($"the path {full} is too long for a unix socket");
         return new LabPaths(full);

@@ -122,7 +122,7 @@ public sealed record SiteDescription
             .GroupBy(x => x).FirstOrDefault(g => g.Count() > 1);
         if (twice != null) throw new LabException($"'{twice.Key}' occurs twice in the site");
         if (Systemd && Etcd.Plain)
-            throw new LabException("systemd's unit of etcd knows no http: the site needs certificates (not etcd.plain)");
+            throw new LabException("etcd's unit does not support http: the site needs certificates (not etcd.plain)");
         if (Unconfigured && !Systemd) throw new LabException("unconfigured members need systemd");
         if (Etcd.Plain && Etcd.Tls is not null) throw new LabException("etcd.plain and etcd.tls: one or the other");
         if (!Drivers.Contains(Driver))
@@ -200,6 +200,12 @@ public sealed record EtcdSettings
 
     /// <summary>Silence of the leader after which an election begins, milliseconds.</summary>
     public int ElectionMs { get; init; } = 1000;
+
+    /// <summary>
+    /// Whether etcd waits for its disk. All members share one here, so when that stalls they all lose the quorum. A host's power loss
+    /// drops no page cache in the lab, so only measurements need it.
+    /// </summary>
+    public bool Syncs { get; init; } = true;
 
     /// <summary>Whether the members' files say where etcd keeps its data: members of 0.1.0 refuse that key.</summary>
     public bool FolderIsNamed { get; init; } = true;

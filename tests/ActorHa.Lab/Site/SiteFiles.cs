@@ -174,6 +174,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
             "--logger=zap",
             "--log-level=warn",
         ];
+        if (!etcd.Syncs) command.Add("--unsafe-no-fsync");
         if (etcd.Tls is { } tls)
         {
             var (ca, cert, key) = (Own(tls.Ca, member), Own(tls.Certificate, member), Own(tls.Key, member));

@@ -48,7 +48,7 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
         for (var began = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(TimeSpan.FromSeconds(everySeconds)))
             if (Stopwatch.GetElapsedTime(began) > Timeout)
                 throw new LabException(
-                    $"waited in vain for {what}:\n{(await TryAsync("sh", "witness", "actorha status; actorha history")).Text}");
+                    $"timed out while waiting for {what}:\n{(await TryAsync("sh", "witness", "actorha status; actorha history")).Text}");
     }
 
     /// <summary>Waits until each guest has completed a write that it began after this call.</summary>

@@ -18,7 +18,6 @@ internal sealed record Node(ulong Number, uint Mode, long Size, ulong Changed, s
 internal sealed class ClusterTree(StandInNode node, Ring ring)
 {
     private const int NotPermitted = 1, NoEntry = 2, Exists = 17, NotEmpty = 39, Folder = 16384, File = 32768, Link = 40960;
-    private const string VmList = "/.vmlist";
     private readonly Dictionary<string, ulong> _numbers = new() { ["/"] = 1 };
     private readonly Dictionary<ulong, string> _paths = new() { [1] = "/" };
     private readonly Lock _naming = new();
@@ -32,7 +31,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
         if (LinkOf(path) is { } link) return new Node(NumberOf(path), Link | 0b111_101_101, link.Length, 0, link);
         // pve-cluster, measured: the owner's right to write comes back some seconds before a write succeeds.
         var may = ring.IsQuorate ? 0b010_000_000u : 0;
-        if (path == VmList) return new Node(NumberOf(path), File | 0b100_100_100, List().Length, 0);
+        if (Generated(path) is { } text) return new Node(NumberOf(path), File | 0b100_100_100, text.Length, 0);
         var info = new FileInfo(OnDisk(path));
         if (info.Exists) return new Node(NumberOf(path), File | 0b100_100_100 | may, info.Length, Seconds(info));
         if (!Directory.Exists(OnDisk(path))) throw new TreeException(NoEntry);
@@ -45,14 +44,14 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     {
         var path = PathOf(folder);
         var names = Directory.EnumerateFileSystemEntries(OnDisk(path)).Select(f => Path.GetFileName(f));
-        if (path == "/") names = names.Concat([".vmlist", "local", "qemu-server"]);
+        if (path == "/") names = names.Concat([".vmlist", ".members", "local", "qemu-server"]);
         return [(".", folder), ("..", folder), .. names.Select(n => (n, NumberOf(Join(path, n))))];
     }
 
     internal byte[] Read(ulong file, long offset, int size)
     {
         var path = PathOf(file);
-        var all = path == VmList ? List() : Do(() => System.IO.File.ReadAllBytes(OnDisk(path)));
+        var all = Generated(path) ?? Do(() => System.IO.File.ReadAllBytes(OnDisk(path)));
         return offset >= all.Length ? [] : all[(int)offset..(int)Math.Min(all.Length, offset + size)];
     }
 
@@ -159,6 +158,19 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
         "/qemu-server" => $"nodes/{node.Name}/qemu-server",
         _ => null,
     };
+
+    private byte[]? Generated(string path) => path switch
+    {
+        "/.vmlist" => List(),
+        "/.members" => Members(),
+        _ => null,
+    };
+
+    private byte[] Members()
+    {
+        var nodes = node.Nodes.Select((name, i) => $"\"{name}\": {{ \"id\": {i + 1}, \"online\": {(ring.IsDown(name) ? 0 : 1)} }}");
+        return Encoding.UTF8.GetBytes($"{{\n\"nodename\": \"{node.Name}\",\n\"nodelist\": {{\n{string.Join(",\n", nodes)}\n}}\n}}\n");
+    }
 
     private byte[] List()
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using ActorHa.ProxmoxStandIn.Replication;
 
 namespace ActorHa.ProxmoxStandIn.Machines;
 
@@ -16,8 +17,9 @@ internal sealed class Migrating(StandInNode node, string id, string target)
     /// <summary>Where the target's QEMU waits. The real one has a socket on each node, and a tunnel between them.</summary>
     internal static string Address(StandInNode node, string id) => $"unix:{Path.Combine(node.Store, $"{id}.migrate")}";
 
-    internal void Migrate()
+    internal void Migrate(Options options)
     {
+        using var held = Sending.Lock(node, id, seconds: 10);
         // SIGTERM aborts it until the copy is complete, and is ignored from then on.
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => signal.Cancel = _isInterrupted = true);
         var (isLive, wasPaused) = (_vm.Pid is not null, _vm.State is "paused" or "prelaunch");
@@ -26,8 +28,10 @@ internal sealed class Migrating(StandInNode node, string id, string target)
         if (new Ring(node).IsDown(target)) throw Aborted("Can't connect to destination address using public key");
         configuration.Lock("migrate");
         configuration.Write();
-        if (isLive) CopyOrUndo(configuration, wasPaused);
-        File.Move(PathOn(node.Name), PathOn(target), overwrite: true);
+        var disks = new MigratingDisks(node, id, configuration);
+        ReplicateOrUndo(configuration, disks, options);
+        if (isLive) CopyOrUndo(configuration, disks, wasPaused);
+        disks.HandOver(target, () => File.Move(PathOn(node.Name), PathOn(target), overwrite: true));
         var isWell = !isLive || wasPaused || There("resume", id, "--skiplock", "--nocheck");
         if (isLive)
         {
@@ -40,19 +44,36 @@ internal sealed class Migrating(StandInNode node, string id, string target)
         Log("migration finished successfully");
     }
 
+    private void ReplicateOrUndo(Configuration configuration, MigratingDisks disks, Options options)
+    {
+        try
+        {
+            disks.Replicate(target, options);
+        }
+        catch (PveException e)
+        {
+            configuration.Set("lock", null);
+            configuration.Write();
+            throw Aborted(e.Message);
+        }
+    }
+
     /// <summary><c>phase2_cleanup</c>: after a failure the guest continues here, and the target's process is stopped.</summary>
-    private void CopyOrUndo(Configuration configuration, bool wasPaused)
+    private void CopyOrUndo(Configuration configuration, MigratingDisks disks, bool wasPaused)
     {
         try
         {
             if (!There("start", id, "--skiplock", "--migratedfrom", node.Name, "--migration_type", "secure", "--stateuri", "unix"))
                 throw new PveException("remote command failed with exit code 255");
+            disks.Mirror();
             Copy();
+            disks.EndMirror();
         }
         catch (PveException e)
         {
             Log($"ERROR: online migrate failure - {e.Message}");
             _vm.Ask("migrate_cancel");
+            disks.EndMirror();
             while (_vm.State == "finish-migrate") Thread.Sleep(10);
             if (_vm.State == "postmigrate" && !wasPaused) _vm.Ask("cont");
             configuration.Set("lock", null);

@@ -45,11 +45,14 @@ internal sealed class Qm(StandInNode node, Tasks tasks)
                 options.MustBe(node, command, command == "snapshot" ? "--vmstate" : "--start");
                 return tasks.Run($"qm{command}", id, rest);
             case "migrate":
-                options.MustBe(node, command, "--online", "--migration_type", "--with-conntrack-state");
+                options.MustBe(node, command, "--online", "--migration_type", "--with-conntrack-state", "--with-local-disks");
                 if (!new Ring(node).IsQuorate) throw new PveException("cluster not ready - no quorum?");
                 Configuration.Read(node, id).MustBeUnlocked();
                 if (vm.Pid is not null && options["--online"] is null) throw new PveException("can't migrate running VM without --online");
                 return tasks.Run("qmigrate", id, rest);
+            case "nbdstop":
+                vm.Ask("nbd-server-stop");
+                return 0;
             case "create":
                 return new Creating(node, tasks).BeginCreate(id, rest);
             case "clone":

@@ -1,8 +1,10 @@
+using ActorHa.ProxmoxStandIn.Replication;
+
 namespace ActorHa.ProxmoxStandIn.Machines;
 
 /// <summary>
 /// Snapshots and hibernation. Memory is really saved and restored, by a migration to a file, since only Proxmox's QEMU has
-/// <c>savevm-start</c>. Disks are left as they are.
+/// <c>savevm-start</c>. Disks on ZFS get a snapshot, but no disk is rolled back.
 /// </summary>
 internal sealed class Snapshots(StandInNode node, string id)
 {
@@ -22,6 +24,8 @@ internal sealed class Snapshots(StandInNode node, string id)
             _vm.Save(FileOf(node, volume));
             _vm.Ask("cont");
         }
+        var pool = new ZfsPool(node);
+        foreach (var drive in pool.DrivesOf(Configuration.Read(node, id))) pool.Snapshot(drive.Volume, name);
         _tasks.Change(id, c =>
         {
             c.Set("lock", null);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using ActorHa.ProxmoxStandIn.Replication;
 
 namespace ActorHa.ProxmoxStandIn.Machines;
 
@@ -45,6 +46,7 @@ internal sealed class Starting(StandInNode node, string id)
         string[] more = IsPaused ? ["-S"] : [];
         if (memory is not null) more = ["--incoming", "defer", "-S"];
         Execute(configuration, vm, isIncoming ? ["-incoming", Migrating.Address(node, id), "-S"] : more);
+        if (isIncoming) new MigratingDisks(node, id, configuration).Export();
         if (isIncoming) vm.DropEmptyDisk();
         else if (memory is not null) vm.Restore(Snapshots.FileOf(node, memory));
         // Only now, when the guest is running, does its saved memory go.
@@ -103,7 +105,15 @@ internal sealed class Starting(StandInNode node, string id)
         "-nodefaults", "-display", "none",
         "-m", configuration["memory"] ?? "512",
         .. configuration["smbios1"] is { } smbios ? ["-smbios", $"type=1,{smbios}"] : (string[])[],
+        .. new ZfsPool(node).DrivesOf(configuration).SelectMany(Arguments),
         .. Split(configuration["args"] ?? ""),
+    ];
+
+    /// <summary>Without a boot order, the BIOS takes the empty disk that stands for <c>-id</c> as the first.</summary>
+    private string[] Arguments(ZfsDrive drive, int index) =>
+    [
+        "-drive", $"file={node.ZfsVolumes}/{drive.Volume.Split(':')[1]},id=drive-{drive.Key},format=raw,if=none,cache=directsync",
+        "-device", $"virtio-blk-pci,drive=drive-{drive.Key},bootindex={100 + index}",
     ];
 
     /// <summary>

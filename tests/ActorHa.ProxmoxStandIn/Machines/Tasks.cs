@@ -102,7 +102,7 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
             case "qmreboot": new Stopping(node, id).Reboot(new Options(words)); break;
             case "qmpause": new Pausing(node, id).Pause(new Options(words)); break;
             case "qmresume": new Pausing(node, id).Resume(new Options(words)); break;
-            case "qmigrate": new Migrating(node, id, words[0]).Migrate(); break;
+            case "qmigrate": new Migrating(node, id, words[0]).Migrate(new Options(words[1..])); break;
             default: throw new PveException($"unknown task {kind}");
         }
     }
@@ -131,26 +131,8 @@ internal sealed class Tasks(StandInNode node, string user = "root@pam")
     }
 
     /// <summary>The lock on a VM, among the processes of its node. Who comes later waits for ten seconds.</summary>
-    internal IDisposable Lock(string id, int seconds = 10)
-    {
-        var file = Path.Combine(node.Run, $"lock-{id}.conf");
-        Directory.CreateDirectory(node.Run);
-        for (var began = Stopwatch.GetTimestamp(); ; Thread.Sleep(50))
-        {
-            try
-            {
-                return new FileStream(file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException) when (Stopwatch.GetElapsedTime(began).TotalSeconds < seconds)
-            {
-                // Another is at work on it.
-            }
-            catch (IOException)
-            {
-                throw new PveException($"can't lock file '/var/lock/qemu-server/lock-{id}.conf' - got timeout");
-            }
-        }
-    }
+    internal IDisposable Lock(string id, int seconds = 10) =>
+        FileLock.Take(Path.Combine(node.Run, $"lock-{id}.conf"), seconds, $"/var/lock/qemu-server/lock-{id}.conf");
 
     /// <summary>Changes a VM's configuration under its lock.</summary>
     internal void Change(string id, Action<Configuration> change)

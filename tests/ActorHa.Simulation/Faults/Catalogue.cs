@@ -24,6 +24,7 @@ public static class Catalogue
         .. HealthFaults.All,
         .. ClusterStopFaults.All,
         .. StorageFaults.All,
+        .. ReplicationFaults.All,
         .. LinkFaults.All,
         .. Themes.Kinds,
         .. Sessions.Kinds,
@@ -33,7 +34,7 @@ public static class Catalogue
     /// Those that the enumeration lets begin at steps: its sites have no watchdogs or probes, and may lose a host for good.
     /// </summary>
     public static readonly ImmutableArray<FaultKind> OfSteps =
-        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage")).Except(ObserveFaults.All)
+        [.. All.Where(k => k.Class is not ("watchdog" or "health" or "storage" or "replication")).Except(ObserveFaults.All)
             .Except(LinkFaults.All).Except(SiteFaults.All).Except(ClusterStopFaults.All).Except(Themes.Kinds).Except(Sessions.Kinds)];
 
     private static readonly ImmutableDictionary<string, FaultKind> ByName = All.ToImmutableDictionary(k => k.Name);

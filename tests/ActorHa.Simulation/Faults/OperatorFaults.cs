@@ -79,6 +79,7 @@ internal static class OperatorFaults
         var other = Variant.Draw(own) with { Timers = SiteTimers.Draw(own, watchdogs: false), PowerOn = own.Next(2) == 0 ? PowerOnPolicy.On : PowerOnPolicy.StayOff };
         // New rules meet VMs that run already.
         if (!VmRelations.Of(w.Journal.State.Config.Vms).Placed.IsEmpty) other = other with { Rules = f.Salt };
+        if (w.Storage.Replication is not null) other = other with { Operations = "proxmox", Storage = StorageKind.Zfs };
         m.Command(new ApplyConfig("text", $"other{f.Salt}", (other with { Size = w.SiteSize }).Config(), null, Name));
         return null;
     }

@@ -20,6 +20,12 @@ public enum StorageKind
 
     /// <summary>The same without the handler.</summary>
     PlainDrbd,
+
+    /// <summary>The first VM has local disks that are replicated at intervals.</summary>
+    Zfs,
+
+    /// <summary>The same with <c>wait-for-host</c>.</summary>
+    ZfsAfterAWait,
 }
 
 /// <summary>Faults of replication links, and disks with two names.</summary>
@@ -83,7 +89,8 @@ internal static class StorageFaults
     public static void Prepare(WorldModel world, StorageKind kind)
     {
         (world.Storage.HasDrivers, world.Storage.NamesBoots) = (kind != StorageKind.None, kind == StorageKind.Ceph);
-        if (kind >= StorageKind.Drbd)
+        if (kind >= StorageKind.Zfs) world.Storage.Replication = new(world, new("vm0"));
+        else if (kind >= StorageKind.Drbd)
             world.Storage.Replicas.AddRange(
                 Enumerable.Range(0, 2).Select(i => new SimReplica(world, $"disk{i}", kind == StorageKind.Drbd)));
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Storage;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Inventory;
@@ -15,6 +16,7 @@ internal sealed class GuestInventory(ImmutableArray<IHypervisorBackend> backends
     private const int LongestName = 128, LongestDisk = 1024, MostDisks = 64;
 
     private readonly ImmutableArray<HypervisorGuests> _files = [.. backends.Select(backend => new HypervisorGuests(backend))];
+    private readonly GuestDiskIds _diskIds = new(new StorageSystem());
 
     /// <summary>The guests, sorted by key; null while one hypervisor's have never been read.</summary>
     /// <param name="processes">What a scan has just found.</param>
@@ -40,7 +42,7 @@ internal sealed class GuestInventory(ImmutableArray<IHypervisorBackend> backends
             guests[guest.Key] = guest with { Vm = VmOf(process), IsRunning = true };
         }
 
-        return [.. guests.Values];
+        return await _diskIds.AddAsync([.. guests.Values]);
 
         VmName? VmOf(QemuProcess process) => process.Claimed is { IsNobodys: false } claimed ? Managed(claimed.Vm) : null;
 

@@ -12,6 +12,9 @@ internal interface IMigrationBackend
     /// <summary>Whether the two agents carry the stream between two Unix sockets. If not, the hypervisor has an encrypted one.</summary>
     bool UsesTunnel { get; }
 
+    /// <summary>Whether a copy waits for <see cref="FinishAsync"/>, and the source's process outlives it.</summary>
+    bool WaitsAtSwitchover => false;
+
     /// <summary>Source: whether the VM can be migrated. Touches nothing.</summary>
     Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order);
 

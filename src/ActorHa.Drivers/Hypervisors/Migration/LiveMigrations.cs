@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -17,12 +16,12 @@ namespace ActorHa.Drivers.Hypervisors.Migration;
 /// <param name="processes">Finds and kills VM processes.</param>
 internal sealed class LiveMigrations(MigrationOptions options, string runtimeDirectory, IVmProcessMonitor processes) : IDisposable
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(2), LastBytesWithin = TimeSpan.FromSeconds(1);
 
     /// <summary>A hypervisor answers these questions within milliseconds, unless it hangs.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<(VmName Vm, long Id), Session> _sessions = [];
+    private readonly Dictionary<(VmName Vm, long Id), MigrationSession> _sessions = [];
     private readonly ConcurrentDictionary<VmName, int> _progress = new();
 
     /// <summary>See <see cref="Ports.IMigratesVms.Progress"/>.</summary>
@@ -47,7 +46,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     }
 
     private async Task<MigrationAnswer> StepAsync(
-        VmName vm, MigrationOrder order, Session session, IMigrationBackend? backend, VmOperationQueue queue)
+        VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend? backend, VmOperationQueue queue)
     {
         try
         {
@@ -59,8 +58,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
                 MigrationStep.Receive => await queue.StartAsync(
                     cancel => ReceiveAsync(vm, order, session, backend, cancel), () => Failed("it is being stopped"), session.Aborted),
                 MigrationStep.Send => await SendAsync(vm, order, session, backend),
-                MigrationStep.Finish => await backend.FinishAsync(await ProcessOfAsync(vm)),
-                MigrationStep.Await => await AwaitAsync(vm, order, backend),
+                MigrationStep.Finish => await FinishAsync(vm, session, backend),
+                MigrationStep.Await => await AwaitAsync(vm, order.Timeout, backend),
                 MigrationStep.Resume => await ResumeAsync(vm, backend),
                 _ => await CancelAsync(vm, session, backend),
             };
@@ -76,11 +75,11 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
 
     private static MigrationAnswer Impossible(string why) => new(MigrationOutcome.Impossible, why);
 
-    private Session SessionOf(VmName vm, MigrationOrder order)
+    private MigrationSession SessionOf(VmName vm, MigrationOrder order)
     {
         lock (_sessions)
         {
-            if (!_sessions.TryGetValue((vm, order.Id), out var session)) _sessions[(vm, order.Id)] = session = new Session();
+            if (!_sessions.TryGetValue((vm, order.Id), out var session)) _sessions[(vm, order.Id)] = session = new MigrationSession();
             if (order.Step == MigrationStep.Close) _sessions.Remove((vm, order.Id));
             return session;
         }
@@ -89,7 +88,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     private async Task<WatchedVm> ProcessOfAsync(VmName vm) =>
         processes.Watched(vm) ?? await processes.FindAsync(vm, CancellationToken.None) ?? throw new IOException("its process has ended");
 
-    private async Task<MigrationAnswer> CheckAsync(VmName vm, MigrationOrder order, Session session, IMigrationBackend backend)
+    private async Task<MigrationAnswer> CheckAsync(VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend)
     {
         var process = await ProcessOfAsync(vm);
         if (process.Process.Driver != order.Driver) return Impossible("it is running under another driver than its definition names");
@@ -102,7 +101,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     }
 
     private async Task<MigrationAnswer> ReceiveAsync(
-        VmName vm, MigrationOrder order, Session session, IMigrationBackend backend, CancellationToken cancel)
+        VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend, CancellationToken cancel)
     {
         var offer = JsonSerializer.Deserialize<Offer>(order.Offer) ?? throw new FormatException("the source has made no offer");
         if (offer.Processor.Length > 0 && options.Processor() is var own && own != offer.Processor)
@@ -112,13 +111,15 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
         if (answer.HasFailed || !backend.UsesTunnel) return answer;
         var tunnel = session.OpenTunnel();
+        tunnel.ServeAgent = (line, closing) => DirectResume.ServeAsync(
+            line, async () => !(await AwaitAsync(vm, LastBytesWithin, backend)).HasFailed, () => ResumeAsync(vm, backend), closing);
         var port = tunnel.Receive(options.Address, offer.Fingerprint, answer.Text);
         var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
-        return new(
-            MigrationOutcome.Done, JsonSerializer.Serialize(new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint)));
+        var endpoint = new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint, backend.WaitsAtSwitchover);
+        return new(MigrationOutcome.Done, JsonSerializer.Serialize(endpoint));
     }
 
-    private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, Session session, IMigrationBackend backend)
+    private async Task<MigrationAnswer> SendAsync(VmName vm, MigrationOrder order, MigrationSession session, IMigrationBackend backend)
     {
         var process = await ProcessOfAsync(vm);
         var socket = backend.UsesTunnel ? Connect(vm, order, session) : "";
@@ -135,7 +136,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         }
     }
 
-    private string Connect(VmName vm, MigrationOrder order, Session session)
+    private string Connect(VmName vm, MigrationOrder order, MigrationSession session)
     {
         var tunnel = session.Tunnel ?? throw new IOException("the agent was restarted");
         var endpoint =
@@ -145,19 +146,28 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         Directory.CreateDirectory(folder);
         if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(folder = Path.Combine(folder, "out"), (UnixFileMode)0b111_000_000);
         var socket = Path.Combine(folder, "sock");
-        tunnel.Send(
-            socket, new(address ?? throw new IOException($"{order.Peer} has no known address"), endpoint.Port), endpoint.Fingerprint);
+        var target = new IPEndPoint(address ?? throw new IOException($"{order.Peer} has no known address"), endpoint.Port);
+        tunnel.Send(socket, target, endpoint.Fingerprint);
+        if (endpoint.ResumesDirectly) session.Agent = tunnel.ConnectToAgentAsync(target, endpoint.Fingerprint);
         return socket;
     }
 
-    private async Task<MigrationAnswer> AwaitAsync(VmName vm, MigrationOrder order, IMigrationBackend backend)
+    private async Task<MigrationAnswer> FinishAsync(VmName vm, MigrationSession session, IMigrationBackend backend)
+    {
+        var process = await ProcessOfAsync(vm);
+        var answer = await backend.FinishAsync(process);
+        if (answer.HasFailed || session.Agent is not { } line) return answer;
+        return answer with { HasLeft = await DirectResume.AskAsync(line, () => session.GiveUp(process.Kill)) };
+    }
+
+    private async Task<MigrationAnswer> AwaitAsync(VmName vm, TimeSpan limit, IMigrationBackend backend)
     {
         var process = await ProcessOfAsync(vm);
         for (var began = Stopwatch.GetTimestamp(); !process.Ended.IsCompleted; await Task.Delay(Poll))
         {
             if (await backend.IsCompleteAsync(process).WaitAsync(Timeout))
                 return MigrationAnswer.Done with { Pid = process.Process.Pid, Epoch = process.Process.Epoch };
-            if (Stopwatch.GetElapsedTime(began) > order.Timeout) return Failed("the target has not received all of it");
+            if (Stopwatch.GetElapsedTime(began) > limit) return Failed("the target has not received all of it");
         }
         return Failed("its process on the target has ended");
     }
@@ -178,17 +188,17 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         }
     }
 
-    private async Task<MigrationAnswer> CancelAsync(VmName vm, Session session, IMigrationBackend backend)
+    private async Task<MigrationAnswer> CancelAsync(VmName vm, MigrationSession session, IMigrationBackend backend)
     {
         session.Abort();
         // The copy may hang in a connection to a dead host. libvirt's call, too, ends only when that is broken.
         if (await Task.WhenAny(session.Sending, Task.Delay(TimeSpan.FromSeconds(2))) != session.Sending) session.CloseTunnel();
         await session.Sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (processes.Watched(vm) is { } process) await backend.AbortAsync(process, mayResume: true).WaitAsync(Timeout);
+        if (!session.HasLeft && processes.Watched(vm) is { } process) await backend.AbortAsync(process, mayResume: true).WaitAsync(Timeout);
         return MigrationAnswer.Done;
     }
 
-    private async Task<MigrationAnswer> CloseAsync(VmName vm, Session session, IMigrationBackend? backend)
+    private async Task<MigrationAnswer> CloseAsync(VmName vm, MigrationSession session, IMigrationBackend? backend)
     {
         // Without an entry, a hypervisor that commits by itself is left to go on.
         if (backend is not { UsesTunnel: true }) return MigrationAnswer.Done;
@@ -218,38 +228,6 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
     /// <param name="Port">Its TCP port.</param>
     /// <param name="Fingerprint">Of the target's end of the tunnel.</param>
-    private sealed record Endpoint(string Address, int Port, string Fingerprint);
-
-    /// <summary>What the steps of one migration share on this host.</summary>
-    [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer; CloseTunnel ends the rest.")]
-    private sealed class Session
-    {
-        private readonly CancellationTokenSource _abort = new();
-        private readonly Lock _gate = new();
-        private bool _isClosed;
-
-        internal MigrationTunnel? Tunnel { get; private set; }
-
-        internal Task Sending { get; set; } = Task.CompletedTask;
-
-        internal bool IsFinishing { get; set; }
-
-        internal CancellationToken Aborted => _abort.Token;
-
-        internal void Abort() => _abort.Cancel();
-
-        internal MigrationTunnel OpenTunnel()
-        {
-            lock (_gate) return _isClosed ? throw new IOException("the migration is over") : Tunnel ??= new MigrationTunnel();
-        }
-
-        internal void CloseTunnel()
-        {
-            lock (_gate)
-            {
-                if (!_isClosed) Tunnel?.Dispose();
-                _isClosed = true;
-            }
-        }
-    }
+    /// <param name="ResumesDirectly">It serves <see cref="DirectResume"/>, which members before 0.4.0 do not.</param>
+    private sealed record Endpoint(string Address, int Port, string Fingerprint, bool ResumesDirectly);
 }

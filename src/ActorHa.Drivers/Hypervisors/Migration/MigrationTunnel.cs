@@ -22,6 +22,9 @@ internal sealed class MigrationTunnel : IDisposable
     private const int BufferSize = 64 * 1024;
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Marks the connection that is for the target's agent, and not for its hypervisor.</summary>
+    private static readonly SslApplicationProtocol ForAgent = new("actorha-resume");
+
     private readonly X509Certificate2 _certificate;
     private readonly CancellationTokenSource _closing = new();
     private Socket? _listener;
@@ -45,6 +48,13 @@ internal sealed class MigrationTunnel : IDisposable
         ? $"no connection to {target}: are TCP ports {FirstPort} to {LastPort} open between the hosts?"
         : null;
 
+    /// <summary>Target: serves the connection of <see cref="ConnectToAgentAsync"/>.</summary>
+    internal Func<Stream, CancellationToken, Task> ServeAgent { get; set; } = (_, _) => Task.CompletedTask;
+
+    /// <summary>Whether an exception only means a stranger, or a connection that has ended.</summary>
+    internal static bool IsBroken(Exception e) =>
+        e is IOException or SocketException or AuthenticationException or OperationCanceledException or ObjectDisposedException;
+
     /// <summary>Target: passes what the source sends on to a Unix socket. Returns the port.</summary>
     /// <exception cref="IOException">No port is free, or the address is not this host's.</exception>
     internal int Receive(IPAddress address, string sourceFingerprint, string socket)
@@ -54,6 +64,7 @@ internal sealed class MigrationTunnel : IDisposable
         {
             ServerCertificate = _certificate,
             ClientCertificateRequired = true,
+            ApplicationProtocols = [ForAgent],
             EnabledSslProtocols = SslProtocols.Tls13,
             RemoteCertificateValidationCallback = Pinned(sourceFingerprint),
         };
@@ -61,6 +72,13 @@ internal sealed class MigrationTunnel : IDisposable
         {
             await using var tls = new SslStream(incoming);
             await tls.AuthenticateAsServerAsync(options, handshake);
+            if (tls.NegotiatedApplicationProtocol == ForAgent)
+            {
+                incoming.Socket.NoDelay = true;
+                await ServeAgent(tls, _closing.Token);
+                return;
+            }
+
             await using var local = await ConnectAsync(new UnixDomainSocketEndPoint(socket), handshake);
             await RelayAsync(tls, incoming.Socket, local);
         });
@@ -76,13 +94,7 @@ internal sealed class MigrationTunnel : IDisposable
         var listener = _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(socket));
         listener.Listen(MostConnections);
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = "actorha-migration",
-            ClientCertificates = [_certificate],
-            EnabledSslProtocols = SslProtocols.Tls13,
-            RemoteCertificateValidationCallback = Pinned(targetFingerprint),
-        };
+        var options = ClientOptions(targetFingerprint);
         _ = AcceptAsync(listener, async (local, handshake) =>
         {
             _tried = target;
@@ -93,6 +105,27 @@ internal sealed class MigrationTunnel : IDisposable
             await RelayAsync(tls, outgoing.Socket, local);
         });
     }
+
+    /// <summary>Source: a connection to the target's agent. It ends with the tunnel.</summary>
+    internal async Task<Stream> ConnectToAgentAsync(IPEndPoint target, string targetFingerprint)
+    {
+        var (closing, options) = (_closing.Token, ClientOptions(targetFingerprint));
+        options.ApplicationProtocols = [ForAgent];
+        var outgoing = await ConnectAsync(target, closing);
+        outgoing.Socket.NoDelay = true;
+        var tls = new SslStream(outgoing);
+        closing.Register(tls.Dispose);
+        await tls.AuthenticateAsClientAsync(options, closing);
+        return tls;
+    }
+
+    private SslClientAuthenticationOptions ClientOptions(string targetFingerprint) => new()
+    {
+        TargetHost = "actorha-migration",
+        ClientCertificates = [_certificate],
+        EnabledSslProtocols = SslProtocols.Tls13,
+        RemoteCertificateValidationCallback = Pinned(targetFingerprint),
+    };
 
     private static RemoteCertificateValidationCallback Pinned(string fingerprint) =>
         (_, certificate, _, _) => certificate?.GetCertHashString(HashAlgorithmName.SHA256) == fingerprint;
@@ -160,10 +193,9 @@ internal sealed class MigrationTunnel : IDisposable
             handshake.CancelAfter(HandshakeTimeout);
             await serve(stream, handshake.Token);
         }
-        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException
-            or ObjectDisposedException)
+        catch (Exception e) when (IsBroken(e) || e is TimeoutException)
         {
-            // A stranger, or a broken connection. The hypervisor notices the second by itself.
+            // The hypervisor notices a broken connection by itself.
         }
         finally
         {

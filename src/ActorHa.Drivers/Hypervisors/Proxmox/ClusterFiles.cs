@@ -86,6 +86,9 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// <summary>What Proxmox calls a member.</summary>
     internal string NodeOf(MemberName member) => _names.NodeOf(member);
 
+    /// <summary>The member that a node is.</summary>
+    internal MemberName MemberOf(string node) => _names.MemberOf(node);
+
     private string Own => FolderOf(self);
 
     /// <summary>Whether Proxmox's own HA has the VM: <c>qm</c> then passes its orders on to that, and reports success.</summary>
@@ -99,28 +102,35 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// <summary>The storages of <c>storage.cfg</c>, by name.</summary>
     internal IReadOnlyDictionary<string, ProxmoxStorage> Storages() => ProxmoxStorage.ByName(Text("storage.cfg"));
 
-    /// <summary>Whether a replication job copies the VM's local disks to another node. Jobs are named <c>VMID-NUMBER</c>.</summary>
-    internal bool IsReplicated(string id) => Sections("replication.cfg").Any(job => job.Id.Split('-')[0] == id);
+    /// <summary>The replication jobs that copy a VM's local disks to other nodes.</summary>
+    internal List<ProxmoxJob> JobsOf(string id) => [.. ProxmoxJob.Read(Text("replication.cfg")).Where(job => job.Guest == id)];
 
     /// <summary>The cluster's <c>corosync.conf</c>; without nodes on a single host.</summary>
     internal CorosyncFile Corosync() => new(Text("corosync.conf"));
 
     /// <summary>All nodes of Proxmox's cluster: those that are configured, and those that the running corosync knows.</summary>
     /// <exception cref="IOException">They cannot be read: nothing is known.</exception>
-    internal List<MemberName> ClusterNodes()
+    internal List<MemberName> ClusterNodes() =>
+        [.. Corosync().Nodes.Select(node => node.Name).Concat(Members().Select(m => m.Name)).Select(MemberOf).Distinct().Order()];
+
+    /// <summary>Whether a node is in the running corosync's membership. A dead one stays there for some seconds.</summary>
+    /// <exception cref="IOException">That is not known.</exception>
+    internal bool IsOnline(MemberName node) => Members() is [_, ..] members
+        ? members.Contains((NodeOf(node), true))
+        : throw new IOException($"{root}/.members lists no nodes");
+
+    private List<(string Name, bool IsOnline)> Members()
     {
-        var names = Corosync().Nodes.Select(node => node.Name).ToList();
         try
         {
             using var members = JsonDocument.Parse(Text(".members") is { Length: > 0 } text ? text : "{}");
-            if (members.RootElement.TryGetProperty("nodelist", out var nodes)) names.AddRange(nodes.EnumerateObject().Select(n => n.Name));
+            if (!members.RootElement.TryGetProperty("nodelist", out var nodes)) return [];
+            return [.. nodes.EnumerateObject().Select(n => (n.Name, !n.Value.TryGetProperty("online", out var on) || $"{on}" != "0"))];
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             throw new IOException($"{root}/.members is not understood: {e.Message}", e);
         }
-
-        return [.. names.Select(_names.MemberOf).Distinct().Order()];
     }
 
     /// <summary>The sections of a file; none where it does not exist.</summary>

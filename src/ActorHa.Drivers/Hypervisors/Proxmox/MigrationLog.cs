@@ -13,6 +13,9 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>Proxmox refuses to migrate this VM live, or to this node, for a reason that a boot there would avoid.</summary>
     internal bool HasLastingObstacle => LastingObstacle().IsMatch(text);
 
+    /// <summary>It has changed nothing, because a replication job is running, or has run within the same second.</summary>
+    internal bool HasMetReplication => Replication().IsMatch(text);
+
     /// <summary>How much is copied; null before the first report. Pages that are sent again count again, so it stops at 99.</summary>
     internal int? Percent
     {
@@ -51,6 +54,9 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>The words of qemu-server's QemuMigrate.pm, and of a target whose QEMU is older than the VM's machine type.</summary>
     [GeneratedRegex("can't (live )?migrate (running )?VM|not live migratable|Can't connect to destination address using|too old")]
     private static partial Regex LastingObstacle();
+
+    [GeneratedRegex("can't lock file '[^']*/pve-migrate-[0-9]+'|start time before last sync \\(([0-9]+) <= \\1\\)")]
+    private static partial Regex Replication();
 
     [GeneratedRegex(@"\] (ActorHa .*)")]
     private static partial Regex Refusal();

@@ -1,4 +1,6 @@
 using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -10,12 +12,12 @@ internal static class MigrationObstacles
 
     /// <summary>The first obstacle, as a clause; null if there is none.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
-    internal static string? Of(string id, VmFile file, ClusterFiles files)
+    internal static string? Of(string id, VmFile file, ClusterFiles files, MemberName target)
     {
         if (file.Now("hostpci", "usb", "serial", "parallel", "virtiofs").FirstOrDefault(s => IsHostDevice(s, files)) is { } device)
             return $"it uses a host device ({device.Key})";
         if (file.Value("ivshmem") is not null) return "it shares memory with its host (ivshmem)";
-        if (ProxmoxDisks.WhyLocal(id, file, files) is { Length: > 0 } local) return local;
+        if (new ReplicatedVm(id, file, files).WhyNotMigrate(target) is { } local) return local;
         var storages = files.Storages();
         return file.Now(Drive.Kinds).Select(s => new Drive(s)).FirstOrDefault(drive => IsCached(drive, storages)) is { } cached
             ? $"its disk {cached.Label} uses this host's page cache, which the target does not share: set cache=none"
@@ -35,6 +37,8 @@ internal static class MigrationObstacles
     private static bool IsCached(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages)
     {
         if (!drive.IsWritable || drive.Value["cache"] is null or "none" or "directsync") return false;
+        // A replicated disk is written by the target's own process.
+        if (!ProxmoxDisks.IsShared(drive, storages)) return false;
         return !Coherent.Contains(storages.GetValueOrDefault(drive.Storage ?? "")?.Type);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
 
     private string? OfDrive(Drive drive, VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
     {
-        // A VM with a local disk is never taken from another node, and has an alarm of its own for that.
+        // Local disks and their replicas have alarms of their own.
         if (drive.IsWritable && file.Node != self && !ProxmoxDisks.IsShared(drive, storages)) return null;
         if (drive.Volume == "cdrom") return OfPath("/dev/cdrom", drive.Label);
         if (drive.Storage is not { } storage) return OfPath(drive.Volume, drive.Label);
@@ -67,7 +67,7 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
     {
         if (!storages.TryGetValue(name, out var storage)) return $"storage {name} (not in storage.cfg)";
         if (storage.IsDisabled) return $"storage {name} (disabled)";
-        if (storage.Nodes.Count > 0 && !storage.Nodes.Contains(files.NodeOf(self))) return $"storage {name} (not enabled for this node)";
+        if (!storage.IsFor(files.NodeOf(self))) return $"storage {name} (not enabled for this node)";
         return storage.MountPoint is { } path && !IsMounted(path) ? $"storage {name} (not mounted on {path})" : null;
     }
 

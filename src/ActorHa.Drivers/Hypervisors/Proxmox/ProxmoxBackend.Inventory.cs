@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -41,7 +42,7 @@ internal sealed partial class ProxmoxBackend
         if (_ways.WhyOther(definition, file) is { } other) return other.Why;
         if (_ways.WhyNever(definition, file) is { } never) return never;
         if (!_files.HasQuorum) return "Proxmox has no quorum on the target";
-        return ProxmoxDisks.WhyLocal(definition, file, _files) is { Length: > 0 } local ? local : null;
+        return new ReplicatedVm(definition, file, _files).WhyNotMigrate(_self);
     }
 
     /// <summary>Every reading tells which guest has the number now.</summary>

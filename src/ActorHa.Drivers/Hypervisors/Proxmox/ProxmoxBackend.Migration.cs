@@ -2,6 +2,8 @@ using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -12,6 +14,12 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
     private const int Terminate = 15;
     private const int MostUnlocks = 5;
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>datacenter.cfg may allow an unencrypted stream.</summary>
+    private static readonly string[] Encrypted = ["--migration_type", "secure"];
+
+    /// <summary>How long a migration waits for a replication job that is running.</summary>
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>A restart waits no longer to learn that its VM was not migrated.</summary>
     private static readonly TimeSpan MovedTimeout = TimeSpan.FromSeconds(0.5);
@@ -66,7 +74,7 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         if (file.Node != _self) throw new IOException($"Proxmox still has its configuration on {file.Node}");
         if (_ways.WhyOther(id, file) is { } other) throw new IOException(other.Why);
         if (file.Lock is { } held) throw new IOException($"Proxmox has locked it ({held}): if no task is running, run qm unlock {id}");
-        if (MigrationObstacles.Of(id, file, _files) is { } obstacle) return new(obstacle);
+        if (MigrationObstacles.Of(id, file, _files, order.Peer) is { } obstacle) return new(obstacle);
         // Proxmox's own daemons use the monitor too, and one missed answer should not cost a reboot.
         if ((await _guests.StatusAsync(id) ?? await StatusAsync(id)) != "running") return new("its guest is paused");
         return new(null) { NeedsSameProcessor = MigrationObstacles.UsesHostProcessor(file) };
@@ -83,12 +91,12 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         var id = IdOf(vm);
         // Version 9 can move the firewall's connection state, by this helper. Version 8 refuses the option.
         string[] state = File.Exists($"{_options.HostRoot}/usr/libexec/qemu-server/dbus-vmstate") ? ["--with-conntrack-state", "1"] : [];
-        // datacenter.cfg may allow an unencrypted stream.
-        var call = QmAsync("migrate", id, [_files.NodeOf(order.Peer), "--online", "--migration_type", "secure", .. state]);
-        MigrationLog Log() => MigrationLog.Read(_programs.LogOf($"{id}.migrate"));
+        var replication = await HostStorage.OnThread(() => ReplicationOf(id));
+        string[] disks = replication.IsSentTo(order.Peer) ? ["--with-local-disks", "1"] : [];
+        var call = MigrateAsync(replication, order.Peer, ["--online", .. Encrypted, .. state, .. disks], abort);
         for (var isTold = false; await Task.WhenAny(call, Task.Delay(ProgressEvery, CancellationToken.None)) != call;)
         {
-            if (Log().Percent is { } percent) progress(percent);
+            if (MigrationLogOf(id).Percent is { } percent) progress(percent);
             // qm may still be loading, and has no task yet.
             if (abort.IsCancellationRequested && !isTold) isTold = await InterruptAsync(id);
         }
@@ -96,7 +104,7 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         var end = await call;
         // After the commit, Proxmox reports what else went wrong, but the guest is on the target.
         if (end.Done || (await TryReadAsync(id, CancellationToken.None))?.Node == order.Peer) return MigrationAnswer.Done;
-        var log = Log();
+        var log = MigrationLogOf(id);
         var why = log.Error ?? end.Said;
         var isRefused = log.HasLastingObstacle && !log.HasBegunCopy && !abort.IsCancellationRequested;
         return new(isRefused ? MigrationOutcome.Impossible : MigrationOutcome.Failed, $"qm migrate: {why}");
@@ -138,6 +146,21 @@ internal sealed partial class ProxmoxBackend : IMigrationBackend
         if (await StatusAsync(id) == "postmigrate") await QmAsync("resume", id, "--skiplock");
         await UnlockAsync(id);
     }
+
+    /// <summary>Runs <c>qm migrate</c> to its end. Proxmox waits only 10 s for a running replication job, so it is asked again.</summary>
+    private async Task<ProgramEnd> MigrateAsync(ReplicatedVm vm, MemberName target, string[] options, CancellationToken giveUp)
+    {
+        if (vm.Jobs.Count > 0 && await HostStorage.OnThread(() => _jobs.Reverse(vm)) is { } why) throw new IOException(why);
+        for (var began = Stopwatch.GetTimestamp(); ;)
+        {
+            var end = await QmAsync("migrate", vm.Id, [_files.NodeOf(target), .. options]);
+            if (end.Done || !vm.IsSentTo(target) || !MigrationLogOf(vm.Id).HasMetReplication) return end;
+            if (_files.Find(vm.Id)?.Node != _self) return end;
+            if (giveUp.IsCancellationRequested || Stopwatch.GetElapsedTime(began) > RunTimeout) return end;
+        }
+    }
+
+    private MigrationLog MigrationLogOf(string id) => MigrationLog.Read(_programs.LogOf($"{id}.migrate"));
 
     private static string IdOf(WatchedVm vm) => vm.Process.Id ?? throw new IOException("its process is ending");
 

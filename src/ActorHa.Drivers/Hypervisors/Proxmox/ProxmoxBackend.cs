@@ -4,6 +4,9 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+using ActorHa.Drivers.Storage;
+using ActorHa.Drivers.Storage.Zfs;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -41,6 +44,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     private readonly Prerequisites _prerequisites;
     private readonly StopNotes _stops;
     private readonly SavedMemory _memory;
+    private readonly VmNetwork _network;
     private readonly Action<string> _say;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
@@ -68,8 +72,8 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         PveTask? Worker(string id, VmFile file) => WorkerAsync(id, file, CancellationToken.None).GetAwaiter().GetResult();
         _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
         _memory = new SavedMemory(_files, id => Call("set", id, "--delete", "vmstate"), options.Say);
-        var network = new VmNetwork(_files, _options);
-        _ways = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, network, options.Say);
+        _network = new VmNetwork(_files, _options);
+        _ways = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, _network, options.Say);
         var boots = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
         _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory)
         {
@@ -78,6 +82,10 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         };
         _inventory = new NodeGuests(_files, _self);
         _prerequisites = new Prerequisites(_files, _self, _options.HostRoot);
+        _zfs = new ZfsPools(new StorageSystem(), _options.Zfs);
+        _jobs = new ReplicationJobs(_options, _programs, _self, options.Say);
+        _kept = new KeptCopies(_files, _zfs, _self, options.Say);
+        _waits = new StepWaits(_options);
     }
 
     /// <inheritdoc/>

@@ -55,8 +55,9 @@ internal static class ProxmoxDisks
             return $"{disks} is a path on one node. If every node sees the same disk there, add shared=1 to the drive";
         var place = $"{disks} {(drives.Count == 1 ? "is" : "are")} on storage {name}";
         if (!storages.TryGetValue(name, out var storage)) return $"{place}, which is not in storage.cfg";
-        if (files.IsReplicated(id))
-            return $"{place}, which is replicated, not shared: the other node's copy is older. Move the disk to shared storage";
+        if (files.JobsOf(id).Count > 0)
+            return $"{place}, which is replicated, not shared: the other node's copy is older. Move the disk to shared storage"
+                + (storage.ZfsPool is null ? "" : ", or accept a limited loss: actorha vm set NAME max-data-loss=…");
         if (!storage.CanBeMarkedShared) return $"{place} ({storage.Type}), which is not shared. Move the disk to shared storage";
         return $"{place}, which is not marked as shared. If every node sees the same data there, set 'shared 1' in storage.cfg "
             + $"(pvesm set {name} --shared 1); otherwise move the disk to shared storage";

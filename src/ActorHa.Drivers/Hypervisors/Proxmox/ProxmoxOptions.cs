@@ -27,6 +27,12 @@ public sealed record ProxmoxOptions
     /// <summary>Within this time the firewall has loaded the rules of a VM that came to its node: it looks every 10 s.</summary>
     internal TimeSpan FirewallCycle { get; init; } = TimeSpan.FromSeconds(11);
 
+    /// <summary>Proxmox's program for replication jobs.</summary>
+    internal string Pvesr { get; init; } = "pvesr";
+
+    /// <summary>The program for ZFS volumes.</summary>
+    internal string Zfs { get; init; } = "zfs";
+
     /// <summary>The root of the host's file system; empty except in tests.</summary>
     internal string HostRoot { get; init; } = "";
 

@@ -26,7 +26,7 @@ internal sealed class VmDescriber
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _look;
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _inspection;
     private readonly SingleFlightWorker<List<string>> _taken;
-    private volatile bool _hadQuorum;
+    private volatile bool _hadQuorum, _wasCurrent;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -54,6 +54,9 @@ internal sealed class VmDescriber
 
     /// <summary>Keeps the tag of managed VMs.</summary>
     internal required ManagedTag Tag { get; init; }
+
+    /// <summary>Whether the last look found the cluster's files up to date, and there still is quorum.</summary>
+    internal bool AreFilesCurrent => _wasCurrent && _files.HasQuorum;
 
     /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
     /// <exception cref="TimeoutException">It does at this moment.</exception>
@@ -92,7 +95,7 @@ internal sealed class VmDescriber
     {
         var (had, has) = (_hadQuorum, _files.KnowsUs && _files.HasQuorum);
         _hadQuorum = has;
-        return had && has;
+        return _wasCurrent = had && has;
     }
 
     /// <summary>A guest that ActorHa has started is not given up while it runs.</summary>

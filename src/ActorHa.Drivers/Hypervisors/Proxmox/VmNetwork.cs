@@ -11,17 +11,26 @@ internal sealed class VmNetwork(ClusterFiles files, ProxmoxOptions options)
 {
     private const string NoLearning = "bridge-disable-mac-learning";
     private readonly ConcurrentDictionary<string, long> _fetched = new();
+    private readonly ConcurrentDictionary<string, bool> _elsewhere = new();
 
     /// <summary>Whether the configuration must be moved before the start.</summary>
     internal bool NeedsOrdinaryStart(string id, VmFile file) =>
         HasFirewall(id, file) || file.Next("net").Any(net => net.Value["bridge"] is { } bridge && !Learns(bridge));
 
     /// <summary>The configuration has just arrived in this node's directory.</summary>
-    internal void Fetched(string id) => _fetched[id] = Stopwatch.GetTimestamp();
+    internal void Fetched(string id) => (_fetched[id], _elsewhere[id]) = (Stopwatch.GetTimestamp(), false);
+
+    /// <summary>Notes where a configuration is that another node may send here, as that of a replicated VM.</summary>
+    internal void Seen(string id, bool isHere)
+    {
+        if (!isHere) _elsewhere[id] = true;
+        else if (_elsewhere.GetValueOrDefault(id)) Fetched(id);
+    }
 
     /// <summary>The firewall cannot be asked to load a VM's rules. It does so in its next cycle.</summary>
     internal void AwaitFirewall(string id, VmFile file, CancellationToken cancel)
     {
+        Seen(id, isHere: true);
         if (!_fetched.TryGetValue(id, out var fetched) || !HasFirewall(id, file)) return;
         var left = options.FirewallCycle - Stopwatch.GetElapsedTime(fetched);
         if (left > TimeSpan.Zero) cancel.WaitHandle.WaitOne(left);

@@ -1,4 +1,5 @@
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -75,8 +76,9 @@ internal sealed class VmStarter(
         if (WhyNever(id, file) is { } never) return new StartRefusal(never);
         if (!hosts.IsOver(from) && start.ClearHosts?.Contains(from) == false)
             return new StartRefusal($"Proxmox has VM {id} on {from}, where it may be running") { MayHaveMoved = true };
+        // The configuration of a replicated VM comes by a takeover or a migration, which the start waits for.
         if (ProxmoxDisks.WhyLocal(id, file, files) is { Length: > 0 } local)
-            return new StartRefusal($"VM {id} cannot leave {from}: {local}");
+            return new($"VM {id} cannot leave {from}: {local}") { IsBlocked = new ReplicatedVm(id, file, files).IsSentTo(self) };
         if (hosts.IsOver(from)) return WhyMigrationMayLive(start, file);
         // A worker on that node can be seen only there.
         return file.Lock is { } held ? Locks.HeldElsewhere(id, held, from) : null;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Processes;
@@ -26,6 +27,9 @@ internal sealed class QemuMigration(
     /// <inheritdoc/>
     public bool UsesTunnel => true;
 
+    /// <inheritdoc/>
+    public bool WaitsAtSwitchover => true;
+
     /// <summary>QEMU's word for what the guest is doing; null if it does not answer.</summary>
     internal static async Task<string?> StatusAsync(Qmp qmp, CancellationToken cancel) =>
         Text(await qmp.AskAsync("query-status", cancel), "status");
@@ -43,6 +47,7 @@ internal sealed class QemuMigration(
         if ((await qmp.ExecuteAsync("query-block-jobs")).GetArrayLength() > 0) throw new IOException("a block job is running on it");
         var arguments = JsonSerializer.Deserialize<string[]>(order.Definition) ?? [];
         if (Array.Find(arguments, IsHostDevice) is { } device) return new($"it uses a host device ({device})");
+        if (ForeignDisk(vm.Process, order) is { } foreign) return new($"its definition has the disk {foreign}, which its process has not");
         if ((await qmp.ExecuteAsync("query-migrate")).TryGetProperty("blocked-reasons", out var blocked) && blocked.GetArrayLength() > 0)
             return new($"QEMU cannot migrate it: {blocked[0].GetString()}");
         if ((await qmp.ExecuteAsync("query-block")).EnumerateArray().Select(CachedDisk).OfType<string>().FirstOrDefault() is { } disk)
@@ -182,4 +187,13 @@ internal sealed class QemuMigration(
 
     private static string? Text(JsonElement? json, string key) =>
         json is { ValueKind: JsonValueKind.Object } found && found.TryGetProperty(key, out var value) ? value.GetString() : null;
+
+    /// <summary>The target is built from the definition, and a process that was adopted may have been started from another.</summary>
+    private static string? ForeignDisk(VmProcess process, MigrationOrder order)
+    {
+        var has = QemuProcess.Read(process.Pid, File.ReadAllBytes($"/proc/{process.Pid}/cmdline"), null)?.Disks ?? DiskSet.Empty;
+        // A relative path, and one with a placeholder, is spelt differently in the process.
+        return VmDisks.Of(process.Vm, order.Driver, order.Definition).Except(has).Names
+            .FirstOrDefault(name => (name.StartsWith('/') || name.Contains(':')) && !name.Contains('{'));
+    }
 }

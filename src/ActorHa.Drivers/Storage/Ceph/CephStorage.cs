@@ -28,7 +28,10 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
         {
             try
             {
-                facts = facts with { Clients = facts.Clients.AddRange(_clients.Get((image.Spec, vm.Pid), () => OwnWatchers(vm, image))) };
+                var clients = _clients.Get((image.Spec, vm.Pid), () => OwnWatchers(vm, image));
+                // A process that is still starting has not opened the image yet.
+                if (vm.Pid > 0 && clients.Count == 0) _clients.Forget((image.Spec, vm.Pid));
+                facts = facts with { Clients = facts.Clients.AddRange(clients) };
             }
             catch (Exception e) when (e is not StorageTimeoutException and (IOException or JsonException))
             {

@@ -29,9 +29,17 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
             system.Run(Timeout, ["drbdadm", "primary", one.Copy.Resource]);
     }
 
-    public void Open(VmStorageParts vm)
+    /// <summary>
+    /// If the dead peer still counts as Primary, the first call finds out that it is gone, runs the handler, and has then used up its tries
+    /// (<c>drbd_set_role</c> in Linux's drbd_nl.c).
+    /// </summary>
+    public void Open(DiskFacts facts)
     {
-        foreach (var one in Of(vm).Where(one => !one.Copy.IsPrimary)) system.Ask(Timeout, "drbdadm", "primary", one.Copy.Resource);
+        foreach (var copy in facts.Replicas.Where(copy => !copy.IsPrimary))
+        {
+            string[] promote = ["drbdadm", "primary", copy.Resource];
+            if (!copy.IsPeerPrimary || system.Run(Timeout, promote).ExitCode != 0) system.Ask(Timeout, promote);
+        }
     }
 
     /// <summary>Two Primaries are so on purpose. Another guest may have another volume of the resource open.</summary>

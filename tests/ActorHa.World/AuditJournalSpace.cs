@@ -16,6 +16,6 @@ public sealed partial class Audit
         if (!_knewOfScarceRoom[by.Number] || entry.Who != by.Name) return;
         if (entry.Events.Any(e =>
             e is ConfigurationApplied or MaintenanceBegan or StandbyBegan or DrillBegan or WatchdogDrillBegan or VmMoveOrdered))
-            Breach("I6", $"{by.Name} takes room for what can wait ({entry.Because}), and knows that there is little");
+            Breach("I6", $"{by.Name} writes an entry that could wait ({entry.Because}), knowing that the journal is nearly full");
     }
 }

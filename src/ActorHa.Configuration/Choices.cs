@@ -3,7 +3,7 @@ using ActorHa.Hocon;
 namespace ActorHa.Configuration;
 
 /// <summary>Values that are one of a few words. They may be written in any letter case, and are stored in one.</summary>
-internal static class Words
+internal static class Choices
 {
     /// <summary>The word that a text is; null if it is none of them.</summary>
     public static string? Find(IEnumerable<string> words, string? text) =>

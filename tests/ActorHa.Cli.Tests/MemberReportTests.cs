@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorHa.Cli.Tests;
 
 /// <summary>What each member says of itself, on the pages of any of them.</summary>
-public sealed class WordsTests
+public sealed class MemberReportTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 

@@ -4,8 +4,8 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>Bounds of placement: what just fits, who makes room for whom, and what is kept for others.</summary>
-public sealed class PlacerRoomTests
+/// <summary>Limits of placement: what just fits, which VM yields to which, and what is reserved for others.</summary>
+public sealed class PlacerMemoryTests
 {
     /// <summary>Both hosts admitted; rainbowdash has 256 MiB.</summary>
     private static Case Site(Action<Site.Builder>? change = null) => Case.Given(Configures(change), Joins(A), Admits(A), Joins(B), Admits(B));
@@ -32,7 +32,7 @@ public sealed class PlacerRoomTests
         string.Join(" ", Placer.Displaced(c.State, usable.ToImmutableSortedSet()).Select(d => $"{d.Key} for {d.Value}"));
 
     [Fact]
-    public void What_just_fits_is_placed() => Assert.Equal("mail@rainbowdash", Where(Site(Needs(Mail, 256)), B));
+    public void A_vm_that_just_fits_is_placed() => Assert.Equal("mail@rainbowdash", Where(Site(Needs(Mail, 256)), B));
 
     [Fact]
     public void Where_no_hosts_are_listed_all_are_tried_by_name()
@@ -43,11 +43,11 @@ public sealed class PlacerRoomTests
     }
 
     [Fact]
-    public void Room_is_kept_only_for_what_leaves_its_host() =>
+    public void Memory_is_reserved_only_for_a_vm_that_leaves_its_host() =>
         Assert.Equal("lists@rainbowdash tickets@rainbowdash", Where(Site().Runs(Mail, A, 1), B));
 
     [Fact]
-    public void What_just_fits_after_a_stop_makes_room()
+    public void A_vm_that_just_fits_after_a_stop_preempts()
     {
         // rainbowdash has 32 MiB left beside lists and tickets.
         Case Full(long size) => Site(Needs(Mail, size, Sizes((Tickets, 128)))).Runs(Tickets, B, 1).Runs(Lists, B, 2);
@@ -56,7 +56,7 @@ public sealed class PlacerRoomTests
     }
 
     [Fact]
-    public void Nobody_makes_room_on_a_host_that_may_not_get_it()
+    public void No_vm_is_preempted_on_a_host_that_may_not_get_the_waiting_one()
     {
         var full = Site(Needs(Mail, 450, Sizes((Tickets, 128)))).Runs(Tickets, A, 1);
         Assert.Equal("tickets for mail", Displaced(full, A, B));
@@ -65,7 +65,7 @@ public sealed class PlacerRoomTests
     }
 
     [Fact]
-    public void Of_equally_important_ones_the_last_by_name_makes_room()
+    public void Of_equally_important_vms_the_last_by_name_is_preempted()
     {
         var full = Site(b =>
         {
@@ -82,7 +82,7 @@ public sealed class PlacerRoomTests
             Site(Needs(Mail, 192, Sizes((MonitorVm, 64), (Tickets, 64), (Lists, 128)))).Runs(MonitorVm, B, 1).Runs(Tickets, B, 2).Runs(Lists, B, 3), B));
 
     [Fact]
-    public void What_is_free_beside_the_room_that_is_made_is_given_to_others()
+    public void Memory_beyond_that_freed_by_preemption_is_given_to_other_vms()
     {
         // Both must go for mail: of the 128 MiB that are free now 56 remain when it has come.
         Case Full(long lists) => Site(Needs(Lists, lists, Needs(Mail, 200, Sizes((MonitorVm, 64), (Tickets, 64))))).Runs(MonitorVm, B, 1).Runs(Tickets, B, 2);
@@ -92,12 +92,12 @@ public sealed class PlacerRoomTests
     }
 
     [Fact]
-    public void What_is_frozen_waits_for_its_host_though_another_has_room() =>
+    public void A_frozen_vm_waits_for_its_host_though_another_has_memory() =>
         Assert.StartsWith("waits for its host applejack, which is being shut down", Why(
             Site(Needs(Mail, 256, Freezes)).Runs(Mail, A, 1).And(new HostLeaving(A, I(1)), new VmReleased(Mail, E(1), false)), Mail, B), StringComparison.Ordinal);
 
     [Fact]
-    public void Nobody_makes_room_for_what_is_frozen_and_would_not_come()
+    public void No_vm_is_preempted_for_a_frozen_one_that_would_not_come()
     {
         var c = Site(b => { Sizes((Tickets, 200))(b); Needs(Mail, 200, Freezes)(b); }).Runs(Mail, A, 1).Runs(Lists, A, 3).Runs(Tickets, B, 2).And(new HostLeaving(A, I(1)), new VmReleased(Mail, E(1), false));
         Assert.Equal("", Displaced(c, B));
@@ -122,7 +122,7 @@ public sealed class PlacerRoomTests
         Assert.StartsWith("mail@rainbowdash", Where(Site(Freezes).Runs(Mail, A, 1).And(new VmReleased(Mail, E(1), GaveUp: true)), A, B), StringComparison.Ordinal);
 
     [Fact]
-    public void What_has_lost_its_home_to_a_new_configuration_waits()
+    public void A_vm_that_has_lost_its_home_to_a_new_configuration_waits()
     {
         static void Homeless(Site.Builder b) => b.Vms[MonitorVm] = b.Vms[MonitorVm] with { Hosts = [] };
         var c = Site(Homeless).Runs(MonitorVm, A, 1).And(new VmReleased(MonitorVm, E(1), false)).And(Configures(b => { Homeless(b); b.Hosts.Remove(A); }, 2));

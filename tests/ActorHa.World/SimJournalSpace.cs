@@ -6,7 +6,7 @@ namespace ActorHa.World;
 /// The room that is left for the journal. One member whose database has reached its quota stops the writes of all, at once and by name;
 /// each member learns the figures of all with its pulses.
 /// </summary>
-public sealed class SimRoom(WorldModel world)
+public sealed class SimJournalSpace(WorldModel world)
 {
     /// <summary>From this part of a quota on the agent calls a database nearly full.</summary>
     private const double Scarce = 0.8;

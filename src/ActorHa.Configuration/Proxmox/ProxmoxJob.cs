@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using ActorHa.Core;
+
+namespace ActorHa.Configuration.Proxmox;
+
+/// <summary>A replication job in Proxmox VE's <c>replication.cfg</c>.</summary>
+public sealed partial class ProxmoxJob(ProxmoxSection section)
+{
+    /// <summary>Its name: <c>VMID-NUMBER</c>.</summary>
+    public string Id => section.Id;
+
+    /// <summary>The ID of its guest.</summary>
+    public string Guest => Id.Split('-')[0];
+
+    /// <summary>Whether it runs by its schedule.</summary>
+    public bool IsEnabled => !section.Is("disable");
+
+    /// <summary>When it runs; see <see cref="ProxmoxSchedule"/>.</summary>
+    public string Schedule => section["schedule"] is { Length: > 0 } schedule ? schedule : "*/15";
+
+    /// <summary>The jobs of a file. Any text is accepted, and what is no job is skipped.</summary>
+    public static IReadOnlyList<ProxmoxJob> Read(string text) =>
+        [.. ProxmoxSection.Read(text).Where(s => s.Kind == "local" && JobId().IsMatch(s.Id)).Select(s => new ProxmoxJob(s))];
+
+    /// <summary>A snapshot that one of a guest's jobs has made; null for any other name.</summary>
+    public static ReplicaSnapshot? SnapshotOf(string guest, string name)
+    {
+        var match = SnapshotName().Match(name);
+        if (!match.Success || match.Value != name || match.Groups[1].Value != guest) return null;
+        return new(name, DateTimeOffset.FromUnixTimeSeconds(long.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture)));
+    }
+
+    /// <summary>Whether its guest has come to its target, and Proxmox has not yet reversed it.</summary>
+    public bool AwaitsReversal(string? home) => section["target"] == home;
+
+    /// <summary>The node that it sends to while its guest is on this one; null if it sends nothing.</summary>
+    public string? TargetFrom(string? home)
+    {
+        if (section["remove_job"] is not null) return null;
+        var target = section[AwaitsReversal(home) ? "source" : "target"];
+        return target is null or "" || target == home ? null : target;
+    }
+
+    /// <summary>Why its last run has failed, in the same words for each such run; null = it has not.</summary>
+    /// <param name="home">The node that has its guest.</param>
+    /// <param name="states">The text of that node's <c>pve-replication-state.json</c>.</param>
+    public string? FailureOn(string home, string states)
+    {
+        if (states.Length == 0) return null;
+        try
+        {
+            using var all = JsonDocument.Parse(states);
+            if (!all.RootElement.TryGetProperty(Guest, out var targets)) return null;
+            if (!targets.TryGetProperty($"local/{TargetFrom(home)}", out var state)) return null;
+            return state.TryGetProperty("error", out var error) ? PlainText.Short(SnapshotName().Replace($"{error}", "…"), 300) : null;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // Proxmox runs no job then.
+            return "pve-replication-state.json is damaged";
+        }
+    }
+
+    [GeneratedRegex(@"^[0-9]{1,9}-[0-9]{1,9}\z")]
+    private static partial Regex JobId();
+
+    [GeneratedRegex("__replicate_([0-9]+)-[0-9]+_([0-9]{1,11})__")]
+    private static partial Regex SnapshotName();
+}

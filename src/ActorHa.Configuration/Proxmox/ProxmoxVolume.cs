@@ -1,0 +1,22 @@
+namespace ActorHa.Configuration.Proxmox;
+
+/// <summary>Which volumes Proxmox VE replicates. The driver and the import both judge by this.</summary>
+public static class ProxmoxVolume
+{
+    /// <summary>The last part of a volume's ID or a dataset's name. A linked clone's ID names its base image first.</summary>
+    public static string NameOf(string volume) => volume.Split(':', 2)[^1].Split('/')[^1];
+
+    /// <summary>Whether Proxmox takes a volume for this VM's. It goes by the name alone.</summary>
+    public static bool BelongsTo(string id, string volume) => NameOf(volume).StartsWith($"vm-{id}-", StringComparison.Ordinal);
+
+    /// <summary>Why a VM's jobs do not send a local drive, in words that follow the drive's name; null = they do.</summary>
+    /// <param name="id">The VM's ID.</param>
+    /// <param name="drive">The volume and its options.</param>
+    /// <param name="storage">The volume's storage; null = none is known.</param>
+    public static string? WhyNotReplicated(string id, ProxmoxValue drive, ProxmoxStorage? storage)
+    {
+        if (storage?.ZfsPool is null) return "is not on a ZFS pool";
+        if (drive["replicate"] is not null && !drive.Is("replicate")) return "has replicate=0";
+        return BelongsTo(id, drive.Main("file", "volume")) ? null : "belongs to another VM";
+    }
+}

@@ -1,0 +1,58 @@
+namespace ActorHa.Core;
+
+/// <summary>Every member names the replicated VMs that could not fail over, or that wait for their data.</summary>
+internal static class ReplicaWarnings
+{
+    /// <summary>A host reports its replica, and a source begins a migration, well within this time.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
+
+    /// <summary>Raises the alarms.</summary>
+    public static Decision? Say(ClusterState s, View v, Refusals no)
+    {
+        foreach (var vm in s.Derived.FollowedReplicas)
+        {
+            if (s.Vm(vm).Replication is not { } r) continue;
+            foreach (var problem in Problems(s, vm, r)) no.Alarm(AlarmKind.Replication, vm.Value, $"{vm}: {problem}");
+            if (WhyNoFailover(Trial.Of(s), v, vm, r) is { } why)
+                no.Alarm(AlarmKind.Replication, vm.Value, $"{vm} could not fail over from {r.Source}: {why}");
+            if (WhyDown(s, v, vm, r) is { } waits) no.Alarm(AlarmKind.VmWaits, vm.Value, $"{vm} {waits}");
+        }
+        return null;
+    }
+
+    private static IEnumerable<string> Problems(ClusterState s, VmName vm, VmReplication r)
+    {
+        if (r.ReportOf(s, r.Source)?.Problem is { } jobs) yield return jobs;
+        foreach (var (host, copy) in r.Hosts.Where(host => s.Host(host.Key).IsLiving))
+        {
+            if (copy.Failed is { } failed) yield return $"{host} could not {failed.Step.Describe(vm)}: {failed.Reason}";
+            if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return $"its job to {host} stays disabled until there is room";
+            if (copy.Outdated is not null && s.Vm(vm).Home == host)
+                yield return $"its configuration is on {host}, whose copy is outdated: move it back to {r.Source}, "
+                    + $"or {Replicas.WayOut(vm, host.Value)}";
+        }
+    }
+
+    /// <summary>That no other host is left has an alarm of its own.</summary>
+    private static string? WhyNoFailover(ClusterState s, View v, VmName vm, VmReplication r)
+    {
+        if (s.PhaseOf(vm) != VmPhase.Active || !s.Config.Vms[vm].Failover) return null;
+        var others = s.Config.Hosts.Keys.Where(host => host != r.Source && s.Host(host).IsLiving).ToList();
+        return others.Count == 0 || others.Exists(IsAboutToReport) ? null : ReplicaHosts.WhyNoFailover(s, s.Config.Vms[vm], r);
+
+        bool IsAboutToReport(MemberName host) => r.ReportOf(s, host) is null && r.On(host).Outdated is null && r.HeldJobs.IsEmpty
+            && (v.SinceLearned(r.Since) < Grace || v.Now - v.Peer(host).LifeLearned < Grace);
+    }
+
+    /// <summary>A VM without an owner has its alarm from placement.</summary>
+    private static string? WhyDown(ClusterState s, View v, VmName vm, VmReplication r)
+    {
+        if (s.Vm(vm) is not { Wanted: true, Active: false, Owner.Host: var owner } state || !s.IsOwned(vm) || owner == r.Source)
+            return null;
+        if (ReplicaHosts.IsSourceAwaited(s, v, vm))
+            return $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to come back with its newest data "
+                + $"({Replicas.WayOut(vm, owner.Value)})";
+        var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
+        return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ReplicaHosts.WhyWait(s, vm, r);
+    }
+}

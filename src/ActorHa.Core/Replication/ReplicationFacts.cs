@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a host has found out about a VM whose local disks the hypervisor replicates at intervals.</summary>
+public sealed record ReplicationFacts
+{
+    /// <summary>A VM without local disks.</summary>
+    public static readonly ReplicationFacts Shared = new() { HasLocalDisks = false };
+
+    /// <summary>Whether it writes to any disk that is not shared.</summary>
+    public bool HasLocalDisks { get; init; } = true;
+
+    /// <summary>Whether it also writes to a shared disk, which would be newer than a replica.</summary>
+    public bool HasSharedDisks { get; init; }
+
+    /// <summary>The machine that has its configuration; null while the hypervisor's files on this host may be out of date.</summary>
+    public MemberName? Home { get; init; }
+
+    /// <summary>Names the local disks that no job would replicate, and why; null = there are none.</summary>
+    public string? Unreplicated { get; init; }
+
+    /// <summary>Its replication jobs.</summary>
+    public ImmutableArray<ReplicationJob> Jobs { get; init; } = [];
+
+    /// <summary>The newest snapshot that all its replicated disks have on this host; null = none.</summary>
+    public ReplicaSnapshot? Snapshot { get; init; }
+
+    /// <summary>The copies that this host has kept after failovers, by name.</summary>
+    public ImmutableArray<KeptCopy> Kept { get; init; } = [];
+
+    /// <summary>This host has no replica, and one would not fit beside the kept copies.</summary>
+    public bool LacksRoom { get; init; }
+}
+
+/// <summary>One of the hypervisor's replication jobs.</summary>
+/// <param name="Id">Its name.</param>
+/// <param name="Target">Where its next run would send to. The hypervisor reverses a job whose VM has come to its target.</param>
+/// <param name="IsEnabled">Whether it runs by its schedule.</param>
+public sealed record ReplicationJob(string Id, MemberName Target, bool IsEnabled)
+{
+    /// <summary>Why its last run has failed; null = it has not. Only the sending host knows.</summary>
+    public string? Failure { get; init; }
+}
+
+/// <summary>A snapshot that a replication job has made.</summary>
+/// <param name="Name">Its name on each disk.</param>
+/// <param name="TakenAt">When its run began, by the sending host's clock. It has every write that was completed by then.</param>
+public sealed record ReplicaSnapshot(string Name, DateTimeOffset TakenAt)
+{
+    /// <summary>How much of a VM's writes it may lack at that time, rounded up to seconds.</summary>
+    public TimeSpan LossAt(DateTimeOffset time) => TimeSpan.FromSeconds(Math.Max(0, Math.Ceiling((time - TakenAt).TotalSeconds)));
+
+    /// <summary>The newest snapshot that all disks have; null = none. An interrupted run leaves a newer one on some.</summary>
+    public static ReplicaSnapshot? NewestCommon(IReadOnlyList<IReadOnlyCollection<ReplicaSnapshot>> disks) => disks.Count == 0
+        ? null
+        : disks[0].Where(snapshot => disks.All(disk => disk.Contains(snapshot))).MaxBy(snapshot => snapshot.TakenAt);
+}
+
+/// <summary>A VM's former disks with the writes that were never replicated.</summary>
+/// <param name="Name">See <see cref="ReplicationStep.Copy"/>.</param>
+/// <param name="Volumes">Where the disks are now.</param>
+/// <param name="Bytes">The space that they take.</param>
+public sealed record KeptCopy(string Name, DiskSet Volumes, long Bytes);

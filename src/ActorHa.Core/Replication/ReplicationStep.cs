@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>What a driver can do with a replicated VM. Each may be repeated after an interruption.</summary>
+public enum ReplicationAction
+{
+    /// <summary>
+    /// Make this host's replica the VM's disks: end pending receives, disable all its jobs, roll back to the newest common snapshot, and
+    /// last of all move the configuration here. If the configuration is here already, nothing is changed.
+    /// </summary>
+    TakeOver,
+
+    /// <summary>Have the hypervisor migrate the stopped VM, which replicates it a last time and then moves the configuration.</summary>
+    Migrate,
+
+    /// <summary>Give this host's outdated disks other names, which no job touches.</summary>
+    Keep,
+
+    /// <summary>Destroy a kept copy.</summary>
+    Discard,
+
+    /// <summary>Disable jobs.</summary>
+    DisableJobs,
+
+    /// <summary>Enable jobs, and have them run soon.</summary>
+    EnableJobs,
+}
+
+/// <summary>An action with its arguments.</summary>
+public sealed record ReplicationStep(ReplicationAction Action)
+{
+    /// <summary>The host that a takeover expects to have the configuration, or the target of a migration.</summary>
+    public MemberName? Peer { get; init; }
+
+    /// <summary>A takeover needs a common snapshot from this time or later; null = an operator has accepted any loss.</summary>
+    public DateTimeOffset? NotBefore { get; init; }
+
+    /// <summary>A takeover does not roll back to a snapshot from before this time: the disks may have unsent writes of their own.</summary>
+    public DateTimeOffset? RollsBackFrom { get; init; }
+
+    /// <summary>The name of the copy to keep or discard: digits and hyphens.</summary>
+    public string? Copy { get; init; }
+
+    /// <summary>The jobs to disable or enable. For a takeover, which disables all: those to enable again later.</summary>
+    public ImmutableArray<string> Jobs { get; init; } = [];
+
+    /// <summary>Why a takeover must not use disks with this common snapshot; null = it may.</summary>
+    public string? WhyNot(ReplicaSnapshot? common)
+    {
+        if (NotBefore is not { } limit) return null;
+        if (common is null) return "its disks have no snapshot in common";
+        return common.TakenAt < limit ? $"the snapshot {common.Name} is too old" : null;
+    }
+
+    /// <summary>The snapshot that a takeover rolls back to; null = it uses the disks as they are.</summary>
+    public ReplicaSnapshot? RollbackTarget(ReplicaSnapshot? common) => common?.TakenAt < RollsBackFrom ? null : common;
+
+    /// <summary>For messages, after "could not".</summary>
+    internal string Describe(VmName vm) => Action switch
+    {
+        ReplicationAction.TakeOver => $"prepare its replica of {vm}",
+        ReplicationAction.Migrate => $"send the last writes of {vm} to {Peer}",
+        ReplicationAction.Keep => $"keep its outdated disks of {vm} as the copy {Copy}",
+        ReplicationAction.Discard => $"discard the copy {Copy} of {vm}",
+        ReplicationAction.DisableJobs => $"disable the job {string.Join(", ", Jobs)}, which would overwrite unsent writes of {vm}",
+        _ => $"enable the job {string.Join(", ", Jobs)} of {vm} again",
+    };
+}
+
+/// <summary>A step that this agent process has committed itself to.</summary>
+/// <param name="Index">Its entry.</param>
+/// <param name="Step">What to do.</param>
+/// <param name="Driver">The VM's hypervisor.</param>
+/// <param name="Definition">The VM's definition.</param>
+public sealed record ReplicationOrder(long Index, ReplicationStep Step, string Driver, string Definition);
+
+/// <summary>What became of a step. Nothing of it takes effect later.</summary>
+/// <param name="Failure">Why it has failed; null = it is done.</param>
+public sealed record ReplicationAnswer(string? Failure)
+{
+    /// <summary>Success.</summary>
+    public static readonly ReplicationAnswer Done = new(Failure: null);
+
+    /// <summary>After a takeover: the newest snapshot that all disks have; null = none.</summary>
+    public ReplicaSnapshot? Snapshot { get; init; }
+}
+
+/// <summary>Carry out a step; answer with <see cref="VmReplicated"/>.</summary>
+public sealed record ReplicateVm(ReplicationOrder Order) : VmEffect;
+
+/// <summary>The driver's answer to the order with this index.</summary>
+public sealed record VmReplicated(long Index, ReplicationAnswer Answer) : VmMessage;

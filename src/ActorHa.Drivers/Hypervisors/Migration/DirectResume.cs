@@ -1,0 +1,58 @@
+namespace ActorHa.Drivers.Hypervisors.Migration;
+
+/// <summary>
+/// Resumes a guest on the target without waiting for the journal, over a second connection of the tunnel. The source asks whether the copy
+/// is complete, ends its own process, and only then lets the target resume (rule 22). Each message is one byte.
+/// </summary>
+internal static class DirectResume
+{
+    private const byte IsComplete = 1, Resume = 2;
+
+    /// <summary>If an answer takes longer, the hand-over in the journal goes ahead.</summary>
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Source. Returns whether it has given the guest up.</summary>
+    /// <param name="line">The connection to the target.</param>
+    /// <param name="giveUp">Makes sure that the guest never runs here again; false = it may have run since the copy.</param>
+    internal static async Task<bool> AskAsync(Task<Stream> line, Func<bool> giveUp)
+    {
+        if (!await AskAsync(line, IsComplete) || !giveUp()) return false;
+        await AskAsync(line, Resume);
+        return true;
+    }
+
+    /// <summary>Target.</summary>
+    /// <param name="line">The connection from the source.</param>
+    /// <param name="isComplete">Waits a while for the whole guest.</param>
+    /// <param name="resume">Lets it run.</param>
+    /// <param name="cancel">The migration is over.</param>
+    internal static async Task ServeAsync(Stream line, Func<Task<bool>> isComplete, Func<Task> resume, CancellationToken cancel)
+    {
+        if (await ReadAsync(line, cancel) != IsComplete || !await isComplete()) return;
+        await line.WriteAsync(new[] { IsComplete }, cancel);
+        if (await ReadAsync(line, cancel) != Resume) return;
+        await resume();
+        await line.WriteAsync(new[] { Resume }, cancel);
+    }
+
+    private static async Task<bool> AskAsync(Task<Stream> line, byte question)
+    {
+        using var limit = new CancellationTokenSource(AnswerWithin);
+        try
+        {
+            var stream = await line.WaitAsync(limit.Token);
+            await stream.WriteAsync(new[] { question }, limit.Token);
+            return await ReadAsync(stream, limit.Token) == question;
+        }
+        catch (Exception e) when (MigrationTunnel.IsBroken(e))
+        {
+            return false;
+        }
+    }
+
+    private static async Task<int> ReadAsync(Stream line, CancellationToken cancel)
+    {
+        var one = new byte[1];
+        return await line.ReadAsync(one, cancel) == 1 ? one[0] : -1;
+    }
+}

@@ -1,0 +1,59 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+// Making this host's replica a VM's disks. Each refusal is an IOException.
+internal sealed partial class ProxmoxBackend
+{
+    /// <summary>See <see cref="ReplicationAction.TakeOver"/>. Returns the common snapshot.</summary>
+    private ReplicaSnapshot? TakeOver(string id, ReplicationStep step, CancellationToken cancel)
+    {
+        if (ReplicationOf(id).File.Node == _self)
+        {
+            // A node that has just come back may only believe that it has the VM.
+            _waits.Until(() => _quorum.Ensure(cancel)?.Why, cancel);
+            if (CurrentReplicationOf(id, cancel) is var own && own.File.Node == _self) return own.CommonSnapshot(_zfs);
+        }
+
+        var from = UsableReplica(id, step, cancel).Vm.File.Node;
+        string? WhyOnline() => _quorum.Ensure(cancel)?.Why ?? (_files.IsOnline(from) ? $"Proxmox still sees {from} online" : null);
+        // With a proof, pvesr can load while Proxmox is still waiting for the dead node.
+        if (!_hosts.IsOver(from)) _waits.Until(WhyOnline, cancel);
+        _waits.Until(() => _quorum.Ensure(cancel)?.Why ?? _jobs.Disable(_files.JobsOf(id)), cancel);
+        _waits.Until(WhyOnline, cancel);
+
+        // Seconds have passed, and only now can no further receive begin.
+        var (vm, common) = UsableReplica(id, step, cancel);
+        if (step.RollbackTarget(common) is { } snapshot)
+        {
+            foreach (var disk in vm.Disks) _zfs.RollBack(disk.Dataset, snapshot.Name);
+            _say($"the disks of VM {id} were rolled back to {snapshot.Name}");
+        }
+
+        if (vm.File.HasSavedMemory)
+        {
+            // It may be newer than these disks. The marker also tells the next agent.
+            _memory.Mark(id);
+            _memory.Outdate(id);
+        }
+
+        StartRefusal? WhyNotFetch(VmFile file) => (WhyNotOn(from, new(id, file, _files)) ?? WhyOnline()) is { } why ? new(why) : null;
+        if (_relocator.Bring(id, WhyNotFetch, cancel) is { } refusal) throw new IOException(refusal.Why);
+        _network.Fetched(id);
+        return common;
+    }
+
+    /// <summary>Ends pending receives, and checks what they have left.</summary>
+    private (ReplicatedVm Vm, ReplicaSnapshot? Common) UsableReplica(string id, ReplicationStep step, CancellationToken cancel)
+    {
+        var vm = ReplicationOf(id);
+        if ((WhyNotOn(step.Peer, vm) ?? _ways.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
+        MustBeStopped(id);
+        _waits.EndReceives(id, cancel);
+        _zfs.Forget();
+        if (vm.Disks.Find(disk => disk.In(_zfs) is null) is { } missing) throw new IOException($"{_self} has no copy of {missing.Dataset}");
+        var common = vm.CommonSnapshot(_zfs);
+        return step.WhyNot(common) is { } unusable ? throw new IOException(unusable) : (vm, common);
+    }
+}

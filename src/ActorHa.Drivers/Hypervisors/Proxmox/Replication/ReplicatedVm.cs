@@ -1,0 +1,73 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+using ActorHa.Drivers.Storage.Zfs;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+
+/// <summary>A volume that a job sends.</summary>
+/// <param name="Pool">The dataset of its storage.</param>
+/// <param name="Name">Its name there.</param>
+/// <param name="IsSparse">Whether its storage reserves no space for it.</param>
+internal sealed record ReplicatedDisk(string Pool, string Name, bool IsSparse)
+{
+    internal string Dataset => $"{Pool}/{Name}";
+
+    /// <summary>This host's copy; null = it has none.</summary>
+    internal ZfsVolume? In(ZfsPools zfs) => zfs.Find(Pool)?.Volumes.FirstOrDefault(volume => volume.Name == Name);
+}
+
+/// <summary>What the cluster's files say about the replication of one VM.</summary>
+internal sealed class ReplicatedVm
+{
+    private readonly ClusterFiles _files;
+    private readonly List<string> _unreplicated = [];
+
+    /// <exception cref="IOException">The cluster's files cannot be read.</exception>
+    internal ReplicatedVm(string id, VmFile file, ClusterFiles files)
+    {
+        (Id, File, _files, Home, Jobs) = (id, file, files, files.NodeOf(file.Node), files.JobsOf(id));
+        var storages = files.Storages();
+        foreach (var drive in file.AllDrives.Where(drive => drive.IsWritable))
+        {
+            var storage = storages.GetValueOrDefault(drive.Storage ?? "");
+            if (ProxmoxDisks.IsShared(drive, storages)) HasSharedDisks = true;
+            else if (ProxmoxVolume.WhyNotReplicated(id, drive.Value, storage) is { } why) _unreplicated.Add($"{drive.Label} {why}");
+            else Disks.Add(new(storage!.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume), storage.IsSparse));
+        }
+    }
+
+    internal string Id { get; }
+
+    internal VmFile File { get; }
+
+    /// <summary>Proxmox's name of the node that has it.</summary>
+    internal string Home { get; }
+
+    internal List<ProxmoxJob> Jobs { get; }
+
+    /// <summary>The disks that it writes to and that a job would send.</summary>
+    internal List<ReplicatedDisk> Disks { get; } = [];
+
+    internal bool HasSharedDisks { get; }
+
+    internal bool HasLocalDisks => Disks.Count + _unreplicated.Count > 0;
+
+    /// <summary>See <see cref="ReplicationFacts.Unreplicated"/>.</summary>
+    internal string? Unreplicated => _unreplicated.Count == 0 ? null : string.Join("; ", _unreplicated);
+
+    /// <summary>Where a job sends to; null = nowhere.</summary>
+    internal MemberName? TargetOf(ProxmoxJob job) => job.TargetFrom(Home) is { } node ? _files.MemberOf(node) : null;
+
+    /// <summary>Whether it has local disks, and a job would send all of them to this host.</summary>
+    internal bool IsSentTo(MemberName host) => Disks.Count > 0 && Unreplicated is null && Jobs.Exists(job => TargetOf(job) == host);
+
+    /// <summary>Why its local disks rule out a migration to this host; null = they do not.</summary>
+    internal string? WhyNotMigrate(MemberName host) =>
+        HasLocalDisks && !IsSentTo(host) ? ProxmoxDisks.WhyLocal(Id, File, _files) : null;
+
+    /// <summary>See <see cref="ReplicationFacts.Snapshot"/>.</summary>
+    internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs) => ReplicaSnapshot.NewestCommon(
+        Disks.ConvertAll(disk => (disk.In(zfs)?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>().ToList()));
+
+    private ReplicaSnapshot? SnapshotOf(string name) => ProxmoxJob.SnapshotOf(Id, name);
+}

@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+
+/// <summary>A VM's jobs. They are changed only by <c>pvesr</c>, which takes the cluster's lock on their file. All calls block.</summary>
+internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram programs, MemberName self, Action<string> say)
+{
+    /// <summary>See <see cref="ReplicationFacts.Jobs"/>.</summary>
+    internal ImmutableArray<ReplicationJob> Of(ReplicatedVm vm)
+    {
+        var file = $"{options.HostRoot}/var/lib/pve-manager/pve-replication-state.json";
+        var states = vm.File.Node == self && File.Exists(file) ? File.ReadAllText(file) : "";
+        ReplicationJob? Describe(ProxmoxJob job) =>
+            vm.TargetOf(job) is { } target ? new(job.Id, target, job.IsEnabled) { Failure = job.FailureOn(vm.Home, states) } : null;
+        return [.. vm.Jobs.Select(Describe).OfType<ReplicationJob>().OrderBy(job => job.Id, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Null when all are disabled, else why not.</summary>
+    internal string? Disable(IEnumerable<ProxmoxJob> jobs) => Switch("disable", jobs.Where(job => job.IsEnabled));
+
+    /// <summary>Null when all are enabled, else why not. They run within a minute.</summary>
+    internal string? Enable(ReplicatedVm vm, List<ProxmoxJob> jobs)
+    {
+        if ((Reverse(vm) ?? Switch("enable", jobs.Where(job => !job.IsEnabled))) is { } why) return why;
+        // This fails if the run has begun already.
+        foreach (var job in jobs) Pvesr(vm.Id, "schedule-now", job.Id);
+        return null;
+    }
+
+    /// <summary>
+    /// Proxmox reverses jobs whenever it lists their states, at least once a minute. Until then, <c>qm migrate</c> finds no job that leads
+    /// back. Returns null, or why it has failed.
+    /// </summary>
+    internal string? Reverse(ReplicatedVm vm) => vm.Jobs.Exists(job => job.AwaitsReversal(vm.Home)) ? Pvesr(vm.Id, "status") : null;
+
+    private string? Switch(string command, IEnumerable<ProxmoxJob> jobs)
+    {
+        foreach (var job in jobs)
+        {
+            if (Pvesr(job.Guest, command, job.Id) is { } why) return why;
+            say($"the replication job {job.Id} was {command}d");
+        }
+        return null;
+    }
+
+    /// <summary>It limits its own waits for locks.</summary>
+    private string? Pvesr(string id, params string[] words) =>
+        programs.RunAsync(options.Pvesr, $"{id}.pvesr", words, []).GetAwaiter().GetResult() is { Done: false } end
+            ? $"pvesr {string.Join(' ', words)}: {end.Said}"
+            : null;
+}

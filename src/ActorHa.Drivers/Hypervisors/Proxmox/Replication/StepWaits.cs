@@ -1,0 +1,43 @@
+using System.Diagnostics;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+
+/// <summary>What the steps of a replicated VM wait for. All calls block, and throw <see cref="IOException"/> after the timeout.</summary>
+internal sealed class StepWaits(ProxmoxOptions options)
+{
+    private const int Terminate = 15;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly Search<ReplicationWork> _work = ReplicationWork.Search(options.Patience);
+
+    /// <summary>Asks until there is no obstacle.</summary>
+    internal void Until(Func<string?> obstacle, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ; cancel.WaitHandle.WaitOne(Pause))
+        {
+            cancel.ThrowIfCancellationRequested();
+            if (obstacle() is not { } why) return;
+            if (Stopwatch.GetElapsedTime(began) > options.WritePatience) throw new IOException(why);
+        }
+    }
+
+    /// <summary>Waits for the programs of earlier steps.</summary>
+    internal void AwaitChanges(string id, CancellationToken cancel) => Until(() => Unfinished(Find(w => w.Changes(id), cancel)), cancel);
+
+    /// <summary>
+    /// A receive from a dead node waits until its connection times out. <c>pvesm import</c> then rolls the volume back, also under a
+    /// running guest. So the receive is ended now, and that rollback is awaited.
+    /// </summary>
+    internal void EndReceives(string id, CancellationToken cancel) => Until(() =>
+    {
+        var pending = Find(work => work.ServesRunOf(id) || work.Changes(id), cancel);
+        foreach (var receive in pending.Where(work => work.IsReceive)) _ = Native.Kill(receive.Pid, Terminate);
+        return Unfinished(pending);
+    }, cancel);
+
+    private List<ReplicationWork> Find(Predicate<ReplicationWork> which, CancellationToken cancel) =>
+        _work.AskAsync(cancel).GetAwaiter().GetResult().FindAll(which);
+
+    private static string? Unfinished(List<ReplicationWork> work) => work is [var first, ..] ? $"{first} is still working on it" : null;
+}

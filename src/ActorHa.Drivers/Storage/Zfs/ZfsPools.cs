@@ -1,0 +1,80 @@
+using System.Globalization;
+
+namespace ActorHa.Drivers.Storage.Zfs;
+
+/// <summary>A ZFS volume.</summary>
+/// <param name="Dataset">Its full name.</param>
+/// <param name="Size">Its size as a disk, in bytes.</param>
+/// <param name="Used">The bytes that it takes, with its snapshots and its reservation.</param>
+/// <param name="Snapshots">The names of its snapshots.</param>
+internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)
+{
+    public string Name => Dataset.Split('/')[^1];
+}
+
+/// <summary>A pool, or a dataset in one, with its free bytes and the volumes directly below it.</summary>
+internal sealed record ZfsPool(string Dataset, long Available, IReadOnlyList<ZfsVolume> Volumes);
+
+/// <summary>This host's ZFS. All calls block, and throw <see cref="IOException"/> when <c>zfs</c> fails.</summary>
+internal sealed class ZfsPools(StorageSystem system, string program)
+{
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30), ChangeTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+
+    private readonly AnswerCache<ZfsPool?> _lists = new(system.Time, Lifetime, Lifetime);
+    private int _generation;
+
+    /// <summary>Null if it does not exist, or is not imported. Callers share an answer until <see cref="Forget"/>, 2 s at most.</summary>
+    public ZfsPool? Find(string pool) => _lists.Get((pool, Volatile.Read(ref _generation)), () => List(pool));
+
+    /// <summary>Later callers get no list that was begun before.</summary>
+    public void Forget() => Interlocked.Increment(ref _generation);
+
+    /// <summary>Newer snapshots are destroyed.</summary>
+    public void RollBack(string dataset, string snapshot) => Change("rollback", "-r", $"{dataset}@{snapshot}");
+
+    public void Rename(string dataset, string to) => Change("rename", dataset, to);
+
+    /// <summary>Frees the space that is reserved for later writes.</summary>
+    public void DropReservation(string dataset) => Change("set", "refreservation=none", dataset);
+
+    /// <summary>With its snapshots. It fails while the volume is open or has a clone.</summary>
+    public void Destroy(string dataset) => Change("destroy", "-r", dataset);
+
+    private void Change(params string[] words)
+    {
+        try
+        {
+            system.Ask(ChangeTimeout, [program, .. words]);
+        }
+        finally
+        {
+            Forget();
+        }
+    }
+
+    private ZfsPool? List(string pool)
+    {
+        var result = system.Run(
+            ListTimeout, [program, "list", "-Hp", "-t", "filesystem,volume", "-d", "1", "-o", "name,volsize,used,available", pool]);
+        if (result.ExitCode != 0 && result.Errors.Contains($"'{pool}': dataset does not exist", StringComparison.Ordinal)) return null;
+        var rows = Rows(StorageSystem.Checked(program, result), '\t', 4);
+        var own = rows.Find(row => row[0] == pool) ?? throw new IOException($"zfs does not list {pool}");
+        // Names alone are listed without reading each snapshot.
+        var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "name", pool);
+        var snapshots = Rows(names, '@', 2).ToLookup(row => row[0], row => row[1]);
+        var volumes = rows.Where(row => row[1] != "-").Select(r => new ZfsVolume(r[0], Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]]));
+        return new(pool, Bytes(own[3]), [.. volumes]);
+    }
+
+    private static List<string[]> Rows(string text, char separator, int columns)
+    {
+        var rows = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(separator)).ToList();
+        return rows.TrueForAll(row => row.Length == columns) ? rows : throw NotUnderstood();
+    }
+
+    private static long Bytes(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : throw NotUnderstood();
+
+    private static IOException NotUnderstood() => new("the output of zfs list is not understood");
+}

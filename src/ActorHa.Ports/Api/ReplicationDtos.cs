@@ -1,0 +1,27 @@
+namespace ActorHa.Ports.Api;
+
+/// <summary>A VM whose local disks are replicated at intervals.</summary>
+/// <param name="Source">The host with its current data.</param>
+/// <param name="LossSeconds">How much of its writes the newest replica lacks at most; null = no replica is known.</param>
+/// <param name="MaxLossSeconds">Its <c>max-data-loss</c>; null = that was taken out.</param>
+/// <param name="Problem">Why it could not fail over to a replica; null = it could.</param>
+/// <param name="Kept">The unsent writes of earlier failovers.</param>
+public sealed record ReplicationDto(
+    string Source, long? LossSeconds, long? MaxLossSeconds, string? Problem, IReadOnlyList<KeptCopyDto> Kept)
+{
+    /// <summary>Whether a replica is within its bound.</summary>
+    public bool IsProtected => Problem is null;
+}
+
+/// <summary>A VM's former disks, which a host has kept after a failover.</summary>
+/// <param name="Name">The time of that failover, in UTC.</param>
+/// <param name="Host">The host.</param>
+/// <param name="Volumes">Their names now.</param>
+/// <param name="Bytes">The space that they take.</param>
+public sealed record KeptCopyDto(string Name, string Host, IReadOnlyList<string> Volumes, long Bytes);
+
+/// <summary>Destroys a kept copy.</summary>
+/// <param name="Vm">Its VM.</param>
+/// <param name="Copy">See <see cref="KeptCopyDto.Name"/>.</param>
+/// <param name="Operator">Who.</param>
+public sealed record DiscardCopyCommand(string Vm, string Copy, string Operator);

@@ -1,0 +1,133 @@
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Proxmox;
+using ActorHa.Drivers.Hypervisors.Qemu;
+
+namespace ActorHa.Drivers.Tests.Proxmox;
+
+/// <summary>
+/// The node hostb in a plain directory, with shell scripts as its programs. A volume is a file that lists its snapshots. At first hosta,
+/// which is off, has one VM with two disks, and its last run has sent only the first.
+/// </summary>
+internal sealed class ScriptedZfsNode
+{
+    private const string Script = """
+        #!/bin/bash
+        cd "${0%/*}"
+        call="${0##*/} $*"
+        [ "$1" = list ] || echo "$call" >>calls
+        if [ -e "fails-$1" ]; then cat "fails-$1" >&2; rm "fails-$1"; exit 1; fi
+        shopt -s nullglob
+        case $call in
+          'zfs list'*snapshot*) for v in tank/*; do sed "s|^|$v@|" "$v"; done ;;
+          'zfs list'*)
+            [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
+            printf 'tank\t-\t0\t%s\n' "$(<available)"
+            for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done ;;
+          'zfs rollback'*) sed -i "/${3#*@}/q" "${3%@*}" ;;
+          'zfs rename'*) mv "$2" "$3" ;;
+          'zfs destroy'*) rm "$3" ;;
+          'zfs recv'*) echo receiving; read ;;
+          'pvesm import'*) "$PWD/zfs" recv -F -- "${2/://}" || { sleep 0.3; "$PWD/zfs" rollback -r "${2/://}@$3"; } ;;
+          'pvesr disable'*) sed -i "/: $2/a\ disable 1" pve/replication.cfg ;;
+          'qm migrate'*) mv pve/nodes/{hostb,hosta}/qemu-server/$2.conf; sed -i s/hostb/hosta/ pve/.vmlist ;;
+        esac
+        """;
+
+    private static readonly VmName Vm = new("mail");
+    private readonly string _root = Directory.CreateTempSubdirectory("ah-zfs-").FullName;
+    private readonly List<HostHypervisor> _agents = [];
+
+    public ScriptedZfsNode()
+    {
+        foreach (var program in (string[])["zfs", "pvesm", "pvesr", "qm"])
+        {
+            Write(program, Script);
+            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(At(program), (UnixFileMode)0b111_000_000);
+        }
+        Write("calls", "");
+        Write("available", "1000");
+        Write("pve/storage.cfg", "zfspool: tank\n\tpool tank\nnfs: nas\nlvmthin: thin\n");
+        Write("pve/replication.cfg", "local: ID-0\n\ttarget hostb\n\tsource hosta\n");
+        Write("pve/.members", """{"nodelist": {"hosta": {"online": 0}, "hostb": {"online": 1}}}""");
+        Write("tank/vm-ID-disk-0", "__replicate_ID-0_100__\n__replicate_ID-0_200__\n");
+        Write("tank/vm-ID-disk-1", "__replicate_ID-0_100__\n");
+        Configure("hosta");
+    }
+
+    /// <summary>The VM's number, which is nobody else's on this machine. Names and texts say ID for it.</summary>
+    public string Id { get; } = $"{Random.Shared.Next(100_000, 99_999_999)}";
+
+    /// <summary>How long a step waits for anything.</summary>
+    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>All calls except lists.</summary>
+    public string[] Calls => [.. File.ReadAllLines(At("calls")).Select(Plain)];
+
+    public string[] Volumes => [.. Directory.GetFiles(At("tank")).Select(f => Plain(Path.GetFileName(f))).Order(StringComparer.Ordinal)];
+
+    public bool HasVm => File.Exists(At("pve/nodes/hostb/qemu-server/ID.conf"));
+
+    public string At(string name) => Path.Combine(_root, Real(name));
+
+    public void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(At(name))!);
+        File.WriteAllText(At(name), Real(text));
+    }
+
+    /// <summary>Puts the VM on a node.</summary>
+    public void Configure(string home, string more = "")
+    {
+        foreach (var node in (string[])["hosta", "hostb"])
+        {
+            var file = $"pve/nodes/{node}/qemu-server/ID.conf";
+            Write(file, $"scsi0: tank:vm-ID-disk-0,size=1G\nefidisk0: tank:base-9-disk-0/vm-ID-disk-1\n{more}\n");
+            if (node != home) File.Delete(At(file));
+        }
+        Write("pve/.vmlist", $$"""{"ids": {"ID": {"node": "{{home}}", "type": "qemu"} } }""");
+    }
+
+    /// <summary>A receive that waits until its input is closed. It is then rolled back to the first snapshot.</summary>
+    public Process Receive(string volume)
+    {
+        var start = new ProcessStartInfo(At("pvesm"), ["import", Real(volume), Real("__replicate_ID-0_100__")]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = true;
+        var import = Process.Start(start)!;
+        Assert.Equal("receiving", import.StandardOutput.ReadLine());
+        return import;
+    }
+
+    public async Task<ReplicationFacts> LookAsync(int descriptions = 2) =>
+        await (await AgentAsync(descriptions)).LookAtReplicationAsync(Vm, new("proxmox", Id), default);
+
+    public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
+        await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, "proxmox", Id), default);
+
+    public async Task RemoveAsync()
+    {
+        foreach (var agent in _agents) await agent.DisposeAsync();
+        Directory.Delete(_root, recursive: true);
+    }
+
+    /// <summary>A new one, which has described its VMs so often. After two times it trusts the cluster's files.</summary>
+    private async Task<HostHypervisor> AgentAsync(int descriptions)
+    {
+        var programs = new ProxmoxOptions { Qm = At("qm"), Pvecm = At("pvecm"), Pvesr = At("pvesr"), Zfs = At("zfs") };
+        var agent = new HostHypervisor(new HypervisorOptions
+        {
+            Qemu = new QemuOptions { Host = new("hostb"), RuntimeDirectory = At("vms"), UseScopes = false },
+            Proxmox = programs with { Directory = At("pve"), HostRoot = _root, RuntimeDirectory = At("run"), WritePatience = Timeout },
+        });
+        _agents.Add(agent);
+        agent.Know(new Dictionary<MemberName, bool> { [new("hosta")] = false, [new("hostb")] = false });
+        agent.Know(new Dictionary<VmName, Ports.VmDefinition> { [Vm] = new("proxmox", Id) });
+        for (var i = 0; i < descriptions; i++) await agent.DescribeAsync(default);
+        return agent;
+    }
+
+    private string Real(string text) => text.Replace("ID", Id, StringComparison.Ordinal);
+
+    private string Plain(string text) => text.Replace(Id, "ID", StringComparison.Ordinal);
+}
