@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>A fencer's report on the order that it was given.</summary>
+/// <param name="Switch">The entry that ordered it.</param>
+/// <param name="Level">The fencing level it reports on.</param>
+/// <param name="Outcome">How far it is.</param>
+/// <param name="Sent">Power commands sent so far.</param>
+/// <param name="AllAnswered">Every command was acknowledged or refused, so none can take effect later.</param>
+/// <param name="Proof">The proof, when proven.</param>
+/// <param name="Detail">Text for the operator.</param>
+public sealed record FencerReport(long Switch, int Level, FencerOutcome Outcome, int Sent, bool AllAnswered, Proof? Proof, string Detail)
+{
+    /// <summary>How long after the proof an answered command may still cut the power, because a slow device got several.</summary>
+    public TimeSpan StrikesFor { get; init; }
+
+    /// <summary>While it is working with a slow device: by when the next step is due.</summary>
+    public Instant? NextStepBy { get; init; }
+}
+
+/// <summary>The result of this member's check of a host's fencing.</summary>
+/// <param name="Ready">The credentials and the mapping are verified, and the power state is readable.</param>
+/// <param name="Wrong">The mapping is positively wrong: the plug belongs to another host.</param>
+/// <param name="Fingerprint">Of the mapping that was checked; see <see cref="Arming.Fingerprint"/>.</param>
+/// <param name="Detail">Text for the operator.</param>
+/// <param name="At">When it was checked.</param>
+public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, string Detail, Instant At)
+{
+    /// <summary>How long the power reading took.</summary>
+    public TimeSpan? RoundTrip { get; init; }
+
+    /// <summary>Settings of its devices that should be changed although fencing works, each with its remedy.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>When the last successful check was made.</summary>
+    public Instant? ReadyAt { get; init; }
+}
+
+/// <summary>A power-on order without a journal entry.</summary>
+/// <param name="Operator">Who gave it.</param>
+/// <param name="Number">Takes the place of the entry's index: -1, and one less with each further attempt.</param>
+public sealed record UnrecordedOn(string Operator, long Number);
+
+/// <summary>The progress of a fencer's order.</summary>
+public enum FencerOutcome
+{
+    /// <summary>In progress.</summary>
+    Working,
+
+    /// <summary>Proven by two "off" readings.</summary>
+    Proven,
+
+    /// <summary>The level cannot prove it.</summary>
+    LevelFailed,
+
+    /// <summary>The target showed a sign of life before the first command or after unanswered ones; nothing more is sent.</summary>
+    StoodDown,
+}
