@@ -25,8 +25,12 @@ internal static class ReplicationFaults
         }),
         Kind("an agent dies during a takeover", (s, it) =>
         {
-            s.PowerOff(it.Home);
-            s.After(3 + s.UpTo(2), () => s.Pick(it.Home, it.Jobs[0].Target).CrashAgent(TimeSpan.FromSeconds(s.UpTo(25))));
+            var first = it.Home;
+            s.PowerOff(first);
+            if (s.OneIn(2)) s.When(() => it.Home != first, () => Crash(it.Home), tries: 12_000);
+            else s.After(3 + s.UpTo(2), () => Crash(s.Pick(it.Home, it.Jobs[0].Target)));
+
+            void Crash(SimMember host) => host.CrashAgent(TimeSpan.FromSeconds(s.UpTo(25)));
         }),
         Kind("people disable a replication job", (s, it) =>
         {
