@@ -39,14 +39,23 @@ internal sealed class MigratingDisks(StandInNode node, string id, Configuration 
                 {"device": "{{name}}", "target": "nbd:unix:{{Socket}}:exportname={{name}}", "format": "raw",
                  "mode": "existing", "sync": "full", "copy-mode": "write-blocking"}
                 """);
-        while (Mirrors().Contains(false)) Thread.Sleep(100);
+        AwaitMirrors(ready => !ready.Contains(false));
         if (Mirrors().Count != _drives.Count) throw new PveException("mirroring error");
     }
 
     internal void EndMirror()
     {
         foreach (var drive in _drives) _vm.Ask("block-job-cancel", $$"""{"device": "drive-{{drive.Key}}"}""");
-        while (Mirrors().Count > 0) Thread.Sleep(20);
+        AwaitMirrors(ready => ready.Count == 0);
+    }
+
+    private void AwaitMirrors(Func<List<bool>, bool> condition)
+    {
+        for (var polls = 0; !condition(Mirrors()); polls++)
+        {
+            if (polls == 12_000) throw new PveException("the mirror jobs have not ended in ten minutes");
+            Thread.Sleep(50);
+        }
     }
 
     /// <summary>The job's state goes to the target before the configuration, and the job is reversed after it.</summary>
