@@ -159,6 +159,7 @@ public static class ClusterConfigReader
         NewGuests = section.OneOf(
             "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
         NfsEviction = section.Boolean("nfs-eviction"),
+        ClearMmp = section.Boolean("clear-mmp"),
         NfsCommand = HealthReader.Command(section, "nfs-command"),
         GuestLink = section.Text("guest-link").ToLowerInvariant(),
         IsolationLimit = section.Duration("isolation-limit", TimeSpan.FromSeconds(10), TimeSpan.FromDays(30)),

@@ -102,7 +102,7 @@ public static class ConfigDiff
         ("starts-at-once", Number(p.StartsAtOnce)), ("power-on-after-fence", p.PowerOnAfterFence == PowerOnPolicy.StayOff ? "stay-off" : "on"),
         ("shutdown", Word(p.Shutdown)), ("migration-timeout", Units.Print(p.MigrationTimeout)),
         ("freeze-at-most", p.FreezeAtMost is { } most ? Units.Print(most) : "none"), ("new-guests", Word(p.NewGuests)),
-        ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"),
+        ("nfs-eviction", YesNo(p.NfsEviction)), ("nfs-command", p.NfsCommand ?? "none"), ("clear-mmp", YesNo(p.ClearMmp)),
         ("guest-link", p.GuestLink), ("isolation-limit", Units.Print(p.IsolationLimit)),
     ];
 
@@ -126,7 +126,7 @@ public static class ConfigDiff
         ("after", Listed(v.After)), ("after-timeout", Units.Print(v.AfterTimeout)),
         ("with", Listed(v.With)), ("apart-from", Listed(v.ApartFrom)),
         ("prefer-with", Listed(v.PreferWith)), ("prefer-apart-from", Listed(v.PreferApartFrom)),
-        ("failback", YesNo(v.Failback)), ("failback-after", Units.Print(v.FailbackAfter)),
+        ("failback", YesNo(v.Failback)), ("failback-after", Units.Print(v.FailbackAfter)), ("failback-restart", YesNo(v.FailbackRestart)),
         ("max-data-loss", v.MaxDataLoss is { } loss ? Units.Print(loss) : "none"),
         ("mixed-disks", YesNo(v.MixedDisks)), ("wait-for-host", Units.Print(v.WaitForHost)),
         ("driver", v.Driver),

@@ -13,11 +13,12 @@ internal static class HealthReader
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Hour = TimeSpan.FromHours(1), Day = TimeSpan.FromDays(1);
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static HealthConfig? Read(Section vm)
+    public static HealthConfig? Read(Section vm, bool isContainer)
     {
         if (vm.Optional("health", Reference.Template("health")) is not { } section) return null;
         var probes = ImmutableSortedDictionary.CreateBuilder<string, ProbeConfig>(StringComparer.Ordinal);
-        foreach (var (name, probe) in section.NamedEntries("probes", _ => Reference.Template("probe"))) probes[name] = ReadProbe(probe);
+        foreach (var (name, probe) in section.NamedEntries("probes", _ => Reference.Template("probe")))
+            probes[name] = ReadProbe(probe, isContainer);
         if (probes.Count > MostProbes) section.Violate("probes", $"{probes.Count} probes", $"at most {MostProbes}");
         var health = new HealthConfig
         {
@@ -61,7 +62,7 @@ internal static class HealthReader
         return JsonSerializer.Serialize(words.Select(word => word.Text), Readable);
     }
 
-    private static ProbeConfig ReadProbe(Section section)
+    private static ProbeConfig ReadProbe(Section section, bool isContainer)
     {
         List<ProbeConfig> kinds = [];
         if (section.Boolean("guest-agent")) kinds.Add(new(ProbeKind.GuestAgent, ""));
@@ -70,11 +71,16 @@ internal static class HealthReader
         if (section.Value("http") is not null)
             kinds.Add(new(ProbeKind.Http, section.Parsed("http", "an http or https URL without a user or a password", AsUrl) ?? ""));
         if (Command(section, "command") is { } command) kinds.Add(new(ProbeKind.Command, command));
-        if (kinds.Count != 1 && !section.IsBad("guest-agent") && !section.IsBad("command"))
+        if (Command(section, "exec") is { } inside) kinds.Add(new(ProbeKind.Exec, inside));
+        if (kinds is [{ Kind: ProbeKind.GuestAgent }] && isContainer)
+            section.Violate("guest-agent", "guest-agent for a container", "exec, tcp, http or command", "a container has no guest agent");
+        if (kinds is [{ Kind: ProbeKind.Exec }] && !isContainer)
+            section.Violate("exec", "exec for a VM", "guest-agent, tcp, http or command", "exec runs a program inside a container");
+        if (kinds.Count != 1 && !section.IsBad("guest-agent") && !section.IsBad("command") && !section.IsBad("exec"))
         {
             var found = kinds.Count == 0 ? "none of them" : string.Join(" and ", kinds.Select(k => ConfigDiff.Word(k.Kind)));
             var key = kinds.Count == 0 ? "tcp" : ConfigDiff.Word(kinds[^1].Kind);
-            section.Violate(key, found, "exactly one of guest-agent, tcp, http and command");
+            section.Violate(key, found, "exactly one of guest-agent, tcp, http, command and exec");
         }
         return (kinds.FirstOrDefault() ?? new(ProbeKind.GuestAgent, "")) with
         {

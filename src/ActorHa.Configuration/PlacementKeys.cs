@@ -27,6 +27,7 @@ internal static class PlacementKeys
             PreferWith = Names(section, "prefer-with"),
             PreferApartFrom = Names(section, "prefer-apart-from"),
             Failback = failback,
+            FailbackRestart = section.Boolean("failback-restart"),
             FailbackAfter = section.Duration("failback-after", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
         };
     }

@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
@@ -40,7 +41,7 @@ internal static class SharedDisks
     private static IEnumerable<VmThing> Things(string name, Section section, HoconScalar text)
     {
         var driver = (section.Value("driver") as HoconScalar)?.Text.ToLowerInvariant();
-        if (driver == "proxmox") return [new($"VM {text.Text.TrimStart('0')}", "VM")];
+        if (ProxmoxKind.Of(driver) is not null) return [new($"VM {text.Text.TrimStart('0')}", "VM")];
         return LibvirtDomain.Read(QemuArgumentParser.Filled(text.Text, name), out _)?.Things() ?? [];
     }
 

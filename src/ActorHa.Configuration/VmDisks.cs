@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Xml.Linq;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Configuration;
@@ -28,7 +29,7 @@ public static class VmDisks
     private static IEnumerable<string> Read(string vm, string driver, string definition) => driver switch
     {
         // Proxmox VE keeps the list of volumes itself, and its driver reports them. The number stands for all of them.
-        "proxmox" => [$"of VM {definition}"],
+        _ when ProxmoxKind.Of(driver) is not null => [$"of VM {definition}"],
         "libvirt" => OfDomain(LibvirtDomain.Read(QemuArgumentParser.Filled(definition, vm), out _)),
         _ => OfArguments(Arguments(definition).Select(argument => QemuArgumentParser.Filled(argument, vm))),
     };

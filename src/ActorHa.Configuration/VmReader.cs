@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 
@@ -11,7 +12,7 @@ namespace ActorHa.Configuration;
 internal static class VmReader
 {
     private const long Mebibyte = 1L << 20;
-    private static readonly string[] Drivers = ["qemu", "libvirt", "proxmox"];
+    private static readonly string[] Drivers = ["qemu", "libvirt", .. ProxmoxKind.All.Select(kind => kind.Driver)];
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts)
@@ -29,8 +30,8 @@ internal static class VmReader
             Driver: driver,
             Definition: definition)
         {
-            MemoryIsTold = driver == "proxmox" && section.Value("memory") is null,
-            Health = HealthReader.Read(section),
+            MemoryIsTold = ProxmoxKind.Of(driver) is not null && section.Value("memory") is null,
+            Health = HealthReader.Read(section, isContainer: driver == ProxmoxKind.Container.Driver),
             Preemptible = section.Boolean("preemptible"),
             OnGuestShutdown =
                 section.OneOf("on-guest-shutdown", ("restart", GuestShutdownPolicy.Restart), ("stay-off", GuestShutdownPolicy.StayOff)),
@@ -70,7 +71,7 @@ internal static class VmReader
     private static long ReadMemory(Section section, string driver, long told)
     {
         // Who keeps a configuration of the VM knows it; a file that says it as well is believed.
-        if (driver is "libvirt" or "proxmox" && section.Value("memory") is null)
+        if ((driver == "libvirt" || ProxmoxKind.Of(driver) is not null) && section.Value("memory") is null)
         {
             if (driver == "libvirt" && told == 0 && !section.IsBad("definition"))
                 section.Refuse("memory", "nothing, and no <memory> in the definition", "the memory that it takes");
@@ -86,7 +87,7 @@ internal static class VmReader
         return driver switch
         {
             "libvirt" => ReadDomain(section, out told),
-            "proxmox" => section.Parsed("definition", "the VM's number, 100 to 999999999", AsVmid) ?? "",
+            _ when ProxmoxKind.Of(driver) is not null => section.Parsed("definition", "the VM's number, 100 to 999999999", AsVmid) ?? "",
             _ => ReadArguments(section),
         };
     }

@@ -11,7 +11,6 @@ public sealed class ProxmoxHook(Host host) : IHook
     private const string Name = "actorha-hook";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly string _cluster = host.At("/etc/pve");
-    private readonly string _configurations = host.At("/etc/pve/qemu-server");
     private readonly string _earlier = host.At("/etc/pve/actorha/hookscripts");
 
     /// <inheritdoc/>
@@ -143,7 +142,8 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (SettingOf(vm, "meta") is not { } meta || !Directory.Exists(_earlier)) return null;
         var folders = Directory.Exists(nodes) ? Directory.GetDirectories(nodes).Select(node => Path.Combine(node, "qemu-server")) : [];
         var scripts = Directory.GetFiles(_earlier)
-            .Where(note => folders.Append(_configurations).Any(folder => SettingOf(Path.GetFileName(note), "meta", folder) == meta))
+            .Where(note => folders.Append(FolderOf(ProxmoxKind.Vm))
+                .Any(folder => SettingOf(Path.GetFileName(note), "meta", folder) == meta))
             .Select(note => WholeFile.Read(note)?.Split('\n')[0]);
         return scripts.Distinct().ToList() is [{ Length: > 0 } script] ? script : null;
     }
@@ -163,15 +163,15 @@ public sealed class ProxmoxHook(Host host) : IHook
             return why;
         }
 
-        return host.Run("qm", ["set", vm, "--hookscript", VolumeOn(place)]);
+        return host.Run(KindOf(vm).Program, ["set", vm, "--hookscript", VolumeOn(place)]);
     }
 
     private string? GiveBack(string vm)
     {
         var before = NoteOf(vm) ?? InheritedBy(vm);
         var why = string.IsNullOrEmpty(before)
-            ? host.Run("qm", ["set", vm, "--delete", "hookscript"])
-            : host.Run("qm", ["set", vm, "--hookscript", before]);
+            ? host.Run(KindOf(vm).Program, ["set", vm, "--delete", "hookscript"])
+            : host.Run(KindOf(vm).Program, ["set", vm, "--hookscript", before]);
         return why ?? Keep(vm, null);
     }
 
@@ -230,9 +230,15 @@ public sealed class ProxmoxHook(Host host) : IHook
         return Storages().FirstOrDefault(s => s.Id == id)?.FileOf(name) is { } file ? host.At(file) : null;
     }
 
-    private IEnumerable<string> VmsHere() => Directory.Exists(_configurations)
-        ? Directory.GetFiles(_configurations, "*.conf").Select(f => Path.GetFileNameWithoutExtension(f)).Order(StringComparer.Ordinal)
-        : [];
+    private IEnumerable<string> VmsHere() => ProxmoxKind.All.Select(FolderOf).Where(Directory.Exists)
+        .SelectMany(folder => Directory.GetFiles(folder, "*.conf")).Select(f => Path.GetFileNameWithoutExtension(f))
+        .Order(StringComparer.Ordinal);
+
+    /// <summary>The folder with this node's configurations of a kind.</summary>
+    private string FolderOf(ProxmoxKind kind) => Path.Combine(_cluster, kind.Folder);
+
+    private ProxmoxKind KindOf(string vm) =>
+        File.Exists(Path.Combine(FolderOf(ProxmoxKind.Container), $"{vm}.conf")) ? ProxmoxKind.Container : ProxmoxKind.Vm;
 
     /// <summary>Managed VMs of this host that do not name our script, and others that do.</summary>
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
@@ -247,12 +253,12 @@ public sealed class ProxmoxHook(Host host) : IHook
         bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
     }
 
-    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(SettingOf(vm, "smbios1"), SettingOf(vm, "meta"));
+    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(key => SettingOf(vm, key));
 
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
     private string? ScriptOf(string vm) => SettingOf(vm, "hookscript");
 
     private string? SettingOf(string vm, string key, string? folder = null) =>
-        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(folder ?? _configurations, $"{vm}.conf")) ?? "")
+        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(folder ?? FolderOf(KindOf(vm)), $"{vm}.conf")) ?? "")
             .FirstOrDefault(line => line.Section == ProxmoxVmSection.Current && line.Key == key)?.Value;
 }

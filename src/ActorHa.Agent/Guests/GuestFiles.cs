@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 
@@ -23,7 +24,7 @@ public sealed class GuestFiles(string proxmox, string libvirt)
         {
             return guest.Driver switch
             {
-                "proxmox" => OfVm(guest.Id),
+                _ when ProxmoxKind.Of(guest.Driver) is { } kind => OfProxmox(kind, guest.Id),
                 "libvirt" when File.Exists(Path.Combine(libvirt, $"{guest.Id}.xml")) => From(libvirt, [$"{guest.Id}.xml"]),
                 "libvirt" => Refused("it has no persistent definition: run virsh define for it first"),
                 _ => Refused("it is a QEMU process without a hypervisor: describe it with actorha config edit"),
@@ -35,10 +36,10 @@ public sealed class GuestFiles(string proxmox, string libvirt)
         }
     }
 
-    private GuestFilesDto OfVm(string id)
+    private GuestFilesDto OfProxmox(ProxmoxKind kind, string id)
     {
         var vm = Directory.EnumerateDirectories(Path.Combine(proxmox, "nodes"))
-            .Select(node => $"nodes/{Path.GetFileName(node)}/qemu-server/{id}.conf").FirstOrDefault(Exists);
+            .Select(node => $"nodes/{Path.GetFileName(node)}/{kind.Folder}/{id}.conf").FirstOrDefault(Exists);
         return vm is null ? Refused("Proxmox no longer has it") : From(proxmox, [vm, .. OfProxmoxCluster.Where(Exists)]);
 
         bool Exists(string file) => File.Exists(Path.Combine(proxmox, file));

@@ -1,4 +1,5 @@
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using VmState = ActorHa.Ports.Api.VmState;
@@ -55,7 +56,8 @@ public static class GuestListMapper
     private static HostGuest AsGuest(ClusterState s, VmName vm)
     {
         var config = s.Config.Vms[vm];
-        if (config.Driver == "proxmox") return new(config.Driver, config.Definition, vm.Value) { Identity = VmIdentity.Of(s, vm) ?? "" };
+        if (ProxmoxKind.Of(config.Driver) is not null)
+            return new(config.Driver, config.Definition, vm.Value) { Identity = VmIdentity.Of(s, vm) ?? "" };
         var domain = config.Driver == "libvirt" ? LibvirtDomain.Read(config.Definition, out _) : null;
         var name = domain?.Name is [_, ..] own ? own.Replace("{vm}", vm.Value, StringComparison.Ordinal) : vm.Value;
         return new(config.Driver, name, vm.Value) { Identity = $"{domain?.Uuid}" };

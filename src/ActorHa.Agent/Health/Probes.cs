@@ -23,6 +23,7 @@ public sealed class Probes(IChecksGuests? hypervisor) : IDisposable
                 { Kind: ProbeKind.Http } probe => _http.Value.RunAsync(probe, cancel),
                 { Kind: ProbeKind.Command } probe => CommandProbe.RunAsync(probe, run.Vm, s.Vm(run.Vm).Owner?.Host, cancel),
                 _ when hypervisor is null => Task.FromResult(NoHypervisor),
+                { Kind: ProbeKind.Exec } probe => hypervisor.RunInGuestAsync(run.Vm, probe, cancel),
                 { } probe => hypervisor.PingGuestAgentAsync(run.Vm, probe.Timeout, cancel),
                 null => hypervisor.ReadDisksAsync(run.Vm, s.Config.Vms[run.Vm], HealthMonitor.DiskTimeout, cancel),
             });

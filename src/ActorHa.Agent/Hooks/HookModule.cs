@@ -43,7 +43,8 @@ public static class HookModule
             if (s.IsObserving ? ModeCommands.WouldInstallHooks(s) : s.InstallsHooks) yield return "libvirt";
         }
 
-        bool HasVms(string driver) => agent.ReadModel.Now?.State.Config.Vms.Values.Any(vm => vm.Driver == driver) == true;
+        bool HasVms(string driver) =>
+            agent.ReadModel.Now?.State.Config.Vms.Values.Any(vm => DriverCapabilities.Of(vm.Driver).Hook == driver) == true;
 
         IEnumerable<MemberName> Hosts() =>
             agent.Gate.IsOpen && list.IsFresh && agent.ReadModel.Now is { } now ? now.State.Config.Hosts.Keys : [];

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using ActorHa.Agent.Quorum;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
@@ -192,14 +193,14 @@ public sealed class ManagedListWriter(
     }
 
     private IEnumerable<ManagedVm> Known(VmName name, VmConfig vm) =>
-        Ids(name, vm).Select(id => new ManagedVm(vm.Driver, id, name.Value, "", self.Value));
+        Ids(name, vm).Select(id => new ManagedVm(DriverCapabilities.Of(vm.Driver).Hook, id, name.Value, "", self.Value));
 
     private static string OwnerOf(ClusterState state, VmName vm) => state.IsOwned(vm) ? state.Vm(vm).Owner!.Host.Value : "";
 
     /// <summary>By what the hypervisor knows a VM. A domain is the same one under any name, as long as it has its UUID.</summary>
     private static IEnumerable<string> Ids(VmName name, VmConfig vm)
     {
-        if (vm.Driver == "proxmox") yield return vm.Definition;
+        if (ProxmoxKind.Of(vm.Driver) is not null) yield return vm.Definition;
         if (vm.Driver != "libvirt") yield break;
         yield return name.Value;
         if (LibvirtDomain.Read(vm.Definition, out _)?.Uuid is { } id) yield return $"{id}";

@@ -98,6 +98,9 @@ internal sealed class GatedHypervisor
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
         (_inner as IChecksGuests)?.PingGuestAgentAsync(vm, timeout, cancel) ?? CannotCheck;
 
+    public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
+        (_inner as IChecksGuests)?.RunInGuestAsync(vm, probe, cancel) ?? CannotCheck;
+
     public Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel) =>
         (_inner as IChecksGuests)?.ReadDisksAsync(vm, config, timeout, cancel) ?? CannotCheck;
 

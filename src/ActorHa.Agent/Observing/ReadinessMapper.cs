@@ -54,7 +54,8 @@ public static class ReadinessMapper
     private static IEnumerable<string> Unhooked(ClusterState s, SiteDto site, MemberName host)
     {
         var hooks = site.Members.FirstOrDefault(m => m.Name == host.Value)?.Word?.Hooks;
-        var drivers = s.Config.Vms.Values.Where(vm => vm.HasOtherStarters && vm.MayRunOn(host)).Select(vm => vm.Driver).Distinct();
+        var drivers = s.Config.Vms.Values.Where(vm => vm.HasOtherStarters && vm.MayRunOn(host))
+            .Select(vm => DriverCapabilities.Of(vm.Driver).Hook).Distinct();
         var has = hooks is null ? "may have no" : "has no";
         foreach (var driver in drivers.Where(driver => hooks?.IsInstalled(driver) != true))
         {

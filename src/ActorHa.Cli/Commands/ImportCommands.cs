@@ -26,7 +26,7 @@ internal static class ImportCommands
         Source("libvirt", "Import libvirt domains", domains, true,
             (call, parsed, wish) => Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileArguments.PathOf)], wish));
         var configs = FileArguments.Several("/etc/pve or a copy, or files such as 101.conf, storage.cfg, corosync.conf");
-        Source("proxmox", "Import Proxmox VE VMs", configs, true,
+        Source("proxmox", "Import Proxmox VE VMs and containers", configs, true,
             (call, parsed, wish) => Proxmox(call, parsed.GetRequiredValue(configs), wish));
         return group;
 

@@ -1,4 +1,5 @@
 using ActorHa.Cli.Import;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -18,7 +19,8 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
     /// <exception cref="HoconException">It cannot be added.</exception>
     public List<string> Check(ListedGuestDto guest, GuestFilesDto source)
     {
-        var home = Path.Combine(folder.FullName, guest.Driver == "proxmox" ? "pve" : $"{files.Count}") + Path.DirectorySeparatorChar;
+        var kind = ProxmoxKind.Of(guest.Driver);
+        var home = Path.Combine(folder.FullName, kind is not null ? "pve" : $"{files.Count}") + Path.DirectorySeparatorChar;
         files[guest] = [];
         foreach (var (name, text) in source.Files)
         {
@@ -29,7 +31,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
             files[guest].Add(path);
         }
 
-        if (guest.Driver == "proxmox") CheckProxmox(guest);
+        if (kind is not null) CheckProxmox(guest, kind.ResourceOf(guest.Id));
         var (report, secrets) = (new ImportReport(), new SecretFiles(null));
         if (Read([guest], report, secrets).Vms.Count == 0) throw Refusal.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
         var warnings = report.Findings.Where(finding => finding.Fate == Fate.Unsafe).Select(finding => finding.Text);
@@ -48,13 +50,13 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
 
     public void Dispose() => folder.Delete(recursive: true);
 
-    private void CheckProxmox(ListedGuestDto guest)
+    private void CheckProxmox(ListedGuestDto guest, string resource)
     {
         var own = new ProxmoxFiles(files[guest]);
         if (new ProxmoxConfig(SourceFile.Read(own.Vms[0].Path), new ImportReport())["lock"] is { } held)
             throw Refusal.Of(guest.Id, $"the lock {held}", "none", "wait until its task has ended");
-        if (own.Ha.SelectMany(path => SectionConfig.Read(SourceFile.Read(path))).Any(entry => (entry.Kind, entry.Id) == ("vm", guest.Id)))
-            throw Refusal.Of(guest.Id, "a resource of Proxmox's HA", "none", $"run ha-manager remove vm:{guest.Id}");
+        if (own.Ha.SelectMany(path => SectionConfig.Read(SourceFile.Read(path))).Any(entry => $"{entry.Kind}:{entry.Id}" == resource))
+            throw Refusal.Of(guest.Id, "a resource of Proxmox's HA", "none", $"run ha-manager remove {resource}");
     }
 
     private Draft Read(IReadOnlyList<ListedGuestDto> guests, ImportReport report, SecretFiles secrets)
@@ -64,7 +66,8 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
         foreach (var vm in config.Vms.Keys) draft.VmNames.For(vm.Value);
         var paths = guests.SelectMany(guest => files[guest].Select(path => (guest.Driver, path))).Distinct()
             .ToLookup(p => p.Driver, p => p.path);
-        if (paths.Contains("proxmox")) new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(paths["proxmox"]));
+        if (ProxmoxKind.All.SelectMany(kind => paths[kind.Driver]).Distinct().ToList() is [_, ..] ofProxmox)
+            new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(ofProxmox));
         var domains = new LibvirtImport(report, secrets, draft);
         foreach (var path in paths["libvirt"]) domains.Read(reader.Read(path));
         return draft;

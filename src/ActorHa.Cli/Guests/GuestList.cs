@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorHa.Cli.Commands;
 using ActorHa.Cli.Views;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Guests;
@@ -64,7 +65,7 @@ internal static class GuestList
         if (guests.Count == 0) return ["no guests"];
         var rows = guests.Select(guest => new[]
         {
-            guest.Name, guest.Driver == "proxmox" ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
+            guest.Name, ProxmoxKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
             guest.Running ? "running" : "stopped", $"{guest.Protection}".ToLowerInvariant(), guest.Reason,
         });
         var table = TextTable.Lines([["GUEST", "DRIVER", "HOST", "STATE", "PROTECTION", "REASON"], .. rows]);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
 namespace ActorHa.Cli.Import;
@@ -20,7 +21,8 @@ internal sealed class ProxmoxAffinity(ImportReport report)
     /// <summary>Writes the rules into the VMs.</summary>
     public void Apply(Draft draft)
     {
-        var vms = draft.VmsOf("proxmox");
+        var vms = ProxmoxKind.All.SelectMany(kind => draft.VmsOf(kind.Driver).Select(vm => (kind.ResourceOf(vm.Key), vm.Value)))
+            .ToDictionary();
         var rules = entries.Select(entry => Read(entry, vms, draft)).OfType<Rule>().ToList();
         for (var round = 1; Conflicts(rules, draft) is { Count: > 0 } conflicts; round++)
             rules.RemoveAll(rule => IsLeftOut(rule, conflicts, isLast: round == MostRounds));
@@ -39,7 +41,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         var vms = new List<VmDraft>();
         foreach (var resource in SectionConfig.Words(entry.Keys.GetValueOrDefault("resources", "")).Distinct(StringComparer.Ordinal))
         {
-            if (resource.StartsWith("vm:", StringComparison.Ordinal) && known.TryGetValue(resource[3..], out var vm)) vms.Add(vm);
+            if (known.TryGetValue(resource, out var vm)) vms.Add(vm);
             else report.LeftOut(entry.At, $"{resource} in the rule {entry.Id}, which is not an imported virtual machine");
         }
         if (vms.Count < 2) return LeaveOut(entry, "it names fewer than two imported virtual machines");

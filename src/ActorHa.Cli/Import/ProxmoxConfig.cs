@@ -30,6 +30,16 @@ internal sealed partial class ProxmoxConfig
             throw Refusal.Of(file.Start, "no settings", "the configuration of a virtual machine: lines such as \"memory: 4096\"");
     }
 
+    /// <summary>A copy of a container's file may lie in any folder.</summary>
+    public ProxmoxKind Kind =>
+        this["rootfs"] is not null || Path.GetFileName(Path.GetDirectoryName(file.Name)) == ProxmoxKind.Container.Folder
+            ? ProxmoxKind.Container
+            : ProxmoxKind.Vm;
+
+    /// <summary>See <see cref="ContainerTies"/>.</summary>
+    public IEnumerable<(string Why, Origin At)> Ties =>
+        from line in ProxmoxVmLine.Read(file.Text) let why = ContainerTies.Of(line) where why is not null select (why, At(line.Number));
+
     /// <summary>Where changes stand that wait for the next start; null = there are none.</summary>
     public Origin? Pending { get; }
 
@@ -72,6 +82,6 @@ internal sealed partial class ProxmoxConfig
 
     private Origin At(int line) => new(file.Name, line, 1);
 
-    [GeneratedRegex("^[a-z][a-z0-9_-]*$")]
+    [GeneratedRegex(@"^([a-z][a-z0-9_-]*|lxc\.[a-z0-9_.-]+)$")]
     private static partial Regex SettingKey();
 }

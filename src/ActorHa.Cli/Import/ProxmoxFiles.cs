@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
@@ -15,8 +16,6 @@ internal sealed record ProxmoxVmFile(string Path, string Vmid, string? Node);
 /// </summary>
 internal sealed partial class ProxmoxFiles
 {
-    private const string VmFolder = "qemu-server";
-
     /// <exception cref="HoconException">A path leads to nothing that is understood.</exception>
     public ProxmoxFiles(IEnumerable<string> paths)
     {
@@ -31,7 +30,7 @@ internal sealed partial class ProxmoxFiles
         }
     }
 
-    /// <summary>Virtual machines.</summary>
+    /// <summary>Virtual machines and containers.</summary>
     public List<ProxmoxVmFile> Vms { get; } = [];
 
     /// <summary>Files storage.cfg.</summary>
@@ -45,9 +44,6 @@ internal sealed partial class ProxmoxFiles
 
     /// <summary>The newest corosync.conf; null where there is none.</summary>
     public string? Corosync { get; private set; }
-
-    /// <summary>Containers.</summary>
-    public List<string> Containers { get; } = [];
 
     /// <summary>All nodes that have a folder, also those without virtual machines.</summary>
     public List<string> Nodes { get; } = [];
@@ -75,7 +71,7 @@ internal sealed partial class ProxmoxFiles
         var nodes = Path.Combine(path, "nodes");
         if (Directory.Exists(nodes)) AddNodes(nodes);
         else if (Path.GetFileName(Path.TrimEndingDirectorySeparator(path)) == "nodes") AddNodes(path);
-        else if (Directory.Exists(Path.Combine(path, VmFolder))) AddNode(path);
+        else if (GuestFolders(path).Any()) AddNode(path);
         else AddVms(path);
         foreach (var name in new[] { "resources.cfg", "groups.cfg", "rules.cfg" })
             if (File.Exists(Path.Combine(path, "ha", name))) Ha.Add(Path.Combine(path, "ha", name));
@@ -98,9 +94,11 @@ internal sealed partial class ProxmoxFiles
     {
         var real = Real(Path.TrimEndingDirectorySeparator(Path.GetFullPath(node)));
         if (Path.GetFileName(Path.GetDirectoryName(real)) == "nodes") Nodes.Add(Path.GetFileName(real));
-        if (Directory.Exists(Path.Combine(node, VmFolder))) AddVms(Path.Combine(node, VmFolder));
-        if (Directory.Exists(Path.Combine(node, "lxc"))) Containers.AddRange(SourceFolder.Files(Path.Combine(node, "lxc"), "*.conf"));
+        foreach (var folder in GuestFolders(node)) AddVms(folder);
     }
+
+    private static IEnumerable<string> GuestFolders(string node) =>
+        ProxmoxKind.All.Select(kind => Path.Combine(node, kind.Folder)).Where(Directory.Exists);
 
     private void AddVms(string folder)
     {
@@ -112,7 +110,7 @@ internal sealed partial class ProxmoxFiles
     private static string? NodeOf(string path)
     {
         var folder = Real(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        if (Path.GetFileName(folder) != VmFolder) return null;
+        if (ProxmoxKind.All.All(kind => kind.Folder != Path.GetFileName(folder))) return null;
         var node = Real(Path.GetDirectoryName(folder)!);
         return Path.GetFileName(Path.GetDirectoryName(node)) == "nodes" ? Path.GetFileName(node) : null;
     }

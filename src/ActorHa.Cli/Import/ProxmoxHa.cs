@@ -1,3 +1,5 @@
+using ActorHa.Core;
+
 namespace ActorHa.Cli.Import;
 
 /// <summary>
@@ -33,9 +35,9 @@ internal sealed class ProxmoxHa(ImportReport report)
         switch (Path.GetFileName(file.Name))
         {
             case "resources.cfg":
-                foreach (var entry in entries.Where(e => e.Kind == "vm")) resources[entry.Id] = entry;
-                foreach (var entry in entries.Where(e => e.Kind != "vm"))
-                    report.LeftOut(entry.At, $"{entry.Kind}:{entry.Id}: ActorHa runs virtual machines only");
+                foreach (var entry in entries.Where(IsGuest)) resources[$"{entry.Kind}:{entry.Id}"] = entry;
+                foreach (var entry in entries.Where(e => !IsGuest(e)))
+                    report.LeftOut(entry.At, $"{entry.Kind}:{entry.Id}: ActorHa runs virtual machines and containers only");
                 break;
             case "groups.cfg":
                 foreach (var entry in entries) groups[entry.Id] = entry;
@@ -47,16 +49,16 @@ internal sealed class ProxmoxHa(ImportReport report)
     }
 
     /// <summary>Judges one virtual machine, and takes over what its resource says.</summary>
-    public void Judge(string vmid, VmDraft vm, string? home, Draft draft)
+    public void Judge(string id, VmDraft vm, string? home, Draft draft)
     {
-        if (!resources.TryGetValue(vmid, out var resource)) return;
+        if (!resources.TryGetValue(id, out var resource)) return;
         report.Unsafe(resource.At,
-            $"{vm.Name}: Proxmox VE's HA also manages it, and only one HA manager may: run ha-manager remove vm:{vmid}");
+            $"{vm.Name}: Proxmox VE's HA also manages it, and only one HA manager may: run ha-manager remove {id}");
         if (resource.Keys.GetValueOrDefault("state") is ("stopped" or "disabled") and var state)
             report.Unsafe(resource.At,
                 $"{vm.Name} was kept off (state {state}), and ActorHa starts it: remove it from the configuration to keep it off");
         vm.MaxRestarts = Numbers.Whole(resource.Keys.GetValueOrDefault("max_restart"), 0, 1000) ?? vm.MaxRestarts;
-        var place = rules.GetValueOrDefault(vmid) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
+        var place = rules.GetValueOrDefault(id) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
         if (place is null) return;
         vm.Placement = Place(place, home, draft);
         report.TakenOver(place.At, $"{vm.Name} may run on {string.Join(", then ", vm.Placement.Hosts ?? [])}, as {place.Id} says");
@@ -75,21 +77,25 @@ internal sealed class ProxmoxHa(ImportReport report)
             if (best == 1)
             {
                 vm.Placement = vm.Placement with { Failback = true };
-                report.TakenOver(place.At, $"{vm.Name} fails back to {first}, by live migration only");
+                if (DriverCapabilities.Of(vm.Driver).WhyNeverLive is { } why)
+                    report.Changed(place.At, $"{vm.Name} fails back to {first} only with failback-restart = yes, because {why}");
+                else report.TakenOver(place.At, $"{vm.Name} fails back to {first}, by live migration only");
             }
             else if (best < hosts.Count)
                 report.LeftOut(place.At, $"the failback of {vm.Name}: {place.Id} prefers {best} hosts equally, and failback needs one");
         }
     }
 
+    private static bool IsGuest(SectionEntry entry) => entry.Kind is "vm" or "ct";
+
     /// <summary>A newer Proxmox VE may have a key that turns a rule's meaning round.</summary>
     private void ReportUnknownKeys(SectionEntry entry)
     {
-        if (!KnownKeys.TryGetValue(entry.Kind, out var known) || entry.Is("disable")) return;
+        if (!KnownKeys.TryGetValue(IsGuest(entry) ? "vm" : entry.Kind, out var known) || entry.Is("disable")) return;
         foreach (var key in entry.Keys.Keys.Except(known))
         {
             var what = $"the key {key} of {entry.Kind}:{entry.Id}";
-            if (entry.Kind == "vm") report.LeftOut(entry.At, $"{what}, which is not known");
+            if (IsGuest(entry)) report.LeftOut(entry.At, $"{what}, which is not known");
             else report.Unsafe(entry.At, $"{what} is not known, and was ignored: check where its VMs may run");
         }
     }
@@ -103,8 +109,7 @@ internal sealed class ProxmoxHa(ImportReport report)
             report.LeftOut(rule.At, $"the rule {rule.Id}: its affinity is neither positive nor negative");
         else
         {
-            foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", "")))
-                if (resource.StartsWith("vm:", StringComparison.Ordinal)) rules[resource[3..]] = rule;
+            foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", ""))) rules[resource] = rule;
         }
     }
 

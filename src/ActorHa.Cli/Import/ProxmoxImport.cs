@@ -1,10 +1,11 @@
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
 
 /// <summary>
-/// Virtual machines of Proxmox VE. Their configuration stays there; here stands their number, and what ActorHa must know to place them.
+/// Guests of Proxmox VE. Their configuration stays there; here stands their number, and what ActorHa must know to place them.
 /// </summary>
 internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Draft draft)
 {
@@ -42,8 +43,6 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             else report.LeftOut(new(files.Corosync!, 1, 1), $"the node {node}, which is no longer a member of the cluster");
         }
         foreach (var vm in files.Vms) ReadVm(vm);
-        foreach (var path in files.Containers)
-            report.LeftOut(new(path, 1, 1), $"the container {Path.GetFileNameWithoutExtension(path)}: ActorHa runs virtual machines only");
         draft.Vms.RemoveAll(replaced.Contains);
         startup.Apply();
         ha.Finish(draft);
@@ -82,7 +81,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     {
         var file = reader.Read(from.Path);
         var config = new ProxmoxConfig(file, report);
-        var name = config["name"];
+        var name = config[config.Kind.NameKey];
         if (!met.TryAdd(from.Vmid, from.Path))
         {
             report.LeftOut(file.Start, $"{from.Vmid} was read before, from {met[from.Vmid]}");
@@ -99,16 +98,16 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             return;
         }
         var home = from.Node is { } node ? draft.FindHost(node)?.Name : null;
-        var vm = NewVm(from.Vmid, name);
+        var vm = NewVm(config.Kind, from.Vmid, name);
         vm.Notes.Add($"{from.Vmid} in Proxmox VE, called {name ?? "nothing"} there.");
         if (name is not null && vm.Name != name)
-            report.Changed(config.AtOf("name"), $"{name} is called {vm.Name}; Proxmox VE still calls it {name}");
+            report.Changed(config.AtOf(config.Kind.NameKey), $"{name} is called {vm.Name}; Proxmox VE still calls it {name}");
         report.TakenOver(file.Start,
-            $"the virtual machine {vm.Name}, {from.Vmid} in Proxmox VE{(home is null ? "" : $", preferred host {home}")}");
+            $"the {config.Kind.Noun} {vm.Name}, {from.Vmid} in Proxmox VE{(home is null ? "" : $", preferred host {home}")}");
         if (home is not null && vm.Placement == Placement.Anywhere)
             vm.Placement = Placement.Rather([home], draft);
         ReadMemory(config, vm);
-        ha.Judge(from.Vmid, vm, home, draft);
+        ha.Judge(config.Kind.ResourceOf(from.Vmid), vm, home, draft);
         var replication = new ProxmoxReplication(storages, from);
         var ties = new ProxmoxNodeDependencies(config, storages, from.Vmid, draft, replication);
         Bind(ties, vm, home);
@@ -117,12 +116,12 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         ReadState(config, from.Vmid, vm);
     }
 
-    private VmDraft NewVm(string vmid, string? name)
+    private VmDraft NewVm(ProxmoxKind kind, string vmid, string? name)
     {
         // A cluster.conf may have named it, by its number alone: what that says of hosts and restarts stays.
         var known = named.GetValueOrDefault(vmid);
         var called = name is null && known is not null ? known.Name : draft.VmNames.For(name ?? $"vm-{vmid}");
-        var vm = new VmDraft(called, "proxmox") { Source = vmid, Definition = vmid };
+        var vm = new VmDraft(called, kind.Driver) { Source = vmid, Definition = vmid };
         if (known is not null)
         {
             (vm.Placement, vm.MaxRestarts, vm.SteadyAfter) = (known.Placement, known.MaxRestarts, known.SteadyAfter);
@@ -136,8 +135,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
     {
         var now = Mebibytes(config["memory"] ?? DefaultMemory, config.AtOf("memory"));
         var next = config.PendingMemory is var (text, at) ? Mebibytes(text, at) : now;
-        var most = Math.Max(now, next);
-        vm.MemoryMb = most + LibvirtDomain.ProcessMb(most);
+        vm.MemoryMb = config.Kind.HostMemoryMb(Math.Max(now, next));
     }
 
     /// <summary>What the balloon takes the guest may ask back: planned with is all of it.</summary>
@@ -171,7 +169,8 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
                 $"{vm.Name}: its memory was saved, and is lost when ActorHa starts it: qm start {vmid} before you apply");
         else if (config["lock"] is { } held)
             report.Unsafe(config.AtOf("lock"),
-                $"{vm.Name} is locked ({held}): it cannot start until the lock is released, or you run qm unlock {vmid}");
+                $"{vm.Name} is locked ({held}): it cannot start until the lock is released, "
+                + $"or you run {config.Kind.Program} unlock {vmid}");
         if (config.Pending is { } pending)
             report.Changed(pending, $"{vm.Name}: pending changes take effect at its next start, on any host");
         if (config["protection"] is "1")

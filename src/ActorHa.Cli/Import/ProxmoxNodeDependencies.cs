@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Import;
@@ -15,6 +16,12 @@ internal sealed class ProxmoxNodeDependencies
     {
         (this.storages, this.vmid, this.draft, this.replication) = (storages, vmid, draft, replication);
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);
+        foreach (var (key, value, at) in config.Named("rootfs").Concat(config.Numbered("mp")))
+        {
+            if (!First(value, "volume").StartsWith('/')) Disk(key, value, at);
+            else HasSharedDisks |= new ProxmoxValue(value) is var options && options.Is("shared") && !options.Is("ro");
+        }
+        foreach (var (why, at) in config.Ties) Bind(at, why);
         foreach (var (key, value, at) in config.Numbered("hostpci", "usb")) PassedThrough(key, value, at);
         foreach (var (key, value, at) in config.Numbered("serial", "parallel"))
             if (value.StartsWith("/dev/", StringComparison.Ordinal)) Bind(at, $"the port {value} is passed through to it ({key})");

@@ -15,6 +15,23 @@ public static class ProxmoxIdentity
         return long.TryParse(new ProxmoxValue(meta ?? "")["ctime"], out var created) ? $"ctime={created}" : null;
     }
 
-    /// <summary>Whether both are known, and are those of two guests.</summary>
-    public static bool Differ(string? one, string? other) => !string.IsNullOrEmpty(one) && !string.IsNullOrEmpty(other) && one != other;
+    /// <summary>
+    /// That of a guest of either kind. A container has no UUID and no creation time, so its host name and its first MAC address stand in.
+    /// </summary>
+    /// <param name="setting">Reads one of its settings.</param>
+    public static string? Of(Func<string, string?> setting)
+    {
+        if (setting("rootfs") is null) return Of(setting("smbios1"), setting("meta"));
+        // A restore writes the settings in several steps.
+        if (setting("lock") == "create") return null;
+        string?[] parts = [setting("hostname"), new ProxmoxValue(setting("net0") ?? "")["hwaddr"]];
+        return string.Join(',', parts.OfType<string>()).ToLowerInvariant() is { Length: > 0 } identity ? identity : null;
+    }
+
+    /// <summary>
+    /// Whether both are known, and are those of two guests. People rename containers and replace their network cards, so one part in
+    /// common is enough.
+    /// </summary>
+    public static bool Differ(string? one, string? other) =>
+        !string.IsNullOrEmpty(one) && !string.IsNullOrEmpty(other) && one != other && !one.Split(',').Intersect(other.Split(',')).Any();
 }

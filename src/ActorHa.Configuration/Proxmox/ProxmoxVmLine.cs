@@ -31,8 +31,10 @@ public sealed record ProxmoxVmLine(ProxmoxVmSection Section, int Number, string?
             if (line.Length == 0 || line[0] == '#') continue;
             var isHeader = line[0] == '[';
             if (isHeader)
-                section = line.Equals("[PENDING]", StringComparison.OrdinalIgnoreCase) ? ProxmoxVmSection.Pending : ProxmoxVmSection.Other;
-            yield return !isHeader && line.Split(':', 2, StringSplitOptions.TrimEntries) is [var key, var value]
+                section = line.ToLowerInvariant() is "[pending]" or "[pve:pending]" ? ProxmoxVmSection.Pending : ProxmoxVmSection.Other;
+            // A container's raw LXC settings may also be written with an equals sign.
+            char[] separators = line.StartsWith("lxc.", StringComparison.Ordinal) ? [':', '='] : [':'];
+            yield return !isHeader && line.Split(separators, 2, StringSplitOptions.TrimEntries) is [var key, var value]
                 ? new(section, number, key, value)
                 : new(section, number, null, "");
         }

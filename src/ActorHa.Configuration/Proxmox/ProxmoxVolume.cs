@@ -7,7 +7,8 @@ public static class ProxmoxVolume
     public static string NameOf(string volume) => volume.Split(':', 2)[^1].Split('/')[^1];
 
     /// <summary>Whether Proxmox takes a volume for this VM's. It goes by the name alone.</summary>
-    public static bool BelongsTo(string id, string volume) => NameOf(volume).StartsWith($"vm-{id}-", StringComparison.Ordinal);
+    public static bool BelongsTo(string id, string volume) =>
+        NameOf(volume).Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == id;
 
     /// <summary>Why a VM's jobs do not send a local drive, in words that follow the drive's name; null = they do.</summary>
     /// <param name="id">The VM's ID.</param>

@@ -48,6 +48,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
         Dictionary<VmName, TimeSpan> running = [];
         // A host starts only so many at once: each further one waits for the first start that ends.
         Dictionary<MemberName, PriorityQueue<VmName, TimeSpan>> hosts = [];
+        Dictionary<(MemberName, DriverCapabilities), int> earlier = [];
         foreach (var vm in forecast.Vms)
         {
             if (vm.Target is not { } host) continue;
@@ -55,10 +56,13 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             var begins = underWay.Count >= config.Policies.StartsAtOnce && underWay.TryDequeue(out _, out var free) ? free : fenced;
             // How long a guest needs from its start until its probes answer is not counted.
             begins = vm.After.Select(running.GetValueOrDefault).Append(begins).Append(fenced + (vm.Timeout ?? TimeSpan.Zero)).Max();
-            var takes = Median(starts[vm.Vm]) ?? Median(Starts[vm.Vm]) ?? usual ?? config.Vms[vm.Vm].Capabilities.UsualStart;
-            underWay.Enqueue(vm.Vm, begins + takes);
+            var driver = config.Vms[vm.Vm].Capabilities;
+            var takes = Median(starts[vm.Vm]) ?? Median(Starts[vm.Vm]) ?? usual ?? driver.UsualStart;
             // A start that waits for a lock keeps no other from starting.
-            running[vm.Vm] = (begins > vm.StorageDelay ? begins : vm.StorageDelay) + takes;
+            underWay.Enqueue(vm.Vm, driver.StartsInPlace ? begins + takes : begins);
+            var rounds = (earlier[(host, driver)] = earlier.GetValueOrDefault((host, driver), -1) + 1) / driver.WaitsAtOnce;
+            var delay = vm.StorageDelay + ((vm.StorageDelay - driver.DefinitionsLocked + takes) * rounds);
+            running[vm.Vm] = (begins > delay ? begins : delay) + takes;
         }
         return running;
     }

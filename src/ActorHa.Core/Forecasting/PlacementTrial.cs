@@ -76,10 +76,11 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
             events.Add(new VmAssigned(vm, host, _s.Host(host).Joined, epoch));
             if (facts.Lacks(host, vm) is not { } missing)
             {
+                var driver = _s.Config.Vms[vm].Capabilities;
                 var delay = _fenced.Vm(vm) is { Owner: { } lost } before ? Evictions.DelayOf(before, lost.Host, host) : null;
                 Record(new(vm, host, _notes.GetValueOrDefault(vm, delay is null ? "" : $"{delay.Reason} ({delay.Remedy})"))
                 {
-                    StorageDelay = delay?.Length ?? TimeSpan.Zero,
+                    StorageDelay = (delay?.Length ?? TimeSpan.Zero) + (driver.StartsInPlace ? TimeSpan.Zero : driver.DefinitionsLocked),
                 });
                 continue;
             }

@@ -53,6 +53,9 @@ public sealed record ProbeConfig(ProbeKind Kind, string Target)
 
     /// <summary>So many misses in a row mean that the guest has failed.</summary>
     public int Misses { get; init; } = 12;
+
+    /// <summary>Whether other members than the VM's host can run it.</summary>
+    internal bool IsRemote => Kind is not (ProbeKind.GuestAgent or ProbeKind.Exec);
 }
 
 /// <summary>How a probe asks.</summary>
@@ -69,6 +72,10 @@ public enum ProbeKind
 
     /// <summary>Runs a command.</summary>
     Command,
+
+    /// <summary>Runs a command inside a container. Only its host can do that.</summary>
+    [Since("0.4.0")]
+    Exec,
 }
 
 /// <summary>What follows when a guest has failed. Each value includes those before it.</summary>

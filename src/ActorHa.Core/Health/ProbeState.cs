@@ -10,7 +10,7 @@ internal sealed class ProbeState(string name, ProbeConfig? config)
     public ProbeConfig? Config { get; set; } = config;
 
     /// <summary>Whether any member can run it. Only the VM's host reaches the guest agent.</summary>
-    public bool IsRemote => Config is { Kind: not ProbeKind.GuestAgent };
+    public bool IsRemote => Config is { IsRemote: true };
 
     /// <summary>When it was last run; null = not since it was last forgotten.</summary>
     public Instant? Asked { get; private set; }

@@ -82,8 +82,8 @@ internal static class RecoveryRules
         var (state, failure) = (s.Vm(vm), s.Vm(vm).Health!.Failure!);
         if (report is { IsVerified: false } || state.Health!.Verified.Length == 0)
             return No("its probes have never answered, and may be misconfigured");
-        // Nobody else can reach its guest agent.
-        if (s.Config.Vms[vm].Health!.Probes.Values.All(p => p.Kind == ProbeKind.GuestAgent)) return null;
+        // Nobody else could confirm it.
+        if (s.Config.Vms[vm].Health!.Probes.Values.All(p => !p.IsRemote)) return null;
         var others = s.Config.Hosts.Keys.Concat(s.Config.Witnesses)
             .Where(m => m != state.Owner!.Host && (m == v.Self || v.Peer(m).IsHeard))
             .Select(m => (Member: m, failure.Checks.GetValueOrDefault(m)?.Result)).ToList();

@@ -26,7 +26,7 @@ internal static class MigrationRules
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
-            if (owned || seen is not { Condition: VmCondition.Running, Activity.CameByMigration: true }) continue;
+            if (owned || seen.Condition != VmCondition.Running || !CameByMigration(s, found)) continue;
             if (found.Config is not { HasOtherStarters: true } config || s.HasStray(vm)) continue;
             // A search decides about what a migration has left. A migration that is under way ends with a search of its own.
             if (s.OperationOf(vm) is { } open ? open.Migration is not null : state.Search is not null) continue;
@@ -48,7 +48,7 @@ internal static class MigrationRules
     /// <summary>Whether a process without permission belongs to a migration that is under way. It is left alone until that ends.</summary>
     public static bool IsPartOfOne(ClusterState s, View v, in SeenVm found) =>
         found.State.Operation is { IsMigrating: true } operation
-        && (operation.Involves(s, v.Self) || (operation.Migration is null && found.Seen.Activity.CameByMigration));
+        && (operation.Involves(s, v.Self) || (operation.Migration is null && CameByMigration(s, found)));
 
     /// <summary>Whether a process is what a migration has left behind. It is killed, and never adopted.</summary>
     public static bool IsLeftOver(View v, in SeenVm found)
@@ -69,6 +69,10 @@ internal static class MigrationRules
         if (!operation.IsEnding) return true;
         return seen.Condition == VmCondition.Running ? seen.Activity.IsInert is null : seen.Activity.IsBusy;
     }
+
+    /// <summary>A migration that restarts the VM leaves no mark on the new process.</summary>
+    private static bool CameByMigration(ClusterState s, in SeenVm found) =>
+        found.Seen.Activity.CameByMigration || StartGrants.IsStoppedForMigration(s, found.Vm);
 
     private static Decision? Next(ClusterState s, View v, in SeenVm found, VmOperation operation, Refusals no)
     {

@@ -1,6 +1,6 @@
 namespace ActorHa.Core;
 
-/// <summary>Migrates VMs with <c>failback</c> back to the first host of their list, one at a time, and only live.</summary>
+/// <summary>Migrates VMs with <c>failback</c> back to the first host of their list, one at a time.</summary>
 internal static class FailbackRules
 {
     /// <summary>After so many attempts an operator has to look.</summary>
@@ -69,6 +69,8 @@ internal static class FailbackRules
         foreach (var member in along.Prepend(vm))
         {
             if (!IsDue(s, member, home)) return $"it must run with {member}, which does not fail back there";
+            if (s.Config.Vms[member] is { FailbackRestart: false, Capabilities.WhyNeverLive: { } never })
+                return $"{member} would be restarted, because {never}: allow that with failback-restart, or run actorha vm move {vm}";
             if (Eligibility.Of(Purpose.Failback, s, v, member, home) is { } obstacle) return obstacle.Text;
             if (WhyPausing(s, v, member) is { } pausing) return $"{member} {pausing}";
         }
@@ -113,11 +115,12 @@ internal static class FailbackRules
     private static Decision Order(ClusterState s, VmName vm, MemberName home)
     {
         var along = MoveTargets.Along(s, vm);
+        MoveMode ModeOf(VmName each) => s.Config.Vms[each].FailbackRestart ? MoveMode.PreferLive : MoveMode.Live;
         return Decision.Record(
             "failback",
             $"{vm} fails back to its preferred host {home}{GroupMoves.Beside(along)}",
             [
-                .. GroupMoves.Order(s, vm, home, MoveMode.Live, "failback"),
+                .. GroupMoves.Order(s, [vm, .. along], home, ModeOf, "failback", isForced: false),
                 .. along.Prepend(vm).Select(each => new VmFailbackBegan(each)),
                 // If its guest fails there, it may be moved away once more.
                 .. along.Prepend(vm).Where(each => s.Vm(each).Health?.WasMoved == true)

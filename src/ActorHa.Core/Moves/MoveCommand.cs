@@ -26,7 +26,7 @@ internal static class MoveCommand
         var move = GroupMoves.Order(s, all, to, vm => WhyOffline(s, c, vm) is null ? c.Mode : MoveMode.Offline, c.Operator, c.Force);
         return Decision.Record(
             "vm move",
-            $"{c.Operator} moves {c.Vm} from {from} to {to}{GroupMoves.Beside(along)}{waits}{offline}",
+            $"{c.Operator} moves {c.Vm} from {from} to {to}{GroupMoves.Beside(along)}{waits}{offline}{MoveRules.RestartNote(s, all)}",
             [.. move, .. forced, .. FailbackRules.Keep(s, all, to)]);
     }
 
@@ -45,7 +45,9 @@ internal static class MoveCommand
     }
 
     private static string? WhyNotLive(ClusterState s, MoveVm c, VmName vm) =>
-        c.Mode == MoveMode.Live && WhyOffline(s, c, vm) is { } why ? $"{vm} cannot be moved live: {why}" : null;
+        c.Mode == MoveMode.Live && (s.Config.Vms[vm].Capabilities.WhyNeverLive ?? WhyOffline(s, c, vm)) is { } why
+            ? $"{vm} cannot be moved live: {why}"
+            : null;
 
     /// <summary>What the journal already knows against a live move that was asked for. The source's hypervisor is asked later.</summary>
     private static string? WhyOffline(ClusterState s, MoveVm c, VmName vm)

@@ -25,6 +25,15 @@ internal static class MoveRules
     public static string? WhyNeverLive(ClusterState s) =>
         Readers.WhyNot(s, [new SchemaAddition("live migration", new Version(0, 3, 0))]);
 
+    /// <summary>For the sentence of a command: "; web will be restarted: it is a container". Empty if all could move live.</summary>
+    public static string RestartNote(ClusterState s, IEnumerable<VmName> vms) => string.Concat(
+        from vm in vms
+        where s.Vm(vm).Active && s.MayMove(vm)
+        group vm by s.Config.Vms[vm].Capabilities.WhyNeverLive into alike
+        where alike.Key is not null
+        let names = PlainText.Short(string.Join(", ", alike))
+        select $"; {(alike.Count() > 1 ? "each of " : "")}{names} will be restarted: {alike.Key}");
+
     /// <summary>What an operator's cancellation records, or why it is refused.</summary>
     public static Decision Cancel(ClusterState s, CancelMove c)
     {
@@ -135,6 +144,7 @@ internal static class MoveRules
 
     private static string? WhyNotLive(VmState state, VmConfig config)
     {
+        if (config.Capabilities.WhyNeverLive is { } never) return never;
         if (state.Unsettled is { } unsettled) return unsettled;
         // The other hypervisors send the running VM's configuration to the target.
         var isBuiltFromDefinition = !config.HasOtherStarters;

@@ -42,7 +42,8 @@ internal static class StandbyRules
             (true, _) =>
                 Decision.Record(
                     "standby on",
-                    $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible{HostInventory.Note(s, c.Host)}",
+                    $"{c.Operator} sets {c.Host} to standby: its VMs move to other hosts where possible"
+                        + MoveRules.RestartNote(s, s.Config.Vms.Keys.Where(vm => s.Owns(c.Host, vm))) + HostInventory.Note(s, c.Host),
                     [new StandbyBegan(c.Host, c.Operator), .. forced]),
             _ => Decision.Record("standby off", $"{c.Operator} ends standby of {c.Host}: it takes VMs again", new StandbyEnded(c.Host, c.Operator)),
         };

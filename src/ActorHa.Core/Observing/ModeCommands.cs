@@ -105,7 +105,7 @@ public static class ModeCommands
             return $"{vm} has a process on {string.Join(" and ", both)}: wait until its migration is over, or stop one";
         if (hosts.Values.Any(h => h.Busy.Contains(vm))) return $"its hypervisor is working on {vm}: wait until that task is over";
         if (hosts.Values.Any(h => h.UnderOtherHa.GetValueOrDefault(vm)))
-            return $"Proxmox's HA manages {vm}: run ha-manager remove vm:{config.Definition}";
+            return $"Proxmox's HA manages {vm}: run ha-manager remove {config.Capabilities.OwnHaType}:{config.Definition}";
         var isUnknown = config.Capabilities.HasOwnHa && !hosts.Values.Any(h => h.UnderOtherHa.ContainsKey(vm));
         return isUnknown ? $"no host has read yet whether Proxmox's HA manages {vm}" : null;
     }

@@ -20,7 +20,9 @@ internal static class StartGrants
     {
         if (!OperationRecords.CanRecord(s) && s.Maintenance is null)
             return Decision.Refused($"not all members run version 0.3.0 yet: use actorha vm start or move for {c.Vm}");
-        var isMigration = c.Task.Kind == OperationKind.Migration;
+        // The last step of a migration that restarts the VM is an ordinary start on its target.
+        var isMigration = c.Task.Kind == OperationKind.Migration
+            || (MigratesByRestart(s, c.Vm) && s.IsOwned(c.Vm) && !s.Owns(v.Self, c.Vm));
         var own = Array.Find(s.Own(v), seen => seen.Vm == c.Vm);
         var purpose = isMigration ? Purpose.Hook : Purpose.HookStart;
         // Our own migration may have begun beside a search that waits for a third host.
@@ -41,7 +43,10 @@ internal static class StartGrants
         if (state.Outside is { } outside) return Decision.Refused($"{vm} {outside.Explain(vm)}");
         if (!s.IsOwned(vm) || state.Owner!.Host == v.Self) return Decision.Refused($"{vm} does not run on another host");
         if (state.Stop is not null) return Decision.Refused($"{vm} is being stopped on {state.Owner.Host}");
-        if (!state.Active) return Later($"{vm} is not running on {state.Owner.Host}");
+        // Its process here writes at once, so the source must have recorded the end of its own.
+        if (MigratesByRestart(s, vm) && !IsStoppedForMigration(s, vm))
+            return Later(VmEligibility.Check(ObstacleKind.OwnedElsewhere, new(s, v, vm, v.Self) { Subject = Subject.Name })!);
+        if (!state.Active && !MigratesByRestart(s, vm)) return Later($"{vm} is not running on {state.Owner.Host}");
         if (Eligibility.Of(Purpose.Target, new Question(s, null, vm, v.Self) { Request = c }) is { } obstacle)
             return Decision.Refused(obstacle.Text);
         // The source knows who asked. The target's task is started by the hypervisor itself.
@@ -52,6 +57,13 @@ internal static class StartGrants
         };
         return Decision.Record("grant", $"{vm} on {state.Owner.Host}: {task} to {v.Self} has begun", began, granted).On(task.Id);
     }
+
+    /// <summary>Whether a migration that restarts the VM has ended its process on the source.</summary>
+    public static bool IsStoppedForMigration(ClusterState s, VmName vm) =>
+        MigratesByRestart(s, vm) && s.OperationOf(vm) is { IsMigrating: true } && s.Vm(vm) is { Active: false, Start: null };
+
+    private static bool MigratesByRestart(ClusterState s, VmName vm) =>
+        s.Config.Vms.GetValueOrDefault(vm)?.Capabilities.WhyNeverLive is not null;
 
     private static Decision Start(ClusterState s, View v, RequestStart c)
     {

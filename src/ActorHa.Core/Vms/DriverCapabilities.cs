@@ -5,15 +5,24 @@ public sealed record DriverCapabilities
 {
     private static readonly DriverCapabilities Qemu = new() { SourceWaits = true, UsualStart = TimeSpan.FromMilliseconds(20) };
     private static readonly DriverCapabilities Libvirt =
-        new() { HasOtherStarters = true, DefinesOnOneHost = true, UsualStart = TimeSpan.FromMilliseconds(70) };
+        new() { HasOtherStarters = true, Hook = "libvirt", DefinesOnOneHost = true, UsualStart = TimeSpan.FromMilliseconds(70) };
     private static readonly DriverCapabilities Proxmox = new()
     {
         HasOtherStarters = true,
         CommitsMigrations = true,
-        HasOwnHa = true,
+        OwnHaType = "vm",
+        Hook = "proxmox",
         Replicates = true,
         UsualStart = TimeSpan.FromSeconds(2),
         DefinitionsLocked = TimeSpan.FromSeconds(8),
+    };
+
+    private static readonly DriverCapabilities ProxmoxContainer = Proxmox with
+    {
+        OwnHaType = "ct",
+        WhyNeverLive = "it is a container",
+        StartsInPlace = false,
+        WaitsAtOnce = 16,
     };
 
     /// <summary>Operators, and the hypervisor itself at boot, can start its VMs.</summary>
@@ -26,7 +35,22 @@ public sealed record DriverCapabilities
     public bool SourceWaits { get; private init; }
 
     /// <summary>The hypervisor has an HA manager of its own, which must not manage the same VM.</summary>
-    public bool HasOwnHa { get; private init; }
+    public bool HasOwnHa => OwnHaType is not null;
+
+    /// <summary>The type of the VM's resource in that HA manager; null = there is none.</summary>
+    public string? OwnHaType { get; private init; }
+
+    /// <summary>The hook that is asked when others start its VMs; empty = none.</summary>
+    public string Hook { get; private init; } = "";
+
+    /// <summary>Why its VMs cannot be migrated live; null = they can. The hypervisor's own migration then restarts them.</summary>
+    public string? WhyNeverLive { get; private init; }
+
+    /// <summary>A VM on shared storage starts without waiting for <see cref="DefinitionsLocked"/>.</summary>
+    public bool StartsInPlace { get; private init; } = true;
+
+    /// <summary>So many starts on one host can wait for their storage at the same time.</summary>
+    public int WaitsAtOnce { get; private init; } = int.MaxValue;
 
     /// <summary>How long one start takes on an idle host. The forecast uses it until a failover has been measured.</summary>
     public TimeSpan UsualStart { get; private init; }
@@ -45,6 +69,7 @@ public sealed record DriverCapabilities
     {
         "qemu" => Qemu,
         "proxmox" => Proxmox,
+        "proxmox-lxc" => ProxmoxContainer,
         _ => Libvirt,
     };
 }

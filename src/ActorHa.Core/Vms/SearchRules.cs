@@ -44,7 +44,7 @@ internal static class SearchRules
             if (IsConfiguredElsewhere(v, vm)) continue;
             var epoch = s.LastEpoch.Next();
             var how = state.Operation is { IsEnding: true } migration
-                ? $"was migrated live from {migration.Host} to {v.Self}"
+                ? $"was migrated {(found.Config!.Capabilities.WhyNeverLive is null ? "live " : "")}from {migration.Host} to {v.Self}"
                 : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
             // A stop that was recorded since the search began is newer than the start.
             var isWanted = state is { Wanted: false, Search: { AfterMaintenance: true } open } && state.Since <= open.Index;

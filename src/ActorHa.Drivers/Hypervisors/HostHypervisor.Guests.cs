@@ -8,13 +8,17 @@ namespace ActorHa.Drivers.Hypervisors;
 // Checks of guests and their disks.
 public sealed partial class HostHypervisor : IChecksGuests
 {
+    private static readonly Task<ProbeAnswer> NotHere = Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "it has no process here"));
+
     private readonly ConcurrentDictionary<VmName, Task<ProbeAnswer>> _readings = new();
 
     /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
-        Alive(vm) is [{ Backend: { } backend } watched, ..]
-            ? backend.PingGuestAgentAsync(watched, timeout, cancel)
-            : Task.FromResult(new ProbeAnswer(ProbeOutcome.Unknown, "it has no process here"));
+        Alive(vm) is [{ Backend: { } backend } watched, ..] ? backend.PingGuestAgentAsync(watched, timeout, cancel) : NotHere;
+
+    /// <inheritdoc/>
+    public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
+        Alive(vm) is [{ Backend: { } backend } watched, ..] ? backend.RunInGuestAsync(watched, probe, cancel) : NotHere;
 
     /// <inheritdoc/>
     public async Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel)

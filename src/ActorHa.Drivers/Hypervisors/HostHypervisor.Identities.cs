@@ -30,7 +30,11 @@ public sealed partial class HostHypervisor
     }
 
     /// <inheritdoc/>
-    public bool IsOtherGuest(VmName vm, HookCall hook) => Of(hook.Driver)?.IsOtherGuest(vm, hook) == true;
+    public bool IsOtherGuest(VmName vm, HookCall hook) => Of(vm, hook)?.IsOtherGuest(vm, hook) == true;
+
+    /// <summary>One hook may serve several kinds of guest.</summary>
+    private IHypervisorBackend? Of(VmName vm, HookCall hook) =>
+        Of(_managed.GetValueOrDefault(vm)?.Driver is { } own && DriverCapabilities.Of(own).Hook == hook.Driver ? own : hook.Driver);
 
     private bool IsOtherGuest(VmProcess process) => Of(process.Driver)?.IsOtherGuest(process) == true;
 

@@ -30,7 +30,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
 
     /// <inheritdoc/>
     public RequestStart Identify(VmName vm, HookCall hook) =>
-        Of(hook.Driver)?.Identify(vm, hook) ?? throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
+        Of(vm, hook)?.Identify(vm, hook) ?? throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
 
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmPlace> places)
@@ -44,7 +44,9 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         var managed = _managed;
         var activities = (await Task.WhenAll(_backends.Select(TasksAsync))).SelectMany(all => all).DistinctBy(a => a.Key).ToDictionary();
         var found = await FindAsync(cancel);
-        var listing = managed == NotTold ? Task.FromResult<IReadOnlyList<HostGuest>?>(null) : _inventory.ListAsync(_table.Qemus, managed);
+        var listing = managed == NotTold
+            ? Task.FromResult<IReadOnlyList<HostGuest>?>(null)
+            : _inventory.ListAsync([.. _runtimes.SelectMany(runtime => runtime.Guests)], managed);
         // The question costs a file or a call for each, and nobody asks what is being done to an unmanaged guest.
         var running = found.Where(vm => vm.Epoch is not null || managed.ContainsKey(vm.Vm))
             .Select(vm => _watched.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
@@ -87,7 +89,9 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     }
 
     private static Task<bool?> IsInertAsync(WatchedVm vm) =>
-        vm.Backend is { } backend ? WithinAsync<bool?>(async () => await backend.IsInertAsync(vm), null) : Task.FromResult<bool?>(false);
+        vm.Backend is { Migration: not null } backend
+            ? WithinAsync<bool?>(async () => await backend.IsInertAsync(vm), null)
+            : Task.FromResult<bool?>(false);
 
     private static async Task<T> WithinAsync<T>(Func<Task<T>> ask, T unknown)
     {

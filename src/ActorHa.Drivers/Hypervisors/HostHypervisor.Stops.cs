@@ -87,7 +87,8 @@ public sealed partial class HostHypervisor
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
         await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
         // Afterwards nobody knows them any more; but where they cannot be had, the kill does not wait.
-        await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
+        if (watched.Handle.HoldsImages)
+            await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
         cancel.ThrowIfCancellationRequested();
         watched.Order();
         var how = "killed";

@@ -36,7 +36,8 @@ public sealed partial class HostHypervisor : IUsesStorage
     private async Task<StartAnswer> PrepareAndStartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
     {
         var (vm, definition) = (order.Vm, new VmDefinition(order.Driver, order.Definition));
-        if (await PrepareAsync(vm, definition, mayGoOn) is { } obstacle)
+        // The storage must not be changed under a start that is mounting it.
+        if (!backend.HasBegun(order) && await PrepareAsync(vm, definition, mayGoOn) is { } obstacle)
             return No(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
         _killedInKernel.TryRemove(vm, out _);
         var answer = await backend.StartAsync(order, mayGoOn);

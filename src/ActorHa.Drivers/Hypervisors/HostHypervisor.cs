@@ -12,9 +12,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
-/// The VMs of this host, whichever hypervisor makes them: each is a QEMU process. The process table shows them, the kernel's pidfds tell
-/// their ends and kill them; each hypervisor adds an <see cref="IHypervisorBackend"/>. Nothing of what it knows must be kept: another
-/// agent's life finds the same processes, with their epochs, in the process table.
+/// The guests of this host. Each kind has an <see cref="IHypervisorBackend"/>, and an <see cref="IGuestRuntime"/> that finds, watches and
+/// kills them. It keeps no state of its own: the next agent finds the same guests, with their epochs.
 /// </summary>
 /// <remarks>
 /// One driver per host and process namespace; that no second agent works beside it is the agent's business (its lock).
@@ -26,6 +25,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly ImmutableArray<IHypervisorBackend> _backends;
     private readonly KernelCalls _kernel;
     private readonly ProcessTable _table;
+    private readonly IGuestRuntime[] _runtimes;
     private readonly Search<VmProcess> _search;
     private readonly ProcessExitMonitor _ends = new();
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
@@ -55,7 +55,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _backends = [.. backend];
         _kernel = kernel;
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
-        _search = new Search<VmProcess>(() => Adopt(_table.Scan), () => Adopt(() => _table.ScanLikely(IsWatched)), kernel.SearchPatience);
+        _runtimes = [_table, .. _backends.Select(one => one.Runtime).OfType<IGuestRuntime>()];
+        _search = new(() => Adopt(each => each.Scan()), () => Adopt(each => each.ScanLikely(IsWatched)), kernel.SearchPatience);
         _inspector = new VmInspector(_backends, kernel.SearchPatience);
         _inventory = new GuestInventory(_backends);
         _storage = new HostStorage(new StorageSystem(), options.Say);
@@ -130,10 +131,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     private bool IsWatched(int pid) => _watched.TryGetValue(pid, out var known) && !known.Ended.IsCompleted;
 
-    private List<VmProcess> Adopt(Func<List<VmProcess>> scan)
+    private List<VmProcess> Adopt(Func<IGuestRuntime, List<VmProcess>> scan)
     {
         List<WatchedVm> before = [.. _watched.Values];
-        var found = scan();
+        var found = _runtimes.SelectMany(scan).ToList();
         // One that is just ending shows no arguments: it is what was known of it, and where it has ended meanwhile, nothing.
         for (var i = found.Count - 1; i >= 0; i--)
             if (found[i].Epoch is null && before.Find(w => w.Process.Pid == found[i].Pid && found[i].Is(w.Process.Vm)) is { } known)
@@ -160,7 +161,9 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         try
         {
             if ((await SearchAsync(mayGoOn)).Find(p => p.Is(order.Vm)) is { } leftover)
-                return No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
+                return leftover.Epoch == order.Epoch && backend.HasBegun(order)
+                    ? new(order.Vm, order.Epoch, true, leftover.Pid, "started after a wait")
+                    : No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
             QueueOf(order.Vm).ForgetEnds();
             ForgetUntold(order.Vm);
             return await PrepareAndStartAsync(order, backend, mayGoOn);
@@ -190,7 +193,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             var pid = _kernel.Spawn(program, arguments, log);
             if (PidFd.Open(pid) is { } fd)
             {
-                var watched = Watch(_table.Parse(pid, [program, .. arguments])!, fd, young: true);
+                var watched = Watch(_table.Parse(pid, [program, .. arguments])!, new ProcessHandle(fd, isChild: true), young: true);
                 if (watched is not null) QueueOf(vm).Begin(watched.Process.Images);
                 return watched;
             }
@@ -265,27 +268,22 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             return;
         }
 
-        if (PidFd.Open(process.Pid) is not { } fd) return;
-        // The number may have passed to another process since the scan; what the descriptor names cannot change any more.
-        if (_table.Look(process.Pid) is { } again && (again.Is(process.Vm) || process.Is(again.Vm)))
-        {
-            // It may end before any stop looks at it, and nobody knows its images then.
-            QueueOf(process.Vm).Learn(process.Images);
-            Watch(process, fd, young: false);
-        }
-        else fd.Dispose();
+        if ((Of(process.Driver)?.Runtime ?? _table).Open(process) is not { } handle) return;
+        // It may end before any stop looks at it, and nobody knows its images then.
+        QueueOf(process.Vm).Learn(process.Images);
+        Watch(process, handle, young: false);
     }
 
-    private WatchedVm? Watch(VmProcess process, PidFd fd, bool young)
+    private WatchedVm? Watch(VmProcess process, IGuestHandle handle, bool young)
     {
-        var vm = new WatchedVm(process, fd, Of(process.Driver), n =>
+        var vm = new WatchedVm(process, handle, Of(process.Driver), n =>
             _notices.Writer.WriteAsync(n with { EndedBy = Judge(n.EndedBy) }, _closed).AsTask());
         lock (_watching)
         {
             // Its start may have come to watch it since the search met it, or is about to.
             if (!young && (_spawning.Contains(process.Vm) || (_watched.TryGetValue(process.Pid, out var known) && !known.Ended.IsCompleted)))
             {
-                fd.Dispose();
+                handle.Dispose();
                 return null;
             }
 
@@ -293,7 +291,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
 
         _ = vm.Backend?.RefreshAsync(process);
-        _ends.Add(fd, reap: young, how =>
+        handle.Watch(_ends, how =>
         {
             // First: a stop that no longer finds the process must find its end.
             if (_watched.GetValueOrDefault(process.Pid) == vm) QueueOf(vm.Process.Vm).NoteEnd(vm.Departed);

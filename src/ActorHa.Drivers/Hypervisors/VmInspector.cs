@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -8,13 +7,13 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <summary>What hypervisors say of VMs without starting them: by configurations of their own, and what a start would lack.</summary>
 /// <param name="backend">All of them.</param>
 /// <param name="patience">With one look at what a start would lack: storage may hang.</param>
-internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, TimeSpan patience)
+internal sealed class VmInspector(IReadOnlyList<IGuestDefinitions> backend, TimeSpan patience)
 {
     /// <summary>libvirt's first look at a QEMU takes seconds.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<VmName, Task<string?>> _checks = new();
-    private readonly ConcurrentDictionary<IHypervisorBackend, IReadOnlyList<VmDescription>> _described = new();
+    private readonly ConcurrentDictionary<IGuestDefinitions, IReadOnlyList<VmDescription>> _described = new();
     private readonly ConcurrentDictionary<VmName, SingleFlightWorker<string>> _looks = new();
     private readonly ConcurrentDictionary<VmName, Func<string>> _wanted = new();
 
@@ -25,7 +24,7 @@ internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, Ti
     }
 
     /// <summary>Where one hypervisor cannot say anything now, what it said last stands; the others are heard all the same.</summary>
-    private async Task<IReadOnlyList<VmDescription>> DescribeAsync(IHypervisorBackend one, CancellationToken cancel)
+    private async Task<IReadOnlyList<VmDescription>> DescribeAsync(IGuestDefinitions one, CancellationToken cancel)
     {
         try
         {
@@ -38,7 +37,7 @@ internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, Ti
     }
 
     /// <summary>See <see cref="MigrationStep.CheckStart"/>.</summary>
-    internal async Task<MigrationAnswer> CheckStartAsync(IHypervisorBackend? one, VmName vm, MigrationOrder order)
+    internal async Task<MigrationAnswer> CheckStartAsync(IGuestDefinitions? one, VmName vm, MigrationOrder order)
     {
         if (one is null) return new(MigrationOutcome.Failed, $"this version has no driver \"{order.Driver}\"");
         // A check may be stuck in storage for ever, so each has a thread of its own, and no second one is begun.
@@ -62,7 +61,7 @@ internal sealed class VmInspector(ImmutableArray<IHypervisorBackend> backend, Ti
             one.Lacks(vm, order.Definition) is { Length: > 0 } lacks ? $"the target lacks {lacks}" : one.WhyNoStart(vm, order.Definition);
     }
 
-    internal async Task<string> LacksAsync(IHypervisorBackend one, VmName vm, string definition, CancellationToken cancel)
+    internal async Task<string> LacksAsync(IGuestDefinitions one, VmName vm, string definition, CancellationToken cancel)
     {
         _wanted[vm] = () => one.Lacks(vm, definition);
         try

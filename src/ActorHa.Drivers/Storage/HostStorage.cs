@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage.Ceph;
 using ActorHa.Drivers.Storage.Drbd;
+using ActorHa.Drivers.Storage.Ext4;
 using ActorHa.Drivers.Storage.Lvm;
 using ActorHa.Drivers.Storage.Nfs;
 using ActorHa.Ports;
@@ -34,7 +35,7 @@ internal sealed class HostStorage
         (_say, _evicted) = (say, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
         (Lvm, Drbd) = (new(system, say), new(system));
         // A new kind of storage is a folder, and an entry here.
-        _kinds = [new DiskIdentities(system), Lvm, Drbd, new NfsStorage(system), new CephStorage(system)];
+        _kinds = [new DiskIdentities(system), Lvm, Drbd, new NfsStorage(system), new CephStorage(system), new Ext4Storage(system, Lvm)];
     }
 
     public LvmStorage Lvm { get; }

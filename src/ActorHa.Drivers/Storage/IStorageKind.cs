@@ -1,5 +1,6 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Drivers.Storage.Ext4;
 
 namespace ActorHa.Drivers.Storage;
 
@@ -57,6 +58,9 @@ internal interface IStorageKind
 internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList<RbdImage> Images)
 {
     public static readonly VmStorageParts None = new([], []);
+
+    /// <summary>The file systems that this host mounts for it.</summary>
+    public IReadOnlyList<Ext4Volume> FileSystems { get; init; } = [];
 
     /// <summary>Its process on this host; 0 = none.</summary>
     public int Pid { get; init; }

@@ -23,10 +23,9 @@ internal static class HypervisorChecks
     {
         if (machine.IsObserving) yield break;
         var managed = machine.Rows("/etc/pve/ha/resources.cfg").Select(words => string.Concat(words)).ToHashSet();
-        foreach (var (vm, config) in machine.Config.Vms.Where(vm => vm.Value.Driver == "proxmox"))
-            if (managed.Contains($"vm:{config.Definition}"))
-                yield return new(
-                    "proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove vm:{config.Definition}");
+        foreach (var (vm, config) in machine.Config.Vms)
+            if (ProxmoxKind.Of(config.Driver)?.ResourceOf(config.Definition) is { } resource && managed.Contains(resource))
+                yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove {resource}");
     }
 
     /// <summary>The agent turns it off by itself, so this finds what it could not change.</summary>
@@ -38,10 +37,11 @@ internal static class HypervisorChecks
             var problem = $"its hypervisor starts {vm} at boot, when it may be running elsewhere";
             if (config.Driver == "libvirt" && machine.Read($"/etc/libvirt/qemu/autostart/{vm}.xml").Length > 0)
                 yield return machine.Serious("autostart", problem, $"virsh autostart --disable {vm}");
-            if (config.Driver != "proxmox") continue;
-            var current = machine.Rows($"/etc/pve/local/qemu-server/{config.Definition}.conf").TakeWhile(row => row is not [['[', ..], ..]);
+            if (ProxmoxKind.Of(config.Driver) is not { } kind) continue;
+            var current = machine.Rows($"/etc/pve/local/{kind.Folder}/{config.Definition}.conf")
+                .TakeWhile(row => row is not [['[', ..], ..]);
             if (current.Any(row => row is ["onboot:", "1"]))
-                yield return machine.Serious("autostart", problem, $"qm set {config.Definition} --onboot 0");
+                yield return machine.Serious("autostart", problem, $"{kind.Program} set {config.Definition} --onboot 0");
         }
     }
 }

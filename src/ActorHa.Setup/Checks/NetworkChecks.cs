@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -50,7 +51,7 @@ internal static class NetworkChecks
 
         bool HasMac(VmConfig vm, string mac) => machine.List("/etc/pve/nodes", "*")
             .Where(_ => vm.Definition.All(char.IsAsciiDigit))
-            .Select(node => machine.Read($"{node}/qemu-server/{vm.Definition}.conf"))
+            .Select(node => machine.Read($"{node}/{ProxmoxKind.Of(vm.Driver)?.Folder}/{vm.Definition}.conf"))
             .Prepend(vm.Definition)
             .Any(text => text.Contains(mac, StringComparison.OrdinalIgnoreCase));
 

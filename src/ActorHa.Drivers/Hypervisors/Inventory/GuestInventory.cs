@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using ActorHa.Core;
-using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Storage;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Inventory;
 
-/// <summary>All guests of this host. The process table says which run; each hypervisor adds its stopped guests, and the details.</summary>
-internal sealed class GuestInventory(ImmutableArray<IHypervisorBackend> backends)
+/// <summary>All guests of this host. A scan says which run; each hypervisor adds its stopped guests, and the details.</summary>
+internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
 {
     /// <summary>The driver of a QEMU process that no hypervisor claims.</summary>
     private const string PlainQemu = "qemu";
@@ -21,7 +20,8 @@ internal sealed class GuestInventory(ImmutableArray<IHypervisorBackend> backends
     /// <summary>The guests, sorted by key; null while one hypervisor's have never been read.</summary>
     /// <param name="processes">What a scan has just found.</param>
     /// <param name="managed">The cluster's VMs.</param>
-    internal async Task<IReadOnlyList<HostGuest>?> ListAsync(List<QemuProcess> processes, IReadOnlyDictionary<VmName, VmDefinition> managed)
+    internal async Task<IReadOnlyList<HostGuest>?> ListAsync(
+        List<ScannedGuest> processes, IReadOnlyDictionary<VmName, VmDefinition> managed)
     {
         var unmanaged = processes.Where(process => VmOf(process) is null).ToLookup(process => process.Claimed?.Driver, p => p.Pid);
         var lists = await Task.WhenAll(backends.Zip(_files, (backend, files) => files.AskAsync([.. unmanaged[backend.Driver]])));
@@ -44,17 +44,17 @@ internal sealed class GuestInventory(ImmutableArray<IHypervisorBackend> backends
 
         return await _diskIds.AddAsync([.. guests.Values]);
 
-        VmName? VmOf(QemuProcess process) => process.Claimed is { IsNobodys: false } claimed ? Managed(claimed.Vm) : null;
+        VmName? VmOf(ScannedGuest process) => process.Claimed is { IsNobodys: false } claimed ? Managed(claimed.Vm) : null;
 
         VmName? Managed(VmName? vm) => vm is { } name && managed.ContainsKey(name) ? name : null;
     }
 
     /// <summary>Null for a process without name and disks, such as libvirt's probe of what QEMU can do.</summary>
-    private static HostGuest? ByArguments(QemuProcess process)
+    private static HostGuest? ByArguments(ScannedGuest process)
     {
-        if (process.Named is null && process.Disks.IsEmpty) return null;
+        if (process.Name is null && process.Disks.IsEmpty) return null;
         if (process.Claimed is { IsLauncher: true }) return null;
-        var name = Cut(process.Named?.Vm.Value is { Length: > 0 } given ? given : $"pid {process.Pid}", LongestName);
+        var name = Cut(process.Name is { Length: > 0 } given ? given : $"pid {process.Pid}", LongestName);
         return new HostGuest(process.Claimed?.Driver ?? PlainQemu, process.Claimed?.Id ?? name, name)
         {
             Identity = process.Claimed?.Identity ?? "",

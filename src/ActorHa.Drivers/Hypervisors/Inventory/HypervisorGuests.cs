@@ -15,7 +15,7 @@ internal sealed class HypervisorGuests
 
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(500), Wait = TimeSpan.FromMilliseconds(100);
 
-    private readonly IHypervisorBackend _backend;
+    private readonly IGuestInventory _backend;
     private readonly SingleFlightWorker<bool> _reader;
     private readonly Lock _gate = new();
     private volatile IReadOnlyList<HostGuest>? _known;
@@ -24,7 +24,7 @@ internal sealed class HypervisorGuests
     private bool _isOverdue;
     private HashSet<int> _pids = [];
 
-    internal HypervisorGuests(IHypervisorBackend backend)
+    internal HypervisorGuests(IGuestInventory backend)
     {
         _backend = backend;
         _reader = new SingleFlightWorker<bool>(Read);

@@ -9,7 +9,7 @@ internal sealed class DomainFiles(LibvirtOptions options, string driver)
 {
     private Dictionary<string, Parsed> _parsed = [];
 
-    /// <summary>See <see cref="IHypervisorBackend.ListGuests"/>.</summary>
+    /// <summary>See <see cref="IGuestInventory.ListGuests"/>.</summary>
     internal IReadOnlyList<HostGuest> List()
     {
         var parsed = new Dictionary<string, Parsed>();

@@ -38,7 +38,7 @@ internal sealed class LibvirtMigration(
     internal bool HasSent(VmProcess process) =>
         _calls.TryGetValue(process.Vm, out var last) && last.Pid == process.Pid && last.Call is { IsFaulted: false, IsCanceled: false };
 
-    /// <summary>See <see cref="IHypervisorBackend.IsInertAsync"/>.</summary>
+    /// <summary>See <see cref="IGuestOperations.IsInertAsync"/>.</summary>
     /// <exception cref="IOException">It is not known.</exception>
     internal async Task<bool> IsInertAsync(WatchedVm vm) => StatusOf(vm) switch
     {

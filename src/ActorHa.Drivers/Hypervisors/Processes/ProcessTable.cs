@@ -10,7 +10,8 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// <param name="read">Reads a small file; null where it is not there.</param>
 /// <param name="runtimeDirectory">Where the VMs that we execute ourselves have their pid files.</param>
 /// <param name="backend">Who may claim a process; none: all count as strangers'.</param>
-internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IHypervisorBackend> backend)
+internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backend)
+    : IGuestRuntime
 {
     private const int NoEntry = 2, NoProcess = 3, NoAccess = 13;
 
@@ -22,21 +23,35 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     private volatile int _at;
 
     /// <summary>All QEMU processes as of the last scan, also those that are no VM of the cluster; the lowest pid first.</summary>
-    internal List<QemuProcess> Qemus => [.. _qemus.Values.OrderBy(process => process.Pid)];
+    public IEnumerable<ScannedGuest> Guests =>
+        _qemus.Values.OrderBy(qemu => qemu.Pid).Select(qemu => new ScannedGuest(qemu.Pid, qemu.Claimed, qemu.Named?.Vm.Value, qemu.Disks));
 
     /// <summary>The process that is being looked at. Its arguments lie in its memory: where that is locked by a stuck thread, the look hangs.</summary>
     internal int At => _at;
 
     /// <summary>All VM processes now. Plain system calls: some hundred processes in 2 ms, since a start waits for it.</summary>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
-    internal List<VmProcess> Scan() => Scan(_ => true);
+    public List<VmProcess> Scan() => Scan(_ => true);
 
     /// <summary>
     /// The same, without a word from processes that are known, or no VM by their program and name: these the kernel tells at once.
     /// </summary>
     /// <param name="isKnown">Whether a process is known already: it is left out.</param>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
-    internal List<VmProcess> ScanLikely(Func<int, bool> isKnown) => Scan(pid => !isKnown(pid) && MayBeVm(pid));
+    public List<VmProcess> ScanLikely(Func<int, bool> isKnown) => Scan(pid => !isKnown(pid) && MayBeVm(pid));
+
+    /// <inheritdoc/>
+    public IGuestHandle? Open(VmProcess process)
+    {
+        if (PidFd.Open(process.Pid) is not { } fd) return null;
+        // The number may have passed to another process since the scan; what the descriptor names cannot change any more.
+        if (Look(process.Pid) is { } again && (again.Is(process.Vm) || process.Is(again.Vm))) return new ProcessHandle(fd, isChild: false);
+        fd.Dispose();
+        return null;
+    }
+
+    /// <summary>Anybody in a container can give a process any name and arguments, so those say nothing about the host.</summary>
+    internal static bool IsInContainer(int pid) => ReadFile($"/proc/{pid}/cgroup").AsSpan().IndexOf("0::/lxc/"u8) >= 0;
 
     private List<VmProcess> Scan(Func<int, bool> isAsked)
     {
@@ -72,7 +87,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         for (var tries = 0; read($"/proc/{pid}/cmdline") is { } arguments; tries++)
         {
             if (arguments.Length > 0) return Parse(pid, arguments);
-            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return vm;
+            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return IsInContainer(pid) ? null : vm;
             if (!isBeingExecuted) break;
             if (tries == 1000) throw new IOException($"process {pid} is being executed and shows no arguments");
             // On the search's own thread, which nobody else waits on: an execution takes microseconds, and the kernel tells nobody of its end.
@@ -146,7 +161,8 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
 
     private VmProcess? Parse(int pid, byte[] arguments)
     {
-        if (QemuProcess.Read(pid, arguments, _qemus.GetValueOrDefault(pid)) is not { } qemu)
+        var known = _qemus.GetValueOrDefault(pid);
+        if (QemuProcess.Read(pid, arguments, known) is not { } qemu || (qemu != known && IsInContainer(pid)))
         {
             _qemus.TryRemove(pid, out _);
             return null;
@@ -190,7 +206,9 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         }
     }
 
-    private static IOException Failure(string path) => new($"{path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+    private static IOException Failure(string path) => Failure(path, Marshal.GetLastPInvokeError());
+
+    private static IOException Failure(string path, int error) => new($"{path}: {Marshal.GetPInvokeErrorMessage(error)}", error);
 
     /// <summary>
     /// Files and disks that the process holds open, among them images that its arguments do not name (backing files,

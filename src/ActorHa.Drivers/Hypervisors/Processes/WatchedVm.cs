@@ -18,7 +18,6 @@ internal sealed class WatchedVm : IDisposable
 
     private static readonly TimeSpan Young = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Old = TimeSpan.FromSeconds(1);
-    private readonly PidFd _fd;
     private readonly Func<VmNotice, Task> _tell;
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Qmp?> _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -36,16 +35,18 @@ internal sealed class WatchedVm : IDisposable
     private volatile bool _ordered;
 
     /// <param name="process">What it is.</param>
-    /// <param name="fd">Names it for good.</param>
+    /// <param name="handle">Names it for good.</param>
     /// <param name="backend">Whose hypervisor made it; null where nobody claims it.</param>
     /// <param name="tell">Hears what happens to it.</param>
-    internal WatchedVm(VmProcess process, PidFd fd, IHypervisorBackend? backend, Func<VmNotice, Task> tell)
+    internal WatchedVm(VmProcess process, IGuestHandle handle, IHypervisorBackend? backend, Func<VmNotice, Task> tell)
     {
         Process = process;
         Backend = backend;
-        _fd = fd;
+        Handle = handle;
         _tell = tell;
     }
+
+    internal IGuestHandle Handle { get; }
 
     internal IHypervisorBackend? Backend { get; }
 
@@ -84,7 +85,7 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>From here on the end is our own doing and no notice.</summary>
     internal void Order() => _ordered = true;
 
-    internal bool Kill() => _fd.Kill();
+    internal bool Kill() => Handle.Kill();
 
     /// <summary>Told by the watch of ends, on its thread.</summary>
     internal void End(string? how)

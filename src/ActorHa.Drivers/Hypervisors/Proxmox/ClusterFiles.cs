@@ -14,6 +14,9 @@ internal sealed class ClusterFiles(string root, MemberName self)
 {
     private readonly NodeNames _names = new(Path.Combine(root, "nodes"));
 
+    /// <summary>The kind of guest that it shows.</summary>
+    internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
+
     /// <summary>Which node has which VM, by the VM's number.</summary>
     /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
     internal IReadOnlyDictionary<string, MemberName> Nodes() => Listed().ToDictionary(vm => vm.Key, vm => vm.Value.Node);
@@ -26,7 +29,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         {
             using var list = JsonDocument.Parse(File.ReadAllText(Path.Combine(root, ".vmlist")));
             if (!list.RootElement.TryGetProperty("ids", out var ids)) return new Dictionary<string, (MemberName, string)>();
-            return ids.EnumerateObject().Where(vm => IsVm(vm.Value))
+            return ids.EnumerateObject().Where(vm => IsOfKind(vm.Value))
                 .ToDictionary(vm => vm.Name, vm => (NodeOf(vm.Value), VersionOf(vm.Value)));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -54,7 +57,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         {
             try
             {
-                return new VmFile(node, File.ReadAllText(PathOf(node, id)));
+                return new VmFile(node, File.ReadAllText(PathOf(node, id))) { Kind = Kind };
             }
             catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
@@ -96,7 +99,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
     {
         var resources = Path.Combine(root, "ha", "resources.cfg");
         if (!File.Exists(resources)) return false;
-        return File.ReadLines(resources).Any(l => l.Split(':', StringSplitOptions.TrimEntries) is ["vm", var vm] && vm == id);
+        return File.ReadLines(resources).Any(l => string.Join(':', l.Split(':', StringSplitOptions.TrimEntries)) == Kind.ResourceOf(id));
     }
 
     /// <summary>The storages of <c>storage.cfg</c>, by name.</summary>
@@ -163,9 +166,9 @@ internal sealed class ClusterFiles(string root, MemberName self)
 
     private static string VersionOf(JsonElement entry) => entry.TryGetProperty("version", out var version) ? version.GetRawText() : "";
 
-    private static bool IsVm(JsonElement entry) => entry.GetProperty("type").GetString() == "qemu";
+    private bool IsOfKind(JsonElement entry) => entry.GetProperty("type").ValueEquals(Kind.Type);
 
     private string PathOf(MemberName node, string id) => Path.Combine(FolderOf(node), $"{id}.conf");
 
-    private string FolderOf(MemberName node) => Path.Combine(root, "nodes", _names.NodeOf(node), "qemu-server");
+    private string FolderOf(MemberName node) => Path.Combine(root, "nodes", _names.NodeOf(node), Kind.Folder);
 }

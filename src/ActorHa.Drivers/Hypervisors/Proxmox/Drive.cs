@@ -2,11 +2,11 @@ using ActorHa.Configuration.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>A disk or CD drive that is attached to a VM.</summary>
+/// <summary>A disk or CD drive that is attached to a VM, or a container's mount point.</summary>
 internal sealed class Drive(VmSetting setting)
 {
     /// <summary>The keys of drives, without their numbers.</summary>
-    internal static readonly string[] Kinds = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
+    internal static readonly string[] Kinds = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate", "rootfs", "mp"];
 
     /// <summary>The volume and its options.</summary>
     internal ProxmoxValue Value => setting.Value;
@@ -23,16 +23,28 @@ internal sealed class Drive(VmSetting setting)
     /// <summary>A file or device that no storage manages.</summary>
     internal bool IsPath => Volume.StartsWith('/');
 
+    /// <summary>Whether its host mounts it for a container.</summary>
+    internal bool IsMountPoint => setting.Key is "rootfs" or ['m', 'p', ..];
+
+    /// <summary>A folder of the host. Any number of containers may mount the same one, so it is no disk.</summary>
+    internal bool IsBindMount => IsMountPoint && IsPath && !Volume.StartsWith("/dev/", StringComparison.Ordinal);
+
+    /// <summary>A bind mount, or a volume that is a folder or a dataset and no image.</summary>
+    internal bool IsFolder => IsBindMount || ProxmoxVolume.NameOf(Volume).StartsWith("subvol-", StringComparison.Ordinal);
+
+    /// <summary>Whether it is declared to have several writers. A file system that a host mounts never may.</summary>
+    internal bool MayShare => !IsMountPoint && Value.Is("shared");
+
     /// <summary>The cloud-init image, which Proxmox VE writes again at each ordinary start.</summary>
     internal bool IsCloudInit => Path.GetFileNameWithoutExtension(Volume).EndsWith("-cloudinit", StringComparison.Ordinal);
 
-    /// <summary>Whether the guest can write to it.</summary>
+    /// <summary>Whether it is a disk that the guest can write to.</summary>
     internal bool IsWritable
     {
         get
         {
             if (Value["media"] == "cdrom" || IsCloudInit) return false;
-            if (Value.Is("ro")) return false;
+            if (Value.Is("ro") || IsBindMount) return false;
             return IsPath || Storage is not null;
         }
     }

@@ -16,23 +16,24 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private static readonly string[] Harmless =
-        ["backup", "mounted", "migrate", "clone", "rollback", "snapshot", "snapshot-delete", "suspending", "suspended"];
+        ["backup", "mounted", "migrate", "clone", "rollback", "snapshot", "snapshot-delete", "suspending", "suspended", "fstrim"];
 
     /// <summary>Whether only a person can say what is left of the VM under this lock.</summary>
     internal static bool NeedsAPerson(string held) => !Harmless.Contains(held);
 
-    internal static string WayOut(string id, string held) =>
-        $"Proxmox has locked VM {id} ({held}): once the VM is complete, run qm unlock {id}";
+    internal static string WayOut(string id, VmFile file) =>
+        $"Proxmox has locked VM {id} ({file.Lock}): once the VM is complete, run {file.Kind.Program} unlock {id}";
 
     /// <summary>Whether an error of <c>qm</c> means that another task has the VM.</summary>
     internal static bool SaysLocked(string error) =>
-        error.Contains("VM is locked (", StringComparison.Ordinal) || error.Contains("can't lock file", StringComparison.Ordinal);
+        error.Contains(" is locked (", StringComparison.Ordinal) || error.Contains("can't lock file", StringComparison.Ordinal);
 
     /// <summary>A lock on a living node. That of a hibernated VM has no worker and never ends by itself, so it is a failure.</summary>
-    internal static StartRefusal HeldElsewhere(string id, string held, MemberName node) =>
-        new($"Proxmox has locked VM {id} ({held}), and a task on {node} may be working on it. If none is: qm unlock {id}")
+    internal static StartRefusal HeldElsewhere(string id, VmFile file, MemberName node) =>
+        new($"Proxmox has locked VM {id} ({file.Lock}), and a task on {node} may be working on it. "
+            + $"If none is: {file.Kind.Program} unlock {id}")
         {
-            IsBlocked = held != "suspended",
+            IsBlocked = file.Lock != "suspended",
         };
 
     /// <summary>
@@ -58,7 +59,7 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
     {
         if (file.Lock is not { } held) return null;
         if (worker(id, file) is { } work) return Busy(id, file, work);
-        if (NeedsAPerson(held)) return new StartRefusal(WayOut(id, held));
+        if (NeedsAPerson(held)) return new StartRefusal(WayOut(id, file));
         if (unlock(id) is { } why) return new StartRefusal($"Proxmox has locked VM {id} ({held}), and does not unlock it: {why}");
         say($"VM {id} was locked ({held}) by {holder}, where no task is working on it any more: unlocked");
         return null;

@@ -12,7 +12,7 @@ internal sealed class NodeGuests(ClusterFiles files, MemberName self)
     private Dictionary<string, (string Version, HostGuest? Guest)> _known = [];
     private long _readAllAt;
 
-    /// <summary>See <see cref="IHypervisorBackend.ListGuests"/>.</summary>
+    /// <summary>See <see cref="IGuestInventory.ListGuests"/>.</summary>
     internal IReadOnlyList<HostGuest> List()
     {
         if (!files.IsInstalled) return [];
@@ -29,7 +29,7 @@ internal sealed class NodeGuests(ClusterFiles files, MemberName self)
     private HostGuest? Read(string id)
     {
         if (files.Find(id, self) is not { IsTemplate: false } file || file.Node != self) return null;
-        return new HostGuest(ProxmoxBackend.Name, id, file.Value("name") ?? "")
+        return new HostGuest(file.Kind.Driver, id, file.Value(file.Kind.NameKey) ?? "")
         {
             Identity = file.Identity ?? "",
             Disks = ProxmoxDisks.Exclusive(file),

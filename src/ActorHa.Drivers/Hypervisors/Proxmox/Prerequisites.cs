@@ -25,6 +25,7 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
             .. file.Next("hostpci").Select(OfPciDevice),
             .. file.Next("usb").Select(OfUsbDevice),
             .. file.Next("serial", "parallel").Select(port => OfPath(port.Value.Main(), port.Label)),
+            .. file.Next("dev").Select(device => OfPath(device.Value.Main("path"), device.Label)),
             .. file.Next("virtiofs").Select(share => OfMapping("directory", share.Value.Main("dirid"), share.Label)),
             OfHugePages(file.NextValue("hugepages")),
             OfProcessors(file.NextValue("affinity")),

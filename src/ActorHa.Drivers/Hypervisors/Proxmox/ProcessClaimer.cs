@@ -22,7 +22,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     {
         if (NumberOf(arguments) is not { } id) return null;
         var smbios = Arguments.ValuesOf(arguments, "-smbios").FirstOrDefault(t => t.StartsWith("type=1,", StringComparison.Ordinal));
-        process = process with { Id = id, Driver = ProxmoxBackend.Name, Identity = ProxmoxIdentity.Of(smbios, null) };
+        process = process with { Id = id, Driver = ProxmoxKind.Vm.Driver, Identity = ProxmoxIdentity.Of(smbios, null) };
         var nobodys = process with { IsNobodys = true };
         if (arguments.Contains("-daemonize") && IsOnItsWay(process.Pid)) return nobodys with { IsLauncher = true };
         var ours = OurOwn(process.Pid);

@@ -6,36 +6,23 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 // All VMs of this node, and which of them are the cluster's. Proxmox gives a destroyed VM's ID to the next new one.
-internal sealed partial class ProxmoxBackend
+internal abstract partial class ProxmoxBackend
 {
     private readonly NodeGuests _inventory;
 
-    /// <inheritdoc/>
     public void KnowIdentities(IReadOnlyDictionary<VmName, string> identities) => _numbers.KnowIdentities(identities);
 
-    /// <inheritdoc/>
     public IReadOnlyList<HostGuest> ListGuests() => _inventory.List();
 
-    /// <inheritdoc/>
     public VmName? VmOf(HostGuest guest) =>
         _numbers.Managed.TryGetValue(guest.Id, out var vm) && !_numbers.IsOther(guest.Id, guest.Identity) ? vm : null;
 
     /// <summary>What ActorHa has started is the VM, even if that start has applied a pending change of its UUID.</summary>
     public bool IsOtherGuest(VmProcess process) => process is { Epoch: null, Id: { } id } && _numbers.IsOther(id, process.Identity);
 
-    /// <inheritdoc/>
     public bool IsOtherGuest(VmName vm, HookCall hook) =>
         _numbers.Managed.FirstOrDefault(managed => managed.Value == vm).Key is { } id && _numbers.IsOther(id, _files.Find(id));
 
-    /// <inheritdoc/>
-    public VmName? OwnerOf(int pid)
-    {
-        foreach (var (id, vm) in _numbers.Managed)
-            if (PidFileOf(id) == pid && !_numbers.IsOther(id)) return vm;
-        return null;
-    }
-
-    /// <inheritdoc/>
     public string? WhyNoStart(VmName vm, string definition)
     {
         if (_files.Find(definition) is not { } file) return $"Proxmox has no configuration of VM {definition}";
@@ -52,6 +39,4 @@ internal sealed partial class ProxmoxBackend
         _numbers.IsOther(id, file);
         return file;
     }
-
-    private bool RunsByOurStart(string id) => IsRunning(id) && PidFileOf(id) is { } pid && ProcessClaimer.IsOurs(pid);
 }

@@ -3,9 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 // Observe mode, and giving all VMs back to Proxmox VE.
-internal sealed partial class ProxmoxBackend
+internal abstract partial class ProxmoxBackend
 {
-    /// <inheritdoc/>
     public Task<IReadOnlyList<VmDescription>> InspectAsync(CancellationToken cancel) =>
         _descriptions.InspectAsync(_options.Patience, cancel);
 

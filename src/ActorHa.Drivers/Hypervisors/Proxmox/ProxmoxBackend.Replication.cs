@@ -10,7 +10,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 // VMs whose ZFS volumes Proxmox replicates. The node that has the configuration has the current data.
-internal sealed partial class ProxmoxBackend : IReplicatesDisks
+internal abstract partial class ProxmoxBackend : IReplicatesDisks
 {
     private readonly ZfsPools _zfs;
     private readonly ReplicationJobs _jobs;
@@ -109,11 +109,11 @@ internal sealed partial class ProxmoxBackend : IReplicatesDisks
         // Without a job, Proxmox would copy the disks and then destroy them here.
         if (vm.WhyNotMigrate(target) is not null) return vm.Unreplicated ?? $"no replication job leads to {target}";
         if (_locks.AwaitIdle(vm.Id, vm.File, cancel) is { } busy) return busy.Why;
-        var end = MigrateAsync(vm, target, Encrypted, cancel).GetAwaiter().GetResult();
-        return _files.Find(vm.Id)?.Node == target ? null : $"qm migrate: {MigrationLogOf(vm.Id).Error ?? end.Said}";
+        var end = MigrateAsync(vm, target, [], cancel).GetAwaiter().GetResult();
+        return _files.Find(vm.Id)?.Node == target ? null : $"{_files.Kind.Program} migrate: {MigrationLogOf(vm.Id).Error ?? end.Said}";
     }
 
-    private ReplicatedVm ReplicationOf(string id)
+    protected ReplicatedVm ReplicationOf(string id)
     {
         var file = _files.Find(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         return _ways.WhyOther(id, file) is { } other ? throw new IOException(other.Why) : new(id, file, _files);

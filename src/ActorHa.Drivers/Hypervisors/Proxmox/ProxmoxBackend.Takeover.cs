@@ -4,7 +4,7 @@ using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 // Making this host's replica a VM's disks. Each refusal is an IOException.
-internal sealed partial class ProxmoxBackend
+internal abstract partial class ProxmoxBackend
 {
     /// <summary>See <see cref="ReplicationAction.TakeOver"/>. Returns the common snapshot.</summary>
     private ReplicaSnapshot? TakeOver(string id, ReplicationStep step, CancellationToken cancel)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
@@ -12,60 +13,54 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// VMs of Proxmox VE, known by their numbers. Their configurations stay with Proxmox; its own program <c>qm</c> starts them, asks them to
-/// shut down and clears up after them. None of that is needed to see, kill and flush them.
+/// What Proxmox VE's VMs and containers share. They are known by their IDs, and their configurations stay with Proxmox. Its own program,
+/// <c>qm</c> or <c>pct</c>, starts them and asks them to shut down. None of that is needed to find and kill them.
 /// </summary>
-internal sealed partial class ProxmoxBackend : IHypervisorBackend
+internal abstract partial class ProxmoxBackend : IAsyncDisposable
 {
-    internal const string Name = "proxmox";
-    private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
-    private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
+    /// <summary>Both kinds call this hook.</summary>
+    private const string Hook = "proxmox";
+    protected static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A VM that was found so lately runs: searches come every few seconds.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
 
-    private readonly ProxmoxOptions _options;
-    private readonly MemberName _self;
+    protected readonly ProxmoxOptions _options;
+    protected readonly MemberName _self;
     private readonly Permits _permits;
-    private readonly VmNumbers _numbers;
-    private readonly ClusterHosts _hosts;
-    private readonly ClusterFiles _files;
+    protected readonly VmNumbers _numbers;
+    protected readonly ClusterHosts _hosts;
+    protected readonly ClusterFiles _files;
     private readonly PveProgram _programs;
-    private readonly ProcessClaimer _claims;
     private readonly VmConfigRelocator _relocator;
-    private readonly VmStarter _ways;
+    protected readonly VmStarter _ways;
     private readonly VmDescriber _descriptions;
     private readonly Search<PveTask> _work;
     private readonly PveQuorum _quorum;
     private readonly Locks _locks;
     private readonly Prerequisites _prerequisites;
     private readonly StopNotes _stops;
-    private readonly SavedMemory _memory;
+    protected readonly SavedMemory _memory;
     private readonly VmNetwork _network;
-    private readonly Action<string> _say;
+    protected readonly Action<string> _say;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
     private DelegatedStart _starts = null!;
-    private GuestStates _guests = null!;
     private IVmProcessMonitor _processes = null!;
 
-    internal ProxmoxBackend(HypervisorOptions options)
+    protected ProxmoxBackend(HypervisorOptions options, ProxmoxKind kind)
     {
         _options = options.Proxmox;
         _self = options.Qemu.Host;
         _say = options.Say;
-        _stops = new StopNotes(Path.Combine(options.Qemu.RuntimeDirectory, Permits.Folder, Name), _options.TaskLogs);
+        _stops = new StopNotes(Path.Combine(options.Qemu.RuntimeDirectory, Permits.Folder, Hook), _options.TaskLogs);
         _permits = new Permits(options.Qemu.RuntimeDirectory);
-        _numbers = new VmNumbers(PidFileOf);
+        _numbers = new VmNumbers(PidOf);
         _hosts = new ClusterHosts(_self);
-        _files = new ClusterFiles(_options.Directory, _self);
+        _files = new ClusterFiles(_options.Directory, _self) { Kind = kind };
         _work = new Search<PveTask>(PveTask.Now, () => PveTask.OfPerl(ProcessTable.ReadFile), _options.Patience);
         _programs = new PveProgram(Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
-        _claims = new ProcessClaimer(_numbers);
         _quorum = new PveQuorum(_files, _hosts, _self, _options.WritePatience, Pvecm, options.Say);
         _relocator = new VmConfigRelocator(_files, _quorum, _self, _options.WritePatience, options.Say);
         // Asked on a start's own thread.
@@ -78,6 +73,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory)
         {
             RunsByOurStart = RunsByOurStart,
+            TroubleOf = TroubleOf,
             Tag = new ManagedTag(_files, _numbers, (id, options) => Call("set", id, options)),
         };
         _inventory = new NodeGuests(_files, _self);
@@ -88,31 +84,26 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         _waits = new StepWaits(_options);
     }
 
-    /// <inheritdoc/>
-    public string Driver => Name;
+    public string Driver => _files.Kind.Driver;
 
-    /// <inheritdoc/>
-    public void Begin(IVmProcessMonitor processes)
+    /// <summary>How long one start may take.</summary>
+    protected virtual TimeSpan StartTimeout => _options.StartPatience;
+
+    private string Program => _options.ProgramOf(_files.Kind);
+
+    public virtual void Begin(IVmProcessMonitor processes)
     {
         _processes = processes;
-        _guests = new GuestStates(_options.RuntimeDirectory, processes);
-        _starts = new DelegatedStart(processes, _options.StartPatience);
+        _starts = new DelegatedStart(processes, StartTimeout);
     }
 
-    /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, string> definitions) => _numbers.Know(definitions);
 
-    /// <inheritdoc/>
     public void Confirm(bool isCurrent) => _numbers.Confirm(isCurrent);
 
-    /// <inheritdoc/>
     public void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts) => _hosts.Know(hosts);
 
-    /// <inheritdoc/>
-    public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => _claims.Claim(process, arguments);
-
-    /// <inheritdoc/>
-    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public virtual async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
     {
         StartRefusal? refusal = null;
         var answer = await _starts.RunAsync(order, () => (refusal = Start(order, mayGoOn))?.Why, mayGoOn);
@@ -120,69 +111,33 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         return answer with { IsBlocked = answer.IsBlocked || why.IsBlocked, MayHaveMoved = why.MayHaveMoved };
     }
 
-    private StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
+    protected virtual StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
     {
         var id = order.Definition;
         if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
         if (_ways.WhyOther(id, _files.Find(id)) is { } other) return other;
-        using var permit = _permits.Lay(Name, id, order.Epoch);
+        using var permit = _permits.Lay(Hook, id, order.Epoch);
         // A start that is called off while it hangs is refused by the hook, should it ever go on.
         using var revoked = mayGoOn.Register(permit.Dispose);
         CancelReboot(id);
         AwaitCleanupAsync(id, CancellationToken.None).GetAwaiter().GetResult();
-        var request = new StartRequest(id, order.ClearHosts, words => Start(order, ["start", id, .. words]), mayGoOn);
+        var request = new StartRequest(id, order.ClearHosts, words => Run(order, ["start", id, .. words]), mayGoOn);
         var why = _ways.Start(request with { RestoresMemory = order.RestoresMemory });
         if (why is null) _here[id] = Stopwatch.GetTimestamp();
         return why;
     }
 
-    private string? Start(StartOrder order, string[] words)
+    protected virtual string? Run(StartOrder order, string[] words)
     {
         var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
         string[] surroundings = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
         _stops.Clear(order.Definition);
-        var why = Wait(_programs.RunAsync(_options.Qm, $"{order.Definition}.start", words, surroundings));
+        var why = Wait(_programs.RunAsync(Program, $"{order.Definition}.start", words, surroundings));
         if (why is not null && IsRunning(order.Definition)) _memory.Outdate(order.Definition);
         return why;
     }
 
-    /// <summary>
-    /// Proxmox refuses while another works on the VM, also while it shuts the guest down itself with its host: the button is pressed again
-    /// until the guest has ended or its grace is over.
-    /// </summary>
-    public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
-    {
-        if (vm.Process.Id is not { } id) return false;
-        while (!vm.Ended.IsCompleted)
-        {
-            try
-            {
-                var end = await ShutDownAsync(id).WaitAsync(cancel);
-                // A paused guest cannot shut down, and would be killed after its grace period.
-                if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
-                {
-                    // A backup's process for a stopped VM has no guest yet, and must not boot one.
-                    if (await _guests.StatusAsync(id) == "prelaunch") return false;
-                    await QmAsync("resume", id, "--skiplock").WaitAsync(cancel);
-                    end = await ShutDownAsync(id).WaitAsync(cancel);
-                }
-                if (end.Done) return true;
-            }
-            catch (Exception e) when (e is IOException or Win32Exception)
-            {
-                return false;
-            }
-            await Task.WhenAny(vm.Ended, Task.Delay(PressAgain, cancel));
-            cancel.ThrowIfCancellationRequested();
-        }
-        return true;
-    }
-
-    /// <summary>It waits longer than any grace period. The cluster has waited for the holder of a lock, or was told not to.</summary>
-    private Task<ProgramEnd> ShutDownAsync(string id) => QmAsync("shutdown", id, "--skiplock", "--timeout", "7200");
-
-    /// <inheritdoc/>
-    public async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
+    public virtual async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
         foreach (var id in _numbers.IdsOf(vm))
             if (await SettleAsync(vm, id, cancel) is { } open) return open;
@@ -207,13 +162,32 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         // The last act of a start may have been the VM's process.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has just taken effect: pid {late.Process.Pid}";
         if (_relocator.IsMoving(id)) return "its configuration is just being moved here";
-        if (HelpersOf(id) is { Length: > 0 } helpers) return $"its helpers are still there: pid {string.Join(", ", helpers)}";
+        if (await WhyLeftAsync(id, file, cancel) is { } left) return left;
         if (file?.Node == _self) await RemoveStaleLockAsync(id, file, cancel);
         _numbers.Settled(id);
         return null;
     }
 
-    private async Task<List<PveTask>> WorkAsync(CancellationToken cancel)
+    /// <summary>The guest's main process on this host, which may have ended; null = none.</summary>
+    protected abstract int? PidOf(string id);
+
+    protected abstract bool IsRunning(string id);
+
+    protected abstract bool RunsByOurStart(string id);
+
+    /// <summary>What is still there of a guest whose main process has ended; null = nothing.</summary>
+    /// <param name="id">Its ID.</param>
+    /// <param name="file">Its configuration; null if that cannot be read.</param>
+    /// <param name="cancel">Ends the waiting.</param>
+    protected abstract Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel);
+
+    /// <summary>Waits briefly for what Proxmox does after a guest's end.</summary>
+    protected abstract Task AwaitCleanupAsync(string id, CancellationToken cancel);
+
+    /// <summary>What a person must know about a guest's processes on this host; null = nothing.</summary>
+    protected virtual string? TroubleOf(string id) => null;
+
+    protected async Task<List<PveTask>> WorkAsync(CancellationToken cancel)
     {
         try
         {
@@ -225,7 +199,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         }
     }
 
-    private async Task<PveTask?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
+    protected async Task<PveTask?> WorkerAsync(string id, VmFile? file, CancellationToken cancel)
     {
         // Where the configuration cannot be read, any backup job may hold its lock.
         var held = file is null ? "backup" : file.Lock;
@@ -247,16 +221,6 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         }
     }
 
-    /// <summary>
-    /// Gives <c>qm cleanup</c> time to begin. It deactivates the VM's volumes and removes the pid file, but only while the configuration
-    /// is still here. If a start overtook it, it would take the new process for the old one.
-    /// </summary>
-    private async Task AwaitCleanupAsync(string id, CancellationToken cancel)
-    {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain, cancel))
-            if (PidFileOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
-    }
-
     /// <summary>Only this host can see that a lock has no worker. The next host would wait for one that does not exist.</summary>
     private async Task RemoveStaleLockAsync(string id, VmFile file, CancellationToken cancel)
     {
@@ -266,15 +230,15 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         await Task.Factory.StartNew(() => _locks.Remove(id, now, _self), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private bool IsOthers(string id) => PidFileOf(id) is { } pid && ProcessClaimer.IsVm(pid, id) && _numbers.VmOf(id, pid) is null;
+    private bool IsOthers(string id) => IsRunning(id) && PidOf(id) is { } pid && _numbers.VmOf(id, pid) is null;
 
     /// <summary>On a thread of its own: the cluster's file system may hang.</summary>
-    private Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).Ask();
+    protected Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).Ask();
 
     /// <summary>A stop must finish without the cluster's file system, too.</summary>
-    private Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);
+    protected Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);
 
-    private async Task<VmFile?> TryReadAsync(string id, TimeSpan timeout, CancellationToken cancel)
+    protected async Task<VmFile?> TryReadAsync(string id, TimeSpan timeout, CancellationToken cancel)
     {
         try
         {
@@ -286,24 +250,8 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
         }
     }
 
-    /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
-    private string[] HelpersOf(string id)
-    {
-        try
-        {
-            return File.ReadAllLines(Path.Combine(_options.Scopes, $"{id}.scope", "cgroup.procs"));
-        }
-        catch (IOException)
-        {
-            // There is none any more.
-            return [];
-        }
-    }
-
-    /// <inheritdoc/>
     public Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => _descriptions.AskAsync(_options.Patience, cancel);
 
-    /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
     {
         try
@@ -322,21 +270,14 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     /// <summary>
     /// Only a start of ours says whose a VM is: one that Proxmox moves has two processes, and its configuration follows by itself.
     /// </summary>
-    public void KeepHouse(VmProcess process)
+    public virtual void KeepHouse(VmProcess process)
     {
         if (process.Id is not { } id) return;
         if (process.Epoch is not null) _here[id] = Stopwatch.GetTimestamp();
-        _guests.Look(process, id);
     }
 
     /// <summary>Whether a VM of ours runs here now: of one that went elsewhere since the configuration must not be fetched back.</summary>
     private bool RunsHere(string id) => _here.TryGetValue(id, out var seen) && Stopwatch.GetElapsedTime(seen) < Lately && IsRunning(id);
-
-    private int? PidFileOf(string id)
-    {
-        var file = ProcessTable.ReadFile(Path.Combine(_options.RuntimeDirectory, $"{id}.pid"));
-        return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
-    }
 
     /// <summary>Starts that lack quorum ask at the same time, and share one call.</summary>
     private string? Pvecm(string[] words) => Bounded(() =>
@@ -351,13 +292,14 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     /// <summary>A short call about one VM. While one hangs it is not waited for again: others' VMs are next.</summary>
     private string? Call(string command, string id, params string[] words)
     {
-        if (_calls.TryGetValue(id, out var last) && !last.IsCompleted) return "an earlier qm command for it is still running";
-        return Bounded(() => _calls[id] = QmAsync(command, id, words));
+        if (_calls.TryGetValue(id, out var last) && !last.IsCompleted)
+            return $"an earlier {_files.Kind.Program} command for it is still running";
+        return Bounded(() => _calls[id] = CallAsync(command, id, words));
     }
 
     /// <summary>The variable tells the hook and the next agent that this call is ours.</summary>
-    private Task<ProgramEnd> QmAsync(string command, string id, params string[] words) =>
-        _programs.RunAsync(_options.Qm, $"{id}.{command}", [command, id, .. words], [$"{ProcessClaimer.VmVariable}={id}"]);
+    protected Task<ProgramEnd> CallAsync(string command, string id, params string[] words) =>
+        _programs.RunAsync(Program, $"{id}.{command}", [command, id, .. words], [$"{ProcessClaimer.VmVariable}={id}"]);
 
     private string? Bounded(Func<Task<ProgramEnd>> call)
     {
@@ -374,7 +316,7 @@ internal sealed partial class ProxmoxBackend : IHypervisorBackend
     private static string? Wait(Task<ProgramEnd> call) => call.GetAwaiter().GetResult() is { Done: false } end ? end.Said : null;
 
     /// <summary>Nothing further is begun. What Proxmox is at it carries through.</summary>
-    public ValueTask DisposeAsync()
+    public virtual ValueTask DisposeAsync()
     {
         _relocator.Dispose();
         _programs.Dispose();

@@ -8,27 +8,27 @@ internal static class ProxmoxDisks
 {
     /// <summary>The disks that no other VM may write to, now or after its next start.</summary>
     internal static DiskSet Exclusive(VmFile file) =>
-        new(file.AllDrives.Where(d => d.IsWritable && !d.Value.Is("shared")).Select(NameOf));
+        new(file.AllDrives.Where(d => d.IsWritable && !d.MayShare).Select(NameOf));
 
     /// <summary>See <see cref="HostGuest.SharedDisks"/>.</summary>
     internal static DiskSet MarkedShared(VmFile file) =>
-        new(file.AllDrives.Where(d => d.IsWritable && d.Value.Is("shared")).Select(NameOf));
+        new(file.AllDrives.Where(d => d.IsWritable && d.MayShare).Select(NameOf));
 
     /// <summary>Why the VM cannot leave its node; empty where all disks that it writes to are shared.</summary>
     /// <exception cref="IOException">The cluster's files cannot be read.</exception>
     internal static string WhyLocal(string id, VmFile file, ClusterFiles files)
     {
-        var writable = file.AllDrives.Where(d => d.IsWritable).ToList();
-        if (writable.Count == 0) return "";
+        var writable = file.AllDrives.Where(d => d.IsWritable && !(d.IsMountPoint && d.IsPath)).ToList();
+        if (writable.Count == 0) return string.Join("; ", file.Ties);
         var storages = files.Storages();
         var reasons = writable.Where(d => !IsShared(d, storages)).GroupBy(d => d.Storage ?? d.Volume);
-        return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)));
+        return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)).Concat(file.Ties));
     }
 
     /// <summary>What to read to find out whether this node reaches the VM's disks; a volume's own name where nothing can be read.</summary>
     internal static IEnumerable<string> Paths(VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages, string root)
     {
-        foreach (var drive in file.AllDrives.Where(d => d.IsWritable))
+        foreach (var drive in file.AllDrives.Where(d => d.IsWritable && !d.IsFolder))
         {
             var (storage, name) = (storages.GetValueOrDefault(drive.Storage ?? ""), drive.Volume.Split(':', 2)[^1]);
             if (drive.IsPath || storage?.FileOf(name) is not null) yield return root + (storage?.FileOf(name) ?? drive.Volume);

@@ -1,3 +1,5 @@
+using ActorHa.Configuration.Proxmox;
+
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>What the Proxmox VE driver must know of its host. The host's name is that of its Proxmox node, in small letters.</summary>
@@ -44,4 +46,16 @@ public sealed record ProxmoxOptions
 
     /// <summary>Control groups of the VMs, one for each.</summary>
     internal string Scopes { get; init; } = "/sys/fs/cgroup/qemu.slice";
+
+    /// <summary>The root of the control groups.</summary>
+    internal string ControlGroups { get; init; } = "/sys/fs/cgroup";
+
+    /// <summary>Where LXC has a folder for each container.</summary>
+    internal string LxcPath { get; init; } = "/var/lib/lxc";
+
+    /// <summary>The program that knows the containers' units.</summary>
+    internal string Systemctl { get; init; } = "systemctl";
+
+    /// <summary>The program for a kind of guest. All are in one folder.</summary>
+    internal string ProgramOf(ProxmoxKind kind) => kind == ProxmoxKind.Vm ? Qm : Path.Combine(Path.GetDirectoryName(Qm)!, kind.Program);
 }

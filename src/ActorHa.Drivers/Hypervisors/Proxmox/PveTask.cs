@@ -1,4 +1,5 @@
 using System.Text;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -6,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
 /// A Proxmox task on this host, recognised by its process title: <c>task UPID:NODE:…:qmstart:101:root@pam:</c>.
-/// <c>qm</c> itself counts too, before it has created its task and while it cleans up after a VM.
+/// <c>qm</c> and <c>pct</c> count too, before they have created their task and while <c>qm</c> cleans up after a VM.
 /// </summary>
 /// <param name="Pid">The process.</param>
 /// <param name="Words">What it says.</param>
@@ -15,9 +16,12 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     /// <summary>Tasks that only show a console. They last as long as somebody watches.</summary>
     private static readonly string[] Consoles = ["vncproxy", "termproxy", "spiceproxy"];
 
-    /// <summary>Commands of <c>qm</c> that neither start nor lock a VM. Any other may, also one that a later version adds.</summary>
+    /// <summary>Commands that neither start nor lock a guest. Any other may, also one that a later version adds.</summary>
     private static readonly string[] Passive =
-        ["status", "config", "pending", "showcmd", "listsnapshot", "terminal", "vncproxy", "monitor", "wait", "agent", "sendkey"];
+    [
+        "status", "config", "pending", "showcmd", "listsnapshot", "terminal", "vncproxy", "monitor", "wait", "agent", "sendkey",
+        "exec", "enter", "console",
+    ];
 
     /// <summary>All of it, now.</summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
@@ -42,33 +46,35 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     /// <summary>One process; null if it is gone, or is neither a task nor <c>qm</c>.</summary>
     internal static PveTask? Of(int pid) => Of(pid, ProcessTable.ReadFile);
 
-    private static PveTask? Of(int pid, Func<string, byte[]?> read) => read($"/proc/{pid}/cmdline") is { Length: > 0 } line && MayBe(line)
-        ? new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0'))
-        : null;
+    private static PveTask? Of(int pid, Func<string, byte[]?> read) =>
+        read($"/proc/{pid}/cmdline") is { Length: > 0 } line && MayBe(line) && !ProcessTable.IsInContainer(pid)
+            ? new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0'))
+            : null;
 
-    private static bool MayBe(ReadOnlySpan<byte> line) => line.StartsWith("task UPID:"u8) || line.IndexOf("qm\0"u8) >= 0;
+    private static bool MayBe(ReadOnlySpan<byte> line) =>
+        line.StartsWith("task UPID:"u8) || line.IndexOf("qm\0"u8) >= 0 || line.IndexOf("pct\0"u8) >= 0;
 
     /// <summary>Whether it may start, stop, lock or move this VM.</summary>
     /// <param name="id">The VM's number.</param>
     /// <param name="held">The lock in the VM's configuration; null where there is none.</param>
     internal bool IsAbout(string id, string? held)
     {
-        if (Upid is not var (_, kind, vm, _)) return QmCall(id) is [var command, ..] && !Passive.Contains(command);
+        if (Upid is not var (_, kind, vm, _)) return CallOn(id) is [var command, ..] && !Passive.Contains(command);
         if (kind == "vzdump" && vm.Length == 0) return held == "backup" || IsBackingUp(id);
         return vm == id && !Consoles.Contains(kind);
     }
 
     /// <summary>Whether it is the call that cleans up after this VM's process.</summary>
-    internal bool IsCleanup(string id) => QmCall(id) is ["cleanup", ..];
+    internal bool IsCleanup(string id) => CallOn(id) is ["cleanup", ..];
 
     /// <summary>Whether it migrates this VM, to another node or to another cluster.</summary>
     internal bool IsMigrationOf(string id) =>
-        (Upid?.Type, Upid?.Vm) == ("qmigrate", id) || QmCall(id) is ["migrate" or "remote-migrate", ..];
+        (Upid?.Kind, Upid?.Vm) == (OperationKind.Migration, id) || CallOn(id) is ["migrate" or "remote-migrate", ..];
 
     /// <summary>
     /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.
     /// </summary>
-    internal bool? GuestShutDown(string id) => QmCall(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
+    internal bool? GuestShutDown(string id) => CallOn(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
 
     /// <summary>The task's id; null for a call of <c>qm</c>.</summary>
     internal Upid? Upid { get; } = Upid.OfTitle(Words[0]);
@@ -82,7 +88,7 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
         try
         {
             var open = Directory.EnumerateFileSystemEntries($"/proc/{Pid}/fd").Select(fd => new FileInfo(fd).LinkTarget);
-            return open.Any(file => Path.GetFileName(file) == $"qemu-{id}.log");
+            return open.Any(file => ProxmoxKind.All.Any(kind => Path.GetFileName(file) == $"{kind.Type}-{id}.log"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -90,11 +96,11 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
         }
     }
 
-    /// <summary>The arguments of <c>qm COMMAND ID …</c>; null where it is another program, or about another VM.</summary>
-    internal string[]? QmCall(string id)
+    /// <summary>The arguments of <c>qm|pct COMMAND ID …</c>; null where it is another program, or about another VM.</summary>
+    internal string[]? CallOn(string id)
     {
         for (var i = 0; i + 2 < Words.Count; i++)
-            if (Path.GetFileName(Words[i]) == "qm" && Words[i + 2] == id) return [.. Words.Skip(i + 1)];
+            if (Path.GetFileName(Words[i]) is "qm" or "pct" && Words[i + 2] == id) return [.. Words.Skip(i + 1)];
         return null;
     }
 

@@ -31,11 +31,11 @@ internal sealed record TaskChain(IReadOnlyList<PveTask> Links)
     /// Whether ActorHa has called <c>qm</c> for this VM. A task's title overwrites its environment, so its parent is asked. A call that has
     /// ended meanwhile counts too: it outlives its task, so nothing is left to report.
     /// </summary>
-    internal bool IsOurs(string id) => Links.Any(link => link.QmCall(id) is not null && (IsMarked(link.Pid) || !IsAlive(link.Pid)));
+    internal bool IsOurs(string id) => Links.Any(link => link.CallOn(id) is not null && (IsMarked(link.Pid) || !IsAlive(link.Pid)));
 
     /// <summary>Whether its new process waits for a migrating guest. With <c>--migratedfrom</c> alone, the guest would boot.</summary>
     private bool ReceivesMigration(string id) =>
-        Links.Any(link => link.QmCall(id) is ["start", ..] call && call.Contains("--migratedfrom") && call.Contains("--stateuri"));
+        Links.Any(link => link.CallOn(id) is ["start", ..] call && call.Contains("--migratedfrom") && call.Contains("--stateuri"));
 
     /// <summary>The operation that it is part of; null if it is none.</summary>
     internal HypervisorTask? OperationOn(string id)

@@ -24,17 +24,20 @@ internal sealed record Upid(string Text, string Type, string Vm, string User)
     /// <summary>What it means to the cluster; null for a task that leaves the VM's process alone and is over within moments.</summary>
     internal OperationKind? Kind => Type switch
     {
-        "qmstart" => OperationKind.Start,
-        "qmstop" or "qmshutdown" => OperationKind.Stop,
-        "qmreboot" => OperationKind.Reboot,
+        "qmstart" or "vzstart" => OperationKind.Start,
+        "qmstop" or "qmshutdown" or "vzstop" or "vzshutdown" => OperationKind.Stop,
+        "qmreboot" or "vzreboot" => OperationKind.Reboot,
         "vzdump" => OperationKind.Backup,
-        "qmsnapshot" or "qmdelsnapshot" => OperationKind.Snapshot,
-        "qmrollback" => OperationKind.Rollback,
+        "qmsnapshot" or "qmdelsnapshot" or "vzsnapshot" or "vzdelsnapshot" => OperationKind.Snapshot,
+        "qmrollback" or "vzrollback" => OperationKind.Rollback,
         "qmsuspend" => OperationKind.Hibernate,
-        "qmigrate" => OperationKind.Migration,
-        "qmpause" or "qmresume" or "qmreset" or "qmconfig" => null,
+        "qmigrate" or "vzmigrate" => OperationKind.Migration,
+        "qmpause" or "qmresume" or "qmreset" or "qmconfig" or "push_file" or "pull_file" => null,
         _ => OperationKind.Other,
     };
+
+    /// <summary>Whether it ends a running guest. A container is migrated by a restart.</summary>
+    internal bool StopsGuest => Kind is OperationKind.Stop or OperationKind.Reboot or OperationKind.Rollback || Type == "vzmigrate";
 
     /// <summary>Its log, in the directory named by the last digit of its start time.</summary>
     internal string LogIn(string directory) => Path.Combine(directory, new string([.. Text.Split(':')[4].TakeLast(1)]), Text);

@@ -52,6 +52,9 @@ internal sealed class VmDescriber
     /// <summary>Whether the process under a number is one that ActorHa has started.</summary>
     internal required Func<string, bool> RunsByOurStart { get; init; }
 
+    /// <summary>What is wrong with a guest's processes on this host; null = nothing.</summary>
+    internal required Func<string, string?> TroubleOf { get; init; }
+
     /// <summary>Keeps the tag of managed VMs.</summary>
     internal required ManagedTag Tag { get; init; }
 
@@ -112,10 +115,10 @@ internal sealed class VmDescriber
     private VmDescription Present(string id, VmName vm, VmFile file, string? trouble, bool isCurrent)
     {
         var isChanged = _numbers.IsOther(id, file);
-        if (isChanged) trouble = $"the SMBIOS UUID of VM {id} was changed, so ActorHa will not start it again: change it back";
-        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? "")
+        if (isChanged) trouble = $"VM {id} has another {file.Kind.KnownBy}, so ActorHa will not start it again: change it back";
+        return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? TroubleOf(id) ?? "")
         {
-            Identity = isCurrent && !isChanged ? file.Identity : null,
+            Identity = isCurrent && !isChanged ? _numbers.IdentityOf(id, file) : null,
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
             LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
@@ -167,7 +170,7 @@ internal sealed class VmDescriber
 
         if (!_hosts.IsOver(from) && !_relocator.IsAsked(id, from))
             return $"VM {id} runs on {_self}, but Proxmox has its configuration on {from}, which is running. If the VM has no process "
-                + $"there, move nodes/{_files.NodeOf(from)}/qemu-server/{id}.conf in /etc/pve to the directory of {_self}";
+                + $"there, move nodes/{_files.NodeOf(from)}/{file.Kind.Folder}/{id}.conf in /etc/pve to the directory of {_self}";
         _relocator.Ask(id, from);
         return _relocator.Trouble(id);
     }

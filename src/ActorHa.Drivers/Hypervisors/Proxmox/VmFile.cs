@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 
@@ -24,6 +23,7 @@ internal sealed class VmFile
     private const long DefaultMemoryMb = 512;
     private readonly Dictionary<string, string> _now = [];
     private readonly Dictionary<string, string> _next = [];
+    private readonly List<string> _ties = [];
 
     /// <summary>Reads it.</summary>
     /// <param name="node">In whose directory it stands: that node has the VM.</param>
@@ -36,17 +36,26 @@ internal sealed class VmFile
             var isPending = line.Section == ProxmoxVmSection.Pending;
             HasPending |= isPending;
             if (line.Key is { } key) (isPending ? _next : _now)[key] = line.Value;
+            if (ContainerTies.Of(line) is { } tie) _ties.Add(tie);
         }
     }
 
     /// <summary>In whose directory it stands.</summary>
     internal MemberName Node { get; }
 
+    internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
+
+    /// <summary>See <see cref="ContainerTies"/>.</summary>
+    internal IEnumerable<string> Ties => _ties.Distinct();
+
+    /// <summary>The folders of the host, or of a storage, that a container writes to.</summary>
+    internal IEnumerable<Drive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));
+
     /// <summary>Who works on it, or did when its node died; null = nobody.</summary>
     internal string? Lock => _now.GetValueOrDefault("lock");
 
-    /// <summary>See <see cref="ProxmoxIdentity.Of"/>.</summary>
-    internal string? Identity => ProxmoxIdentity.Of(Value("smbios1"), Value("meta"));
+    /// <summary>See <see cref="ProxmoxIdentity"/>.</summary>
+    internal string? Identity => ProxmoxIdentity.Of(Value);
 
     /// <summary>A migration is running, or was broken off.</summary>
     internal bool IsMigrating => Lock == "migrate";
@@ -80,20 +89,14 @@ internal sealed class VmFile
     /// Whether it may be started from another node's directory as it stands there. What a start would write into it first (pending changes,
     /// a saved state, a lock) has to wait until it is ours; a network cable that somebody has pulled would be plugged in.
     /// </summary>
-    internal bool MayStartInPlace => !HasPending && Lock is null && !HasSavedMemory && !_now.Any(IsPulledCable);
+    internal bool MayStartInPlace =>
+        DriverCapabilities.Of(Kind.Driver).StartsInPlace && !HasPending && Lock is null && !HasSavedMemory && !_now.Any(IsPulledCable);
 
     /// <summary>
     /// What it takes on a host, MiB, with what its process needs on top: all of its memory, for a balloon gives some back only while it
     /// can. Where a change waits for the next start, the larger.
     /// </summary>
-    internal long MemoryMb
-    {
-        get
-        {
-            var guest = Math.Max(Memory(_now) ?? DefaultMemoryMb, Memory(_next) ?? 0);
-            return guest + LibvirtDomain.ProcessMb(guest);
-        }
-    }
+    internal long MemoryMb => Kind.HostMemoryMb(Math.Max(Memory(_now) ?? DefaultMemoryMb, Memory(_next) ?? 0));
 
     /// <summary>Proxmox compares tags without regard to letter case, unless it is told otherwise.</summary>
     internal bool HasTag(string tag) => Tags.Contains(tag, StringComparer.OrdinalIgnoreCase);
@@ -115,7 +118,7 @@ internal sealed class VmFile
     private bool IsDeleted(string key) => ProxmoxValue.List(_next.GetValueOrDefault("delete", "")).Any(k => k.TrimStart('!') == key);
 
     private static IEnumerable<VmSetting> Numbered(Dictionary<string, string> section, bool isPending, string[] kinds) => section
-        .Where(s => s.Key.TrimEnd([.. "0123456789"]) is var kind && kind != s.Key && kinds.Contains(kind))
+        .Where(s => s.Key.TrimEnd([.. "0123456789"]) is var kind && (kind != s.Key || kind == "rootfs") && kinds.Contains(kind))
         .Select(s => new VmSetting(s.Key, new ProxmoxValue(s.Value), isPending));
 
     private static bool IsPulledCable(KeyValuePair<string, string> entry) =>

@@ -71,6 +71,12 @@ internal sealed class VmNumbers(Func<string, int?> runs)
         lock (_gate) return ProxmoxIdentity.Differ(_expected.GetValueOrDefault(id), identity ?? _configured.GetValueOrDefault(id));
     }
 
+    /// <summary>The identity of a guest that is no other than the VM. It stays the recorded one when a container is renamed.</summary>
+    internal string? IdentityOf(string id, VmFile file)
+    {
+        lock (_gate) return file.Identity is { } found ? _expected.GetValueOrDefault(id, found) : null;
+    }
+
     /// <summary>See <see cref="Ports.IKnowsVms.Confirm"/>.</summary>
     internal void Confirm(bool isCurrent)
     {

@@ -55,17 +55,18 @@ internal sealed class VmStarter(
 
     /// <summary>Refuses a configuration that is another guest's; null where it is the VM's, or that is not known.</summary>
     internal StartRefusal? WhyOther(string id, VmFile? file) => numbers.IsOther(id, file)
-        ? new StartRefusal($"Proxmox's VM {id} is now another guest: its SMBIOS UUID or its creation time differs") { IsBlocked = true }
+        ? new StartRefusal($"Proxmox's VM {id} is now another guest: it has another {files.Kind.KnownBy}") { IsBlocked = true }
         : null;
 
     /// <summary>What only a person can change; null where nothing is against a start.</summary>
     internal string? WhyNever(string id, VmFile file)
     {
-        if (files.IsUnderOwnHa(id)) return $"Proxmox's own HA manages VM {id}, too: ha-manager remove vm:{id}";
+        if (files.IsUnderOwnHa(id)) return $"Proxmox's own HA manages VM {id}, too: ha-manager remove {file.Kind.ResourceOf(id)}";
         if (file.IsTemplate) return $"Proxmox has VM {id} as a template: it never runs";
         if (!hosts.Has(file.Node))
-            return $"Proxmox has VM {id} on {file.Node}, which is not a host of this cluster: move it to one (qm migrate {id})";
-        return file.Lock is { } held && Locks.NeedsAPerson(held) ? Locks.WayOut(id, held) : null;
+            return $"Proxmox has VM {id} on {file.Node}, which is not a host of this cluster: "
+                + $"move it to one ({file.Kind.Program} migrate {id})";
+        return file.Lock is { } held && Locks.NeedsAPerson(held) ? Locks.WayOut(id, file) : null;
     }
 
     /// <summary>Why a VM may not be taken from the node that has its configuration; null where it may.</summary>
@@ -81,7 +82,7 @@ internal sealed class VmStarter(
             return new($"VM {id} cannot leave {from}: {local}") { IsBlocked = new ReplicatedVm(id, file, files).IsSentTo(self) };
         if (hosts.IsOver(from)) return WhyMigrationMayLive(start, file);
         // A worker on that node can be seen only there.
-        return file.Lock is { } held ? Locks.HeldElsewhere(id, held, from) : null;
+        return file.Lock is not null ? Locks.HeldElsewhere(id, file, from) : null;
     }
 
     /// <summary>
@@ -93,7 +94,7 @@ internal sealed class VmStarter(
         if (!file.IsMigrating) return null;
         var unclear = hosts.LivingOthers.FindAll(host => start.ClearHosts?.Contains(host) != true);
         if (unclear.Count == 0) return null;
-        if (start.ClearHosts is null) return Locks.HeldElsewhere(start.Id, "migrate", unclear[0]);
+        if (start.ClearHosts is null) return Locks.HeldElsewhere(start.Id, file, unclear[0]);
         var why = $"Proxmox has locked VM {start.Id} (migrate): it may be running on {string.Join(" or ", unclear)}";
         return new StartRefusal(why) { MayHaveMoved = true };
     }

@@ -34,7 +34,7 @@ internal sealed class QemuMigration(
     internal static async Task<string?> StatusAsync(Qmp qmp, CancellationToken cancel) =>
         Text(await qmp.AskAsync("query-status", cancel), "status");
 
-    /// <summary>See <see cref="IHypervisorBackend.IsInertAsync"/>.</summary>
+    /// <summary>See <see cref="IGuestOperations.IsInertAsync"/>.</summary>
     internal static async Task<bool> IsInertAsync(WatchedVm vm) =>
         !vm.IsKnownToRun && await vm.Greeted is { } qmp
             && await StatusAsync(qmp, default) is "inmigrate" or "postmigrate" or "finish-migrate";

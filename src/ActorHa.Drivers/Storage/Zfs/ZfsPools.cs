@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace ActorHa.Drivers.Storage.Zfs;
 
-/// <summary>A ZFS volume.</summary>
+/// <summary>A ZFS volume, or a container's file system.</summary>
 /// <param name="Dataset">Its full name.</param>
-/// <param name="Size">Its size as a disk, in bytes.</param>
+/// <param name="Size">Its size as a disk, in bytes; 0 for a file system.</param>
 /// <param name="Used">The bytes that it takes, with its snapshots and its reservation.</param>
 /// <param name="Snapshots">The names of its snapshots.</param>
 internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnlyList<string> Snapshots)
@@ -63,7 +63,8 @@ internal sealed class ZfsPools(StorageSystem system, string program)
         // Names alone are listed without reading each snapshot.
         var names = system.Ask(ListTimeout, program, "list", "-H", "-t", "snapshot", "-d", "2", "-o", "name", "-s", "name", pool);
         var snapshots = Rows(names, '@', 2).ToLookup(row => row[0], row => row[1]);
-        var volumes = rows.Where(row => row[1] != "-").Select(r => new ZfsVolume(r[0], Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]]));
+        var volumes = rows.Where(row => row != own)
+            .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]]));
         return new(pool, Bytes(own[3]), [.. volumes]);
     }
 

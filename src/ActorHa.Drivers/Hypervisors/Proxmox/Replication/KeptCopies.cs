@@ -86,6 +86,6 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
     [GeneratedRegex(@"^[0-9-]+\z")]
     private static partial Regex CopyName();
 
-    [GeneratedRegex("^actorha-kept-([0-9-]+)-(vm-.*)")]
+    [GeneratedRegex("^actorha-kept-([0-9-]+)-((?:vm|subvol)-.*)")]
     private static partial Regex KeptName();
 }

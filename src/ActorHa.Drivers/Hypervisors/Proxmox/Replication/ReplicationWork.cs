@@ -29,7 +29,8 @@ internal sealed record ReplicationWork(int Pid, string[] Call)
     /// <summary>Whether it changes a VM's volumes or jobs as our steps do. It may have outlived the agent that called it.</summary>
     internal bool Changes(string id) => Call switch
     {
-        ["zfs", "rollback" or "rename" or "destroy" or "set", .., var dataset] => dataset.Contains($"vm-{id}-", StringComparison.Ordinal),
+        ["zfs", "rollback" or "rename" or "destroy" or "set", .., var dataset] =>
+            dataset.Contains($"vm-{id}-", StringComparison.Ordinal) || dataset.Contains($"subvol-{id}-", StringComparison.Ordinal),
         ["pvesr", "enable" or "disable", var job] => job.Split('-')[0] == id,
         _ => false,
     };
@@ -45,7 +46,8 @@ internal sealed record ReplicationWork(int Pid, string[] Call)
             var words = Text($"{path}/cmdline").TrimEnd('\0').Split('\0');
             // An interpreter may come first. What follows ssh runs on another node.
             var at = Array.FindIndex(words, word => Names.Contains(Path.GetFileName(word)));
-            if (at >= 0 && Path.GetFileName(words[0]) != "ssh") found.Add(new(pid, [Path.GetFileName(words[at]), .. words[(at + 1)..]]));
+            if (at >= 0 && Path.GetFileName(words[0]) != "ssh" && !ProcessTable.IsInContainer(pid))
+                found.Add(new(pid, [Path.GetFileName(words[at]), .. words[(at + 1)..]]));
         }
         return found;
     }

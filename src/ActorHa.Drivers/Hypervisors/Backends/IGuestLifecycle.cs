@@ -1,0 +1,51 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+/// <summary>How a hypervisor starts its guests, asks them to shut down, and cleans up after them.</summary>
+/// <remarks>
+/// Orders for one guest come one after the other. The hypervisor's daemon or program may hang, so whatever waits for it has a thread of
+/// its own and a timeout (<see cref="DelegatedStart"/>), and delays no other guest.
+/// </remarks>
+internal interface IGuestLifecycle
+{
+    /// <summary>Comes once, before all else.</summary>
+    void Begin(IVmProcessMonitor processes);
+
+    /// <summary>The cluster's hosts, and whether the life of each is proven over: before any order, and with each change.</summary>
+    void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts)
+    {
+    }
+
+    /// <summary>Starts a VM that has no process on this host. Returns when it runs, or when nothing of this start is left.</summary>
+    /// <exception cref="IOException">It did not start; the message says why. So for the other exceptions of files and programs.</exception>
+    Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn);
+
+    /// <summary>Presses the guest's power button, without waiting for its exit. False if that fails: the VM is then killed.</summary>
+    Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel);
+
+    /// <summary>Why a process has ended, in QEMU's words (<c>guest-shutdown</c>), where the hypervisor was told; soon, or null.</summary>
+    Task<string?> WhyEndedAsync(VmProcess process) => Task.FromResult<string?>(null);
+
+    /// <summary>
+    /// Reads what the hypervisor knows of a process now: when it is first seen, and before it is stopped. Reads small files at most before
+    /// it returns; what needs a daemon goes into the task, for which a stop waits only briefly.
+    /// </summary>
+    Task RefreshAsync(VmProcess process) => Task.CompletedTask;
+
+    /// <summary>
+    /// Clears away what the hypervisor holds of a VM whose process is gone. Null when that is done and no earlier start can take effect any
+    /// more, else why not: then the VM is not given up.
+    /// </summary>
+    Task<string?> SettleAsync(VmName vm, CancellationToken cancel) => Task.FromResult<string?>(null);
+
+    /// <summary>Small housekeeping for a VM that runs; with each search.</summary>
+    void KeepHouse(VmProcess process)
+    {
+    }
+
+    /// <summary>Whether an earlier try of this order was answered as blocked, but has gone on. It may have succeeded by now.</summary>
+    bool HasBegun(StartOrder order) => false;
+}

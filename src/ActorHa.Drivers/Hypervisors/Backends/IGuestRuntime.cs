@@ -1,0 +1,42 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+/// <summary>Finds the running guests of one kind, by asking the kernel alone.</summary>
+internal interface IGuestRuntime
+{
+    /// <summary>All guests as of the last scan, also those that the cluster does not manage.</summary>
+    IEnumerable<ScannedGuest> Guests { get; }
+
+    /// <summary>The guests that may be the cluster's.</summary>
+    /// <exception cref="IOException">They are not known.</exception>
+    List<VmProcess> Scan();
+
+    /// <summary>The same while <see cref="Scan"/> hangs. It may leave out the processes that are known.</summary>
+    /// <exception cref="IOException">They are not known.</exception>
+    List<VmProcess> ScanLikely(Func<int, bool> isKnown) => Scan();
+
+    /// <summary>A handle of a guest that a scan has found; null if that guest has ended since.</summary>
+    IGuestHandle? Open(VmProcess process);
+}
+
+/// <summary>One run of a guest. It never comes to mean another one. Dispose of it only if it is not watched.</summary>
+internal interface IGuestHandle : IDisposable
+{
+    /// <summary>Whether the files that its process has open are this host's, and must be flushed after its end.</summary>
+    bool HoldsImages { get; }
+
+    /// <summary>Kills it without waiting; false if it has ended.</summary>
+    bool Kill();
+
+    /// <summary>Calls <paramref name="ended"/> once, on the monitor's thread, with how the guest has ended if that is known.</summary>
+    void Watch(ProcessExitMonitor monitor, Action<string?> ended);
+}
+
+/// <summary>A running guest, for the inventory.</summary>
+/// <param name="Pid">Its main process.</param>
+/// <param name="Claimed">What its hypervisor says of it; null if it has no name.</param>
+/// <param name="Name">The name that it shows by itself; null = none.</param>
+/// <param name="Disks">The disks that it shows by itself.</param>
+internal sealed record ScannedGuest(int Pid, VmProcess? Claimed, string? Name, DiskSet Disks);

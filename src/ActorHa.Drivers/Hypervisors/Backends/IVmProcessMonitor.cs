@@ -1,0 +1,44 @@
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Hypervisors;
+
+/// <summary>What a backend may ask of the process monitor.</summary>
+internal interface IVmProcessMonitor
+{
+    /// <summary>
+    /// Executes a program that becomes the VM's process: watched, and reaped, from its first instant. Null where it could not be watched;
+    /// then it was killed.
+    /// </summary>
+    WatchedVm? Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log);
+
+    /// <summary>The VM's process, whoever made it; null where there is none.</summary>
+    /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
+    Task<WatchedVm?> FindAsync(VmName vm, CancellationToken cancel);
+
+    /// <summary>The VM's process if it is watched already, without a search; else null.</summary>
+    WatchedVm? Watched(VmName vm);
+
+    /// <summary>
+    /// Whether a disk that is missing now will be there at a start, like a logical volume that is not active. May be stuck.
+    /// </summary>
+    bool IsProvidedAtStart(string path) => false;
+
+    /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
+    Task<bool> KillAsync(WatchedVm vm);
+
+    /// <summary>Tells what the hypervisor says of a running VM.</summary>
+    void Tell(VmName vm, GuestNews news);
+}
+
+/// <summary>What a hypervisor says of a running VM; see <see cref="VmNotice"/>.</summary>
+internal sealed record GuestNews(VmNoticeKind Kind, string Why, bool IsIoError = false)
+{
+    internal static readonly GuestNews Resumed = new(VmNoticeKind.Resumed, "the guest has resumed");
+
+    internal static GuestNews Reset(bool byGuest) =>
+        byGuest ? new(VmNoticeKind.ResetByGuest, "the guest has rebooted") : new(VmNoticeKind.ResetByHost, "the guest was reset");
+
+    internal VmNotice About(VmProcess process) => new(process.Vm, process.Epoch, process.Pid, Kind, Why) { IsIoError = IsIoError };
+}

@@ -1,0 +1,15 @@
+namespace ActorHa.Drivers.Hypervisors.Processes;
+
+/// <summary>A guest that is one process.</summary>
+/// <param name="fd">That process.</param>
+/// <param name="isChild">The agent has spawned it, and must reap it.</param>
+internal sealed class ProcessHandle(PidFd fd, bool isChild) : IGuestHandle
+{
+    public bool HoldsImages => true;
+
+    public bool Kill() => fd.Kill();
+
+    public void Watch(ProcessExitMonitor monitor, Action<string?> ended) => monitor.Add(fd, isChild, ended);
+
+    public void Dispose() => fd.Dispose();
+}

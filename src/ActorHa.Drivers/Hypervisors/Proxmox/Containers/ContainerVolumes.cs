@@ -1,0 +1,86 @@
+using System.Runtime.InteropServices;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Storage;
+using ActorHa.Drivers.Storage.Ext4;
+using ActorHa.Drivers.Storage.Lvm;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
+
+/// <summary>
+/// A container's volumes on this host. The host's kernel writes to them for as long as they are mounted in any namespace, so the block
+/// devices themselves are asked. All calls may block.
+/// </summary>
+internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files, ProxmoxOptions options)
+{
+    private const int Exclusive = 0x80, Busy = 16;
+
+    /// <summary>Its ext4 volumes that another host could mount.</summary>
+    internal IEnumerable<Ext4Volume> Shared(VmFile file)
+    {
+        var storages = files.Storages();
+        return file.AllDrives.Where(drive => drive is { IsWritable: true, IsFolder: false } && ProxmoxDisks.IsShared(drive, storages))
+            .Select(drive => new Ext4Volume(drive.Volume, PathOf(drive, storages)));
+    }
+
+    /// <summary>Why this host may still write to a stopped container's volumes; null = it cannot.</summary>
+    /// <param name="id">Its ID.</param>
+    /// <param name="file">Its configuration. Without it, volumes are known only by the ID in their names.</param>
+    internal string? WhyInUse(string id, VmFile? file)
+    {
+        if (File.ReadLines("/proc/self/mounts").Any(line => line.Contains($" {options.LxcPath}/{id}/rootfs ", StringComparison.Ordinal)))
+            return $"its volumes are still mounted (pct unmount {id})";
+        var drives = file?.AllDrives.Where(drive => drive is { IsWritable: true, IsFolder: false }).ToList() ?? [];
+        var names = drives.Where(drive => !drive.IsPath).Select(drive => ProxmoxVolume.NameOf(drive.Volume)).ToHashSet();
+        // What lies below DRBD is always held by it, and LINSTOR calls that RESOURCE_00000.
+        bool IsOwn(string name) => names.Contains(name) || (ProxmoxVolume.BelongsTo(id, name) && !name.Contains('_'));
+        var named = system.List("/sys/class/block").Where(device => VolumeOn(device) is { } name && IsOwn(name));
+        var linked = drives.Select(d => d.IsPath ? d.Volume : $"/dev/drbd/by-res/{ProxmoxVolume.NameOf(d.Volume).Split('_')[0]}/0")
+            .Select(system.DeviceOf).OfType<string>();
+        if (named.Concat(linked).FirstOrDefault(IsMounted) is { } mounted) return $"its volume on /dev/{mounted} is still mounted";
+        return file is null ? null : Flush(file);
+    }
+
+    /// <summary>Shared folders stay mounted on the host, which must have written out what the container wrote to them.</summary>
+    private string? Flush(VmFile file)
+    {
+        var storages = files.Storages();
+        foreach (var folder in file.Folders.Where(drive => ProxmoxDisks.IsShared(drive, storages)).Select(drive => PathOf(drive, storages)))
+        {
+            if (folder is null || FileOwner.Open(folder, out _) is not (>= 0 and var fd)) continue;
+            var error = SyncFileSystem(fd) == 0 ? null : Marshal.GetLastPInvokeErrorMessage();
+            _ = Native.Close(fd);
+            if (error is not null) return $"{folder} could not be flushed: {error}";
+        }
+        return null;
+    }
+
+    /// <summary>Null for a volume that has a path only while it is mapped, as on Ceph.</summary>
+    private static string? PathOf(Drive drive, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        if (drive.IsPath) return drive.Volume;
+        var (storage, name) = (storages.GetValueOrDefault(drive.Storage ?? ""), drive.Volume.Split(':', 2)[^1]);
+        return storage?.VolumeGroup is { } group ? $"/dev/{group}/{name}" : storage?.FileOf(name);
+    }
+
+    /// <summary>The name of the volume behind a block device. An image's folders are those of another mount namespace.</summary>
+    private string? VolumeOn(string device) => device.TrimEnd([.. "0123456789"]) switch
+    {
+        "loop" => Path.GetFileName(system.Read($"/sys/class/block/{device}/loop/backing_file")),
+        "dm-" => Path.GetFileName(LvmStorage.NameOf($"/dev/mapper/{system.Read($"/sys/class/block/{device}/dm/name")}")),
+        "rbd" => system.Read($"/sys/bus/rbd/devices/{device[3..]}/name"),
+        _ => null,
+    };
+
+    /// <summary>A file system holds its device exclusively until it has written its last block.</summary>
+    private static bool IsMounted(string device)
+    {
+        var fd = Native.Open($"/dev/{device}", Native.OReadOnly | Native.OCloseOnExec | Native.ONonBlock | Exclusive, 0);
+        if (fd < 0) return Marshal.GetLastPInvokeError() == Busy;
+        _ = Native.Close(fd);
+        return false;
+    }
+
+    [DllImport("libc", EntryPoint = "syncfs", SetLastError = true)]
+    private static extern int SyncFileSystem(int fd);
+}

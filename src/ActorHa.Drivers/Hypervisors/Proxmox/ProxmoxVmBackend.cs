@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Processes;
+
+namespace ActorHa.Drivers.Hypervisors.Proxmox;
+
+/// <summary>Proxmox VE's virtual machines. Each is a QEMU process with a pid file and a QMP monitor.</summary>
+internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBackend
+{
+    private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
+
+    /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
+    private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
+
+    /// <summary>The hibernation that was seen last. The hook is not called for one.</summary>
+    private readonly ConcurrentDictionary<string, HypervisorTask> _hibernations = new();
+
+    private readonly ProcessClaimer _claims;
+    private GuestStates _guests = null!;
+
+    internal ProxmoxVmBackend(HypervisorOptions options)
+        : base(options, ProxmoxKind.Vm) => _claims = new ProcessClaimer(_numbers);
+
+    /// <inheritdoc/>
+    public override void Begin(IVmProcessMonitor processes)
+    {
+        base.Begin(processes);
+        _guests = new GuestStates(_options.RuntimeDirectory, processes);
+    }
+
+    /// <inheritdoc/>
+    public override void KeepHouse(VmProcess process)
+    {
+        base.KeepHouse(process);
+        if (process.Id is { } id) _guests.Look(process, id);
+    }
+
+    /// <inheritdoc/>
+    public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => _claims.Claim(process, arguments);
+
+    /// <inheritdoc/>
+    public VmName? OwnerOf(int pid)
+    {
+        foreach (var (id, vm) in _numbers.Managed)
+            if (PidOf(id) == pid && !_numbers.IsOther(id)) return vm;
+        return null;
+    }
+
+    /// <summary>
+    /// Proxmox refuses while another works on the VM, also while it shuts the guest down itself with its host: the button is pressed again
+    /// until the guest has ended or its grace is over.
+    /// </summary>
+    public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
+    {
+        if (vm.Process.Id is not { } id) return false;
+        while (!vm.Ended.IsCompleted)
+        {
+            try
+            {
+                var end = await ShutDownAsync(id).WaitAsync(cancel);
+                // A paused guest cannot shut down, and would be killed after its grace period.
+                if (end.Said.Contains("VM is paused", StringComparison.Ordinal))
+                {
+                    // A backup's process for a stopped VM has no guest yet, and must not boot one.
+                    if (await _guests.StatusAsync(id) == "prelaunch") return false;
+                    await CallAsync("resume", id, "--skiplock").WaitAsync(cancel);
+                    end = await ShutDownAsync(id).WaitAsync(cancel);
+                }
+                if (end.Done) return true;
+            }
+            catch (Exception e) when (e is IOException or Win32Exception)
+            {
+                return false;
+            }
+            await Task.WhenAny(vm.Ended, Task.Delay(PressAgain, cancel));
+            cancel.ThrowIfCancellationRequested();
+        }
+        return true;
+    }
+
+    /// <summary>
+    /// Proxmox clears up after each VM, and is told how it ended: that call is seen for as long as it takes, the best part of a second.
+    /// </summary>
+    public async Task<string?> WhyEndedAsync(VmProcess process)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain))
+        {
+            var told =
+                (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
+            if (told is not null) return told.Value ? "guest-shutdown" : null;
+        }
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public async Task<HypervisorTask?> EndedByAsync(VmProcess process)
+    {
+        if (process.Id is not { } id) return null;
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain))
+        {
+            var work = await WorkAsync(CancellationToken.None);
+            var hibernation = NoteHibernation(id, work);
+            var by = StoppedBy(id, work) ?? await HibernatedByAsync(id, work);
+            // A hibernation changes its lock only after QEMU has quit. One whose QEMU has crashed never does.
+            if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > Told - ConfigTimeout) return by;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> ResumeAfterIoErrorAsync(WatchedVm vm, CancellationToken cancel)
+    {
+        if (vm.Process.Id is not { } id || await _guests.StatusAsync(id) != "io-error") return false;
+        // A migration that began with the guest in this state may have copied it.
+        if (await TryReadAsync(id, cancel) is not { Lock: null } file || file.Node != _self) return false;
+        var resumed = await _guests.AskAsync(id, "cont") is not null;
+        _guests.Look(vm.Process, id);
+        return resumed;
+    }
+
+    protected override int? PidOf(string id)
+    {
+        var file = ProcessTable.ReadFile(Path.Combine(_options.RuntimeDirectory, $"{id}.pid"));
+        return file is not null && int.TryParse(file, CultureInfo.InvariantCulture, out var pid) ? pid : null;
+    }
+
+    protected override bool IsRunning(string id) => PidOf(id) is { } pid && ProcessClaimer.IsVm(pid, id);
+
+    protected override bool RunsByOurStart(string id) => IsRunning(id) && PidOf(id) is { } pid && ProcessClaimer.IsOurs(pid);
+
+    /// <summary>
+    /// <c>qm reboot</c> leaves a request for <c>qm cleanup</c>, which then starts the VM, and may not have begun yet. Our own process has
+    /// ended when this is called: if there is one, somebody has started it since, and the request is theirs.
+    /// </summary>
+    protected override void CancelReboot(string id)
+    {
+        if (File.Exists(RebootRequestOf(id)) && !IsRunning(id)) File.Delete(RebootRequestOf(id));
+    }
+
+    /// <summary>
+    /// Gives <c>qm cleanup</c> time to begin. It deactivates the VM's volumes and removes the pid file, but only while the configuration
+    /// is still here. If a start overtook it, it would take the new process for the old one.
+    /// </summary>
+    protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
+    {
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain, cancel))
+            if (PidOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
+    }
+
+    protected override bool HasRebootRequest(string id) => File.Exists(RebootRequestOf(id));
+
+    protected override Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel) =>
+        Task.FromResult(HelpersOf(id) is [_, ..] helpers ? $"its helpers are still there: pid {string.Join(", ", helpers)}" : null);
+
+    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work)
+    {
+        if (NoteHibernation(id, work) is null && IsRunning(id)) _hibernations.TryRemove(id, out _);
+        if (activity.EndedBy is not null || (IsRunning(id) && !_hibernations.ContainsKey(id))) return activity;
+        return activity with { EndedBy = await HibernatedByAsync(id, work) };
+    }
+
+    private HypervisorTask? NoteHibernation(string id, List<PveTask> work) =>
+        OperationsOf(id, work.FindAll(w => w.IsAbout(id, null))).Find(task => task.Kind == OperationKind.Hibernate) is { } hibernation
+            ? _hibernations[id] = hibernation
+            : null;
+
+    private async Task<HypervisorTask?> HibernatedByAsync(string id, List<PveTask> work)
+    {
+        var file = await TryReadAsync(id, ConfigTimeout, CancellationToken.None);
+        if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
+        var hasQuit = file.Lock == "suspending" && work.Exists(w => w.CallOn(id) is ["cleanup", _, "1", "0"]);
+        // Memory that a start has touched says nothing about the end of the process that this start created.
+        if (!hasQuit && !(file.IsHibernated && (_hibernations.ContainsKey(id) || _memory.IsUntouched(id, file)))) return null;
+        return _hibernations.GetValueOrDefault(id) ?? new HypervisorTask(OperationKind.Hibernate, UnknownUser, "");
+    }
+
+    /// <summary>It waits longer than any grace period. The cluster has waited for the holder of a lock, or was told not to.</summary>
+    private Task<ProgramEnd> ShutDownAsync(string id) => CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
+
+    /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
+    private string[] HelpersOf(string id)
+    {
+        try
+        {
+            return File.ReadAllLines(Path.Combine(_options.Scopes, $"{id}.scope", "cgroup.procs"));
+        }
+        catch (IOException)
+        {
+            // There is none any more.
+            return [];
+        }
+    }
+
+    private string RebootRequestOf(string id) => Path.Combine(_options.RuntimeDirectory, $"{id}.reboot");
+}
