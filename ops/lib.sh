@@ -54,6 +54,7 @@ package_of() {
     apt-ftparchive) echo apt-utils ;;
     gpg-agent) echo 'gpg gpg-agent gpgv' ;;
     ssh) echo openssh-client ;;
+    lxc-start) echo lxc ;;
     mke2fs) echo e2fsprogs ;;
     promtool) echo prometheus ;;
     chromium) echo 'chromium fonts-liberation' ;;

@@ -32,10 +32,10 @@ debian_root_with_qemu() {
   printf '%s\n' "$root"
 }
 
-# debian_root_with_storage: Debian 12 with User-Mode Linux, both hypervisors, and the servers and clients of four kinds of storage.
+# debian_root_with_storage: Debian 12 with User-Mode Linux, both hypervisors, LXC, and the servers and clients of four kinds of storage.
 debian_root_with_storage() {
   local root=$roots/debian-bookworm-storage
-  if [ ! -e "$root/.complete" ]; then
+  if [ ! -e "$root/.complete" ] || [ ! -e "$root/usr/bin/lxc-start" ]; then
     rm -rf --one-file-system "$root"
     cp -a "$(debian_root bookworm)" "$root"
     rm "$root/.complete"
@@ -45,7 +45,8 @@ debian_root_with_storage() {
     unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" env DEBIAN_FRONTEND=noninteractive \
       apt-get install -y --no-install-recommends user-mode-linux systemd-sysv udev kmod procps openssh-server etcd-server \
       qemu-system-x86 qemu-utils qemu-block-extra libvirt-daemon-system libvirt-clients fence-agents ipmitool \
-      nfs-common nfs-kernel-server open-iscsi tgt lvm2 drbd-utils ceph-mon ceph-osd ceph-common >"$root.log" 2>&1 ||
+      nfs-common nfs-kernel-server open-iscsi tgt lvm2 drbd-utils ceph-mon ceph-osd ceph-common \
+      lxc busybox-static >"$root.log" 2>&1 ||
       fail "the storage servers could not be installed: see $root.log"
     rm -f "$root"/usr/sbin/policy-rc.d "$root"/var/cache/apt/archives/*.deb
     touch "$root/.complete"

@@ -55,7 +55,7 @@ WantedBy=sysinit.target
 END
   # Each kind of storage starts what it needs.
   rm -rf "$root"/etc/systemd/system/{ceph,default,getty,timers}.target.wants
-  rm -f "$root"/etc/systemd/system/multi-user.target.wants/{ceph*,e2scrub*,etcd*,libvirt*,nfs-server*,rbdmap*,smart*,tgt*}
+  rm -f "$root"/etc/systemd/system/multi-user.target.wants/{ceph*,e2scrub*,etcd*,libvirt*,lxc*,nfs-server*,rbdmap*,smart*,tgt*}
   systemctl -q --root "$root" enable lab-network
   systemctl -q --root "$root" mask getty.target nfs-blkmap {sleep,suspend,hibernate,hybrid-sleep,suspend-then-hibernate}.target
   sed -i '/^UsePAM/s/yes/no/' "$root/etc/ssh/sshd_config"
@@ -110,7 +110,7 @@ power_on() {
   # UML is many processes that wake each other, which is much quicker on one processor. In a PID namespace they all end at once.
   daemon "$dir/power" taskset -c $((number[$1] % $(nproc))) unshare --pid --fork --kill-child sh -c '"$@"; exit' sh \
     env TMPDIR=/dev/shm "$image/root/usr/bin/linux.uml" mem=1536M "uml_dir=$dir" "umid=$1" "ubd0=$dir/disk" \
-    "eth0=tuntap,$1,02:00:00:00:00:${number[$1]}" con=null con0=null,fd:1 \
+    "eth0=tuntap,$1,02:00:00:00:00:${number[$1]}" "hostfs=$lab/outside" con=null con0=null,fd:1 \
     root=/dev/ubda rw "systemd.hostname=$1" net.ifnames=0 nohibernate systemd.show_status=0
 }
 
@@ -142,6 +142,7 @@ first_child() { tr -d ' ' <"/proc/$1/task/$1/children"; }
 
 power_off() {
   local file=$lab/$1/power.pid
+  ! is_running "$lab/$1/node.pid" || kill "$(cat "$lab/$1/node.pid")"
   is_running "$file" || return 0
   kill -KILL "$(first_child "$(cat "$file")")"
   while is_running "$file"; do sleep 0.01; done
@@ -185,5 +186,6 @@ take_down() {
   ip netns del $namespace 2>/dev/null || true
   ip netns del $namespace-witness 2>/dev/null || true
   find "$(witness_group)" -depth -type d -delete 2>/dev/null || true
+  umount -lq $lab/outside/*/ 2>/dev/null || true
   rm -rf --one-file-system $lab
 }

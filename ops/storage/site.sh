@@ -89,5 +89,5 @@ create_cluster() {
     sleep 2
   done
   # A domain that did not run then stays off.
-  [ "$1" = qemu ] || for kind in "${@:2}"; do on witness "actorha vm start $kind" >>"$lab/init.log"; done
+  [ "$1" != libvirt ] || for kind in "${@:2}"; do on witness "actorha vm start $kind" >>"$lab/init.log"; done
 }

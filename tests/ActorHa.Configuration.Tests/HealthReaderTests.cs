@@ -30,7 +30,7 @@ public sealed class HealthReaderTests
     }
 
     [Theory]
-    [InlineData("probes.x {}", "found none of them, expected exactly one of guest-agent, tcp, http and command")]
+    [InlineData("probes.x {}", "found none of them, expected exactly one of guest-agent, tcp, http, command and exec")]
     [InlineData("probes.x { guest-agent = yes, tcp = \"a:1\" }", "found guest-agent and tcp")]
     [InlineData("probes.x.tcp = mail.example.org", "expected an address with its port")]
     [InlineData("probes.x.tcp = \"a:25/x:25\"", "expected an address with its port")]

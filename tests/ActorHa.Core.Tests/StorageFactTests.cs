@@ -41,6 +41,16 @@ public sealed class StorageFactTests
     }
 
     [Fact]
+    public void The_forecast_lets_a_container_wait_for_its_configuration_and_then_for_its_volume()
+    {
+        var c = Ruled.Site((Mail, vm => vm with { Driver = "proxmox-lxc" })).And(
+            new HostReported(A, I(1), []), new HostReported(B, I(1), []), new VmDelayRecorded(Mail, A, new(Sec(42), "", "")));
+        var times = new FailoverTimes(c.State.Config, []).Of(Forecast.Of(c.State, c.View, A, new([A, B, W])));
+        Assert.Equal(8 + 42 + 2, times[Mail].TotalSeconds);
+        Assert.InRange(times[Lists].TotalSeconds, 0, 1);
+    }
+
+    [Fact]
     public void The_forecast_promises_no_start_on_a_copy_of_which_nothing_is_known()
     {
         var c = Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [], new(["r0"]))));

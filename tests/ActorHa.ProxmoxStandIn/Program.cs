@@ -13,6 +13,10 @@ try
     return args[1] switch
     {
         "qm" => new Qm(node, new Tasks(node)).Run(words),
+        "pct" => ContainerPrograms.Call("pct", words),
+        "vzdump" when IsContainer(words[0]) => ContainerPrograms.Call("ct-api", ["root@pam", "vzdump", .. words]),
+        "api" when words is [_, _, var id, ..] && IsContainer(id) => ContainerPrograms.Call("ct-api", words),
+        "on-node" => Ssh.Run(node with { Name = words[0] }, words[1..]) is { Code: not 0 } end ? throw new PveException(end.Said) : 0,
         "vzdump" => new Backups(node).Begin(words, new Tasks(node)),
         "qmrestore" => new Creating(node, new Tasks(node)).BeginRestore(words),
         // api USER COMMAND …: pvedaemon, which the web interface calls. It is loaded already, and no qm is above its tasks.
@@ -35,6 +39,8 @@ catch (PveException e)
     await Console.Error.WriteLineAsync(e.Message);
     return e.Code;
 }
+
+bool IsContainer(string id) => File.Exists(node.ConfigurationOf(id, node.Name, "lxc"));
 
 static int SendAway(StandInNode node, string id)
 {

@@ -19,6 +19,13 @@ internal static class Programs
         }
     }
 
+    /// <summary>Writes an executable script.</summary>
+    internal static void Write(string file, string text)
+    {
+        File.WriteAllText(file, text);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, (UnixFileMode)0b111_101_101);
+    }
+
     /// <summary>A program on PATH.</summary>
     /// <exception cref="IOException">It is not there.</exception>
     internal static string Find(string name) =>

@@ -10,6 +10,15 @@ namespace ActorHa.ProxmoxStandIn;
 /// <param name="Run">Its own folder for what lives as long as a boot: <c>/run/qemu-server</c>.</param>
 public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, string Store, string Mount, string Run)
 {
+    /// <summary>The folder and the type of each kind of guest.</summary>
+    internal static readonly Dictionary<string, string> Kinds = new() { ["qemu-server"] = "qemu", ["lxc"] = "lxc" };
+
+    /// <summary>Where LXC has a folder for each container.</summary>
+    public string LxcPath { get; init; } = "/var/lib/lxc";
+
+    /// <summary>The control group below which its containers run.</summary>
+    public string ControlGroups { get; init; } = "/sys/fs/cgroup";
+
     /// <summary>A QDevice on a third machine has a vote, too.</summary>
     public bool HasWitness { get; init; } = true;
 
@@ -63,7 +72,8 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     internal static StandInNode Read(string file) => JsonSerializer.Deserialize<StandInNode>(File.ReadAllText(file))!;
 
     /// <summary>The file of a VM's configuration, as the cluster's files have it.</summary>
-    public string ConfigurationOf(string id, string node) => Path.Combine(Tree, "nodes", node, "qemu-server", $"{id}.conf");
+    public string ConfigurationOf(string id, string node, string kind = "qemu-server") =>
+        Path.Combine(Tree, "nodes", node, kind, $"{id}.conf");
 
     /// <summary>The file that says on which node a guest last booted, and the number of that boot.</summary>
     public string LastBootOf(string id) => Path.Combine(Store, $"{id}.boot");
@@ -72,28 +82,27 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
     public string BackupOf(string id) => Path.Combine(Store, $"vzdump-qemu-{id}.vma");
 
     /// <summary>The numbers of the VMs that a node has.</summary>
-    internal IEnumerable<string> VmsOf(string node) =>
-        Directory.GetFiles(Path.GetDirectoryName(ConfigurationOf("0", node))!, "*.conf").Select(f => Path.GetFileNameWithoutExtension(f));
+    internal IEnumerable<string> VmsOf(string node, string kind = "qemu-server") =>
+        Directory.GetFiles(Path.Combine(Tree, "nodes", node, kind), "*.conf").Select(f => Path.GetFileNameWithoutExtension(f));
 
     /// <summary>
     /// Writes the node's description, and its programs <c>qm</c>, <c>vzdump</c>, <c>qmrestore</c>, <c>api</c>, <c>pvecm</c>,
-    /// <c>pvesr</c>, <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
+    /// <c>pct</c>, <c>pvesr</c>, <c>ha-manager</c> and <c>node</c> (which must run for as long as the node does) into a folder.
     /// </summary>
     /// <param name="folder">Takes them.</param>
     public void Install(string folder)
     {
         Directory.CreateDirectory(folder);
-        foreach (var node in Nodes) Directory.CreateDirectory(Path.GetDirectoryName(ConfigurationOf("0", node))!);
+        foreach (var guests in Nodes.SelectMany(node => Kinds.Keys.Select(kind => Path.Combine(Tree, "nodes", node, kind))))
+            Directory.CreateDirectory(guests);
         Directory.CreateDirectory(Ring);
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        foreach (var program in (string[])["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "ha-manager", "node", "send-away"])
-        {
-            var script = Path.Combine(folder, program);
-            File.WriteAllText(script, $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}' {program} \"$@\"\n");
-            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(script, (UnixFileMode)0b111_101_101);
-        }
+        string[] programs = ["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "ha-manager", "node", "send-away", "on-node"];
+        var call = $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}'";
+        foreach (var program in programs) Programs.Write(Path.Combine(folder, program), $"{call} {program} \"$@\"\n");
+        ContainerPrograms.Install(this, folder);
     }
 
     /// <summary>While this file exists, the node's corosync is stopped.</summary>

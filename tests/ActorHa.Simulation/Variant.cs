@@ -46,6 +46,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The driver of its VMs, which then follows its hypervisor's tasks and migrates live; null = it does neither.</summary>
     public string? Operations { get; init; }
 
+    /// <summary>Every second guest is a container, beginning with the first.</summary>
+    public bool HasContainers { get; init; }
+
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
@@ -93,7 +96,8 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
                 Failover = i < Vms - 1,
                 StopGrace = TimeSpan.FromSeconds(3),
                 SteadyAfter = TimeSpan.FromMinutes(2),
-                Driver = People is null ? Operations ?? "qemu" : "libvirt",
+                Driver = HasContainers && i % 2 == 0 ? "proxmox-lxc" : People is null ? Operations ?? "qemu" : "libvirt",
+                FailbackRestart = HasContainers && i % 4 == 0,
                 Definition = SimStorage.Definition([$"disk{i}"]),
                 MaxDataLoss = i == 0 && Storage >= StorageKind.Zfs ? TimeSpan.FromSeconds(30) : null,
                 WaitForHost = TimeSpan.FromSeconds(i == 0 && Storage == StorageKind.ZfsAfterAWait ? 25 : 0),

@@ -17,8 +17,8 @@ public class ProxmoxHookedSite : ProxmoxSite
     public string StorageConfiguration => Path.Combine(Home, "store", "tree", "storage.cfg");
 
     /// <summary>Tells the storage <c>local</c> where this host's hook is: the target of an offline move looks for it first.</summary>
-    public void DeclareSnippetsOf(string host) =>
-        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {Home}\n\tcontent-dirs snippets={host}\n");
+    public void DeclareSnippetsOf(string host, string otherStorages = "") =>
+        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {Home}\n\tcontent-dirs snippets={host}\n{otherStorages}");
 
     /// <summary>Sets <c>bwlimit</c> for migrations in KiB/s, or removes it.</summary>
     public void LimitMigrations(int? limit) =>

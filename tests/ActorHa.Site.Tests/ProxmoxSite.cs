@@ -21,7 +21,11 @@ public class ProxmoxSite : SiteUnderTest
         home=$1 agent=$2 configuration=$3
         [ -d "$home" ] || exec dotnet "$agent" --config "$configuration"
         {BeforeNode}
+        PATH=$home:$PATH
         if ! mountpoint -q /run/pve; then
+          if [ -d /var/lib/lxc ]; then
+            mount -t tmpfs lxc /var/lib/lxc && umount -l /sys/fs/cgroup && mount -t cgroup2 none /sys/fs/cgroup
+          fi
           setsid "$home/node" </dev/null >>"$home/log" 2>&1 &
           until [ -e /run/pve/.vmlist ]; do sleep 0.1; done
         fi

@@ -71,7 +71,10 @@ public sealed partial class Audit
             case VmMoveOrdered move:
                 if (entry.Command == "vm move") ForgetFailures(move.Vm);
                 _couldNotMigrate.Remove(move.Vm);
-                _moves[move.Vm] = new(entry.Index, entry.Command, world.Member(move.Target).Machine.Lacks(move.Vm));
+                _moves[move.Vm] = new(entry.Index, entry.Command, world.Member(move.Target).Machine.Lacks(move.Vm))
+                {
+                    MayRestart = s.Config.Vms.GetValueOrDefault(move.Vm)?.FailbackRestart == true,
+                };
                 break;
             case VmMovePlanned { Mode: MoveMode.Offline } plan: FallsBack(s, entry, plan); break;
             case VmOperationBegan { Migration: { IsOurs: true } migration } began: Enters(s, began.Vm, migration.Target); break;
@@ -111,8 +114,9 @@ public sealed partial class Audit
         // A forced move waits for nothing, and a host that is being shut down ends the guest anyway.
         if (state is not { MoveTo: { } target, Active: true } || plan.IsForced || s.Host(entry.Who).Leaving) return;
         var isRedefined = world.DriverOf(vm) == "qemu" && (state.StartedWith is not null || state.Writes is not null);
-        if (!_couldNotMigrate.Contains(vm) && !isRedefined && state.Operation is not { IsOverridden: true })
+        if (!_couldNotMigrate.Contains(vm) && !isRedefined && !world.IsContainer(vm) && state.Operation is not { IsOverridden: true })
             Breach("I9", $"{vm} is to be rebooted for its move to {target}, and nothing that lasts keeps it from being migrated");
+        if (move.Rule == "failback" && !move.MayRestart) Breach("I9", $"{vm} is to be rebooted for its failback");
         if (move.TargetLacked && world.Member(target).Machine.Lacks(vm))
             Breach("I9", $"{vm} is to be rebooted for its move to {target}, which cannot start it");
     }
@@ -181,5 +185,8 @@ public sealed partial class Audit
     /// <param name="Index">The entry that ordered it.</param>
     /// <param name="Rule">That entry's rule.</param>
     /// <param name="TargetLacked">Its target could not have started the VM then.</param>
-    private sealed record OrderedMove(long Index, string Rule, bool TargetLacked);
+    private sealed record OrderedMove(long Index, string Rule, bool TargetLacked)
+    {
+        public bool MayRestart { get; init; }
+    }
 }

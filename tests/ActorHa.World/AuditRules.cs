@@ -98,7 +98,8 @@ public sealed partial class Audit
     private void FailsBack(ClusterState s, VmMovePlanned plan)
     {
         var (vm, state) = (plan.Vm, s.Vm(plan.Vm));
-        if (plan.Mode != MoveMode.Live || !state.Active) Breach("I10", $"{vm} fails back by a restart");
+        var mayRestart = s.Config.Vms[vm].FailbackRestart;
+        if ((plan.Mode != MoveMode.Live && !mayRestart) || !state.Active) Breach("I10", $"{vm} fails back by a restart");
         if (s.Maintenance is not null) Breach("I10", $"{vm} fails back under maintenance");
         if (s.Host(state.MoveTo!.Value).Standby is not null) Breach("I10", $"{vm} fails back to a host in standby");
         if (HasFailedOn(s, vm, state.MoveTo.Value) && !_mayGoBackLive.Contains((vm, state.MoveTo.Value)))

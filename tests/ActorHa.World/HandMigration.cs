@@ -38,7 +38,7 @@ public static class HandMigration
     /// <param name="marked">The mark of its ownership goes along.</param>
     public static void Begin(WorldModel world, SimMember source, SimMember destination, VmName vm, TimeSpan takes, MigrationEnd end, bool marked)
     {
-        if (SimReplication.Of(world, vm) is not null) return;
+        if (SimReplication.Of(world, vm) is not null || world.IsContainer(vm)) return;
         if (source.Machine.Processes.Exists(p => p.Vm == vm && p.Guest is not { BlockJob: "", IsExecuting: true, IsMigrating: false }))
             return;
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;

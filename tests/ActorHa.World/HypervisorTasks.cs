@@ -59,9 +59,21 @@ public sealed class HypervisorTasks
     {
         if (!world.Operations || host.Machine is not { Runs: true, Booted: true } || !world.HasOtherStarters(vm)) return;
         if (world.Inventory.Destroyed.Contains(vm) || SimReplication.IsElsewhere(world, vm, host)) return;
+        if (host.Hypervisor.IsMounting(vm) || (script == TaskScript.Hibernate && world.IsContainer(vm))) return;
         var run = new HypervisorTasks(world, host, vm, KindOf(script), takes);
         if (host.Hypervisor.ProcessOf(vm) is { Guest: { IsExecuting: false } or { IsMigrating: true } or { BlockJob.Length: > 0 } }) return;
         if (host.Hypervisor.Lock(vm, run._task)) run.Run(script, host.Hypervisor.ProcessOf(vm));
+    }
+
+    /// <summary>A container's guest reboots. Its unit is restarted without a task, and without a call of the hook.</summary>
+    public static void RebootInside(WorldModel world, SimMember host, VmName vm)
+    {
+        if (!host.Machine.Runs || host.Machine.Unkillable.Contains(vm) || !world.IsContainer(vm) || host.Hypervisor.HasTask(vm)) return;
+        if (host.Hypervisor.ProcessOf(vm) is not { Guest.IsExecuting: true } process) return;
+        world.Say("people", $"reboot {vm} on {host.Name} from inside");
+        var next = new SimGuest { Disks = process.Guest.Disks };
+        host.Hypervisor.Mount(vm, () => true, () => host.Machine.SpawnByHypervisor(vm, isGranted: !process.ByHand, next));
+        host.Hypervisor.End(process, new(OperationKind.Reboot, "its guest", ""));
     }
 
     private static OperationKind KindOf(TaskScript script) => script switch
@@ -79,7 +91,7 @@ public sealed class HypervisorTasks
             case (TaskScript.Start, null):
                 Start(_ => Finish(Moment));
                 break;
-            case (TaskScript.Backup or TaskScript.StopBackup, null):
+            case (TaskScript.Backup or TaskScript.StopBackup, null) when !_world.IsContainer(_vm):
                 Start(paused => End(paused, _takes, () => Finish(Moment)), isPaused: true);
                 break;
             case (TaskScript.Migrate, null):
@@ -96,6 +108,9 @@ public sealed class HypervisorTasks
                 break;
             case (TaskScript.Hibernate, not null):
                 Hypervisor.Step("save", _takes, () => Hibernate(process));
+                break;
+            case (TaskScript.Migrate, not null) when _world.IsContainer(_vm):
+                End(process, _takes, () => Hypervisor.Step("move definition", Moment, () => RestartOn(Target)));
                 break;
             case (TaskScript.Migrate, not null):
                 new SimMigration(_world, _host, Target, process, _task) { Takes = _takes, Ended = _ => Hypervisor.Unlock(_vm) }.Begin();
@@ -149,6 +164,20 @@ public sealed class HypervisorTasks
             Hypervisor.End(process, _task);
         }
         Finish(Moment);
+    }
+
+    /// <summary><c>pct migrate --restart</c> ends with an ordinary start on the target, and waits for that for a limited time.</summary>
+    private void RestartOn(SimMember target)
+    {
+        if (Hypervisor.ProcessOf(_vm) is null && SimReplication.Of(_world, _vm)?.Migrate(_host, target, isByPeople: true) != false)
+            Begin(_world, target, _vm, TaskScript.Start, Moment);
+        Await(tries: 40);
+
+        void Await(int tries)
+        {
+            if (tries > 0 && target.Hypervisor.IsStarting(_vm)) Hypervisor.Later(Moment, () => Await(tries - 1));
+            else Finish(Moment);
+        }
     }
 
     private void MoveDefinition()

@@ -115,6 +115,7 @@ public sealed class Player
             case "storage" when w[2] is "missing" or "there": w.Member.Machine.StorageMissing = w[2] == "missing"; break;
             case "storage": w.Member.Machine.StorageStalls = w.Is(2, "stalls", "answers"); break;
             case "hand-start": w.Member.Machine.Spawn(new VmName(w[2]), null); break;
+            case "reboot-inside": HypervisorTasks.RebootInside(_world, w.Member, new VmName(w[2])); break;
             case "hand-migrate": HandMigration.Begin(_world, w.Member, w.MemberAt(2), new VmName(w[3]), w.Seconds(4), w.OneOf<MigrationEnd>(5), marked: true); break;
             case "operations": _world.Operations = true; break;
             case "task":

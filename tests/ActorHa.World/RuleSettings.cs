@@ -18,6 +18,8 @@ internal static class RuleSettings
             "prefer-with" => vm with { PreferWith = vm.PreferWith.Add(new(value)) },
             "prefer-apart-from" => vm with { PreferApartFrom = vm.PreferApartFrom.Add(new(value)) },
             "failback" => vm with { Failback = true, FailbackAfter = TimeSpan.FromSeconds(words.Number(value)) },
+            "failback-restart" => vm with { FailbackRestart = value == "yes" },
+            "driver-of" => vm with { Driver = value },
             _ => null,
         };
         site.Vms[new(name)] = changed ?? vm;

@@ -15,6 +15,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     private readonly Dictionary<VmName, HypervisorTask?> _tasks = [];
     private readonly Dictionary<VmName, HypervisorTask> _endedBy = [];
     private readonly HashSet<VmName> _starting = [];
+    private readonly HashSet<VmName> _mounting = [];
     private readonly Dictionary<VmName, SimGuest> _newest = [];
 
     /// <summary>Saved memory, with the <see cref="SimGuest.Run"/> that it belongs to.</summary>
@@ -55,6 +56,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         _tasks.Clear();
         _endedBy.Clear();
         _starting.Clear();
+        _mounting.Clear();
         _newest.Clear();
         world.Inventory.PowerLost(host);
     }
@@ -101,7 +103,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     internal void End(SimProcess process, HypervisorTask by)
     {
         if (!Machine.Has(process)) return;
-        if (world.DriverOf(process.Vm) == "proxmox") _endedBy[process.Vm] = by;
+        if (world.IsOnProxmox(process.Vm) && by.Id.Length > 0) _endedBy[process.Vm] = by;
         world.Audit.Left++;
         // An agent that is down, or is about to be restarted, cannot tell this from a crash.
         if (host.Mind is null || host.MindStuck) world.Audit.Failed(process.Vm);
@@ -138,6 +140,23 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             // Observe mode may have begun while the hook waited. The start then passes without an entry, as people's own.
             if (isGranted) Create(isGranted: host.Mind?.State.IsObserving != true);
             else Done(null);
+        });
+    }
+
+    /// <summary>Whether a container's unit is starting. It asks nobody, and goes on whatever becomes of the agent.</summary>
+    internal bool IsMounting(VmName vm) => _mounting.Contains(vm);
+
+    /// <summary>Starts a container's unit, which creates its init as soon as it can mount the volumes.</summary>
+    internal void Mount(VmName vm, Func<bool> isReady, Action create)
+    {
+        _starting.Add(vm);
+        _mounting.Add(vm);
+        Later(TimeSpan.FromSeconds(1), () =>
+        {
+            _starting.Remove(vm);
+            _mounting.Remove(vm);
+            if (!isReady() || Machine.StorageStalls) Mount(vm, isReady, create);
+            else if (ProcessOf(vm) is null && !Machine.Lacks(vm) && !world.Inventory.Destroyed.Contains(vm)) create();
         });
     }
 

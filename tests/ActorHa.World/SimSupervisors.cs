@@ -118,7 +118,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     /// <summary>Proxmox VE's own configuration names a running VM's disks, whatever the definition says.</summary>
     private DiskSet? UnknownDisks(VmName vm)
     {
-        if (world.DriverOf(vm) != "proxmox" || world.Storage.Configured(vm) is not { } configured) return null;
+        if (!world.IsOnProxmox(vm) || world.Storage.Configured(vm) is not { } configured) return null;
         var known = configured.Union(world.Journal.State.Vm(vm).Writes);
         return world.Hosts.Select(host => host.Hypervisor.ProcessOf(vm)?.Guest.Disks)
             .FirstOrDefault(disks => disks?.Except(known).IsEmpty == false);

@@ -75,7 +75,8 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
 
     private void Prepare(StartVm start, long number, int life)
     {
-        if (!world.Storage.HasDrivers) Start(start, number, life);
+        if (member.Hypervisor.IsMounting(vm)) Later(TimeSpan.Zero, () => AnswerMounting(start.Epoch, life));
+        else if (!world.Storage.HasDrivers) Start(start, number, life);
         else member.Storage.Prepare(vm, world.Storage.DisksOf(start.Definition), refusal =>
         {
             if (refusal is null)
@@ -99,6 +100,11 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             var alive = life == member.Life;
             if (alive && IsVoid(number)) { Answer(life, new VmStarted(epoch, false, 0, "a stop was given after this start")); return; }
             _machine.WaitForDisk.Remove(vm);
+            if (start.Driver == "proxmox-lxc" && member.Hypervisor.ProcessOf(vm) is { } early && early.Epoch == epoch)
+            {
+                Answer(life, new VmStarted(epoch, true, early.Pid, "started after a wait"));
+                return;
+            }
             var runs = _machine.Processes.Exists(p => p.Vm == vm);
             if (!runs && world.Inventory.Destroyed.Contains(vm))
             {
@@ -129,6 +135,12 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
             }
             var disks = start.Definition.Length > 0 ? world.Storage.DisksOf(start.Definition) : world.Storage.Configured(vm);
             var guest = new SimGuest { Disks = disks };
+            if (IsLocked(start))
+            {
+                member.Hypervisor.Mount(vm, () => !IsLocked(start), () => _machine.Appear(vm, epoch, start.Definition, guest));
+                AnswerMounting(epoch, life);
+                return;
+            }
             if (member.Hypervisor.Saved.Remove(vm, out var saved) && start.RestoresMemory) guest.Run = saved;
             var process = _machine.Appear(vm, epoch, start.Definition, guest);
             if (!_machine.HangsAtStart.Contains(vm)) { Answer(life, new VmStarted(epoch, true, process.Pid, "started")); return; }
@@ -140,10 +152,17 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         });
     }
 
+    private bool IsLocked(StartVm start) => world.Storage.Locked(start.Definition) is not null;
+
+    private void AnswerMounting(Epoch epoch, int life) =>
+        Answer(life, new VmStarted(epoch, false, 0, "its volumes are being mounted") { IsBlocked = true });
+
     private string? Blocked(StartVm start)
     {
         if (member.Supervisors.LacksVotes()) return "its hypervisor has no quorum";
         if (SimReplication.IsElsewhere(world, vm, member)) return "its configuration is on another host";
+        // Multi-mount protection makes a mount wait, where a lock makes QEMU fail.
+        if (start.Driver == "proxmox-lxc") return null;
         return world.Storage.Locked(start.Definition) is { } disk ? $"another process holds the lock on {disk}" : null;
     }
 

@@ -218,7 +218,13 @@ public sealed class WorldModel
     public string DriverOf(VmName vm) => Journal.State.Config.Vms.GetValueOrDefault(vm)?.Driver ?? "";
 
     /// <summary>Whether people can start and destroy the VM through its hypervisor.</summary>
-    public bool HasOtherStarters(VmName vm) => DriverOf(vm) is "libvirt" or "proxmox";
+    public bool HasOtherStarters(VmName vm) => DriverOf(vm) == "libvirt" || IsOnProxmox(vm);
+
+    /// <summary>Whether it is a VM or a container of Proxmox VE.</summary>
+    public bool IsOnProxmox(VmName vm) => DriverOf(vm) == "proxmox" || IsContainer(vm);
+
+    /// <summary>Whether it is a container.</summary>
+    public bool IsContainer(VmName vm) => DriverOf(vm) == "proxmox-lxc";
 
     /// <summary>A line of the story.</summary>
     public void Say(string who, string what) => Story.Add(string.Create(CultureInfo.InvariantCulture, $"{Time.Now.Seconds,8:0.00} {who,-11} {what}"));

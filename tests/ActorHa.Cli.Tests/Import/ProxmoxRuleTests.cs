@@ -80,6 +80,35 @@ public sealed class ProxmoxRuleTests : IDisposable
     }
 
     [Fact]
+    public async Task A_container_keeps_its_order_and_its_affinity_and_is_not_restarted_for_a_failback()
+    {
+        bench.File("pve/nodes/luna/lxc/200.conf", "hostname: wiki\nmemory: 256\nrootfs: nas:200/vm-200-disk-0.raw\nstartup: order=2\n");
+        bench.File("pve/ha/resources.cfg", "ct: 200\n");
+        var rules = Rule("near", "positive", "vm:101,ct:200") + "node-affinity: moon\n\tresources ct:200\n\tnodes luna:2,celestia:1\n";
+        var (text, report) = await Import(rules, "startup: order=1");
+        Assert.Equal(("wiki [ a ]", "wiki [ a ]"), (Keys(text, "with"), Keys(text, "after")));
+        Assert.Contains("wiki proxmox-lxc", Keys(text, "driver"), StringComparison.Ordinal);
+        Assert.Contains("wiki 256M", Keys(text, "memory"), StringComparison.Ordinal);
+        Assert.Contains("ha-manager remove ct:200", report, StringComparison.Ordinal);
+        Assert.Contains("only with failback-restart = yes", report, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("mp0: /srv/media,mp=/media,ro=1", true)]
+    [InlineData("mp0: /srv/media,mp=/media,shared=1", false)]
+    [InlineData("mp0: local-lvm:vm-200-disk-1,mp=/data", true)]
+    [InlineData("dev0: /dev/ttyUSB0", true)]
+    [InlineData("dev0: path=/dev/net/tun", false)]
+    [InlineData("lxc.mount.entry = /srv/a a none bind\nlxc.mount.entry: /dev/dri dev/dri none bind", true)]
+    [InlineData("[pve:pending]\nmp1: volume=/dev/sdb1,mp=/data", true)]
+    [InlineData("[yesterday]\nmp1: /srv/old,mp=/data", false)]
+    public async Task What_only_one_host_has_ties_a_container_to_it(string lines, bool isTied)
+    {
+        bench.File("pve/nodes/luna/lxc/200.conf", $"hostname: wiki\nrootfs: nas:200/vm-200-disk-0.raw\n{lines}\n");
+        Assert.Equal(isTied ? "wiki no" : "", Keys((await Import("", "")).Text, "failover"));
+    }
+
+    [Fact]
     public async Task Of_two_rules_that_contradict_each_other_one_is_left_out()
     {
         var (_, report) = await Import(Rule("near", "positive", "vm:101,vm:102") + Rule("far", "negative", "vm:101,vm:102"), "", "");

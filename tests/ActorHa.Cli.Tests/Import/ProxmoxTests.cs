@@ -36,7 +36,6 @@ public sealed class ProxmoxTests : IDisposable
     private string Site(string mail = Mail)
     {
         bench.File("pve/nodes/celestia/qemu-server/101.conf", mail);
-        bench.File("pve/nodes/celestia/lxc/200.conf", "memory: 512\n");
         const string lists = "name: Lists.example.org\nmemory: 2048\nscsi0: san:vm-102-disk-0\nstartup: order=1\n";
         bench.File("pve/nodes/luna/qemu-server/102.conf", lists);
         bench.File("pve/nodes/luna/qemu-server/900.conf", "name: debian\ntemplate: 1\nscsi0: san:base-900-disk-0\n");
@@ -79,7 +78,6 @@ public sealed class ProxmoxTests : IDisposable
             error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/celestia/qemu-server/101.conf:9: left out: up=30 of mail", error, StringComparison.Ordinal);
         Assert.Contains("DIR/pve/nodes/luna/qemu-server/900.conf:2: left out: debian (900) is a template", error, StringComparison.Ordinal);
-        Assert.Contains("DIR/pve/nodes/celestia/lxc/200.conf:1: left out: the container 200", error, StringComparison.Ordinal);
         Assert.Contains("changed: lists-example-org was not started with its host", error, StringComparison.Ordinal);
         Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 2 virtual machines", await bench.Check(text));
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Tests.Libvirt;
 using ActorHa.Drivers.Tests.Proxmox;
@@ -16,7 +17,7 @@ namespace ActorHa.Drivers.Tests.Backends;
 [Trait("Needs", "root")]
 public sealed class BackendContractTests
 {
-    private const string Programs = OwnLibvirtd.Programs + " " + StandInCluster.Programs;
+    private const string Programs = OwnLibvirtd.Programs + " " + ContainerTests.Needs;
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
 
     /// <summary>Longer than a hypervisor needs that is well.</summary>
@@ -43,7 +44,7 @@ public sealed class BackendContractTests
         var stopped = await second.StopAsync(world.Vm, TimeSpan.Zero, None);
         // Killed before its new agent has heard from it, it may count as moved.
         Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
-        Assert.False(Bench.Runs(started.Pid));
+        Assert.Null(ProcessStamp.Of(started.Pid));
         Assert.DoesNotContain(await second.FindAsync(None), f => f.Vm == world.Vm);
     });
 
@@ -55,7 +56,7 @@ public sealed class BackendContractTests
         Assert.True(started.Started, started.Detail);
         var again = await agent.StartAsync(world.Order(4), None);
         Assert.Equal((false, $"{world.Vm} is already running: pid {started.Pid}, e3"), (again.Started, again.Detail));
-        Assert.True(Bench.Runs(started.Pid));
+        Assert.NotNull(ProcessStamp.Of(started.Pid));
     });
 
     [NeedsFact(Programs, root: true)]
@@ -99,7 +100,7 @@ public sealed class BackendContractTests
         Assert.True(Stopwatch.GetElapsedTime(since) >= TimeSpan.FromSeconds(0.5));
     });
 
-    [GuestFact]
+    [GuestFact(Programs, root: true)]
     public Task A_guest_knows_its_epoch_and_shuts_down_when_it_is_asked() => Each(async world =>
     {
         var agent = world.Agent();
@@ -110,7 +111,7 @@ public sealed class BackendContractTests
         Assert.Equal(new StopAnswer(world.Vm, true, $"pid {started.Pid} the guest shut down; flushed"), stopped);
     });
 
-    [GuestFact]
+    [GuestFact(Programs, root: true)]
     public Task A_guest_that_shuts_itself_down_is_told_from_a_crash() => Each(async world =>
     {
         var agent = world.Agent();

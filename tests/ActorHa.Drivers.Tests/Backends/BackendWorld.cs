@@ -20,6 +20,7 @@ internal abstract class BackendWorld : IAsyncDisposable
         ["qemu"] = () => new QemuWorld(),
         ["libvirt"] = () => new LibvirtWorld(),
         ["proxmox"] = () => new ProxmoxWorld(),
+        ["proxmox-lxc"] = () => new ContainerWorld(),
     }.ToImmutableSortedDictionary();
 
     private readonly List<HostHypervisor> _agents = [];
@@ -71,7 +72,7 @@ internal abstract class BackendWorld : IAsyncDisposable
     public StartOrder Order(long epoch, string? definition = null) => new(Vm, new Epoch(epoch), definition ?? Empty) { Driver = Driver };
 
     /// <summary>Waits until the guest has said that it runs under this number.</summary>
-    public Task SpeaksAsync(long epoch) => Bench.UntilAsync(() =>
+    public virtual Task SpeaksAsync(long epoch) => Bench.UntilAsync(() =>
         File.Exists(Serial) && File.ReadAllText(Serial).Contains($"{Vm} hostA {epoch} 3", StringComparison.Ordinal));
 
     public StartOrder Beside(long epoch) => new(Other, new Epoch(epoch), Bench.Definition(Bench.Paused));

@@ -25,7 +25,8 @@ public sealed class GuestCheckTests
         Programs.Run("mount", "-t", "tmpfs", "-o", "size=2m", "actorha-test", full);
         try
         {
-            foreach (var make in BackendWorld.Of.Values)
+            // Nothing pauses a container.
+            foreach (var make in BackendWorld.Of.Remove("proxmox-lxc").Values)
             {
                 await using var world = make();
                 Programs.Run("truncate", "--size=1M", $"{full}/{world.Driver}");

@@ -140,6 +140,7 @@ public sealed class LibvirtMigrationTests
     private static WatchedVm CopyOn(LibvirtBench target, VmName vm)
     {
         var pid = DomainStatus.Read(target.Daemon.Options.RuntimeDirectory, vm.Value)!.Pid;
-        return new WatchedVm(new VmProcess(vm, null, pid, null, []), PidFd.Open(pid)!, target.Backend, _ => Task.CompletedTask);
+        var handle = new ProcessHandle(PidFd.Open(pid)!, isChild: false);
+        return new WatchedVm(new VmProcess(vm, null, pid, null, []), handle, target.Backend, _ => Task.CompletedTask);
     }
 }

@@ -1,19 +1,45 @@
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Tests.Backends;
+using ActorHa.Drivers.Tests.Qemu;
 using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Proxmox;
 
 /// <summary>One node of Proxmox VE, played by the stand-in. Its name has a capital, as no member's has.</summary>
-internal sealed class ProxmoxWorld : BackendWorld
+internal abstract class ProxmoxNodeWorld : BackendWorld
 {
-    private const string Node = "hostA";
-    private readonly StandInCluster _cluster = new(true, Node);
+    protected const string Node = "hostA";
+    protected StandInCluster Cluster { get; } = new(true, Node);
 
-    public ProxmoxWorld()
+    protected ProxmoxNodeWorld()
     {
         // Proxmox asks it before each start, and waits.
-        _cluster.Hook("wait", $"touch {Asked}; while [ -e {Frozen} ]; do sleep 0.1; done");
+        Cluster.Hook("wait", $"touch {Asked}; while [ -e {Frozen} ]; do sleep 0.1; done");
+    }
+
+    public override bool IsAsked => File.Exists(Asked);
+
+    private string Asked => Path.Combine(Cluster.Dir, "asked");
+
+    private string Frozen => Path.Combine(Cluster.Dir, "frozen");
+
+    public override void Freeze() => File.WriteAllText(Frozen, "");
+
+    public override void Thaw() => File.Delete(Frozen);
+
+    protected override HypervisorOptions Fill(HypervisorOptions options) => options with
+    {
+        Qemu = options.Qemu with { Host = StandInCluster.MemberOf(Node) },
+        Proxmox = Cluster.OptionsOf(Node),
+    };
+
+    protected override ValueTask EndAsync() => Cluster.DisposeAsync();
+}
+
+internal sealed class ProxmoxWorld : ProxmoxNodeWorld
+{
+    public ProxmoxWorld()
+    {
         Empty = Add("-S", "hookscript: local:snippets/wait");
         Broken = Add("-S -drive file=/nowhere/disk.raw,format=raw,if=virtio");
         Guest = Add(string.Join(' ',
@@ -22,7 +48,7 @@ internal sealed class ProxmoxWorld : BackendWorld
             // The guest writes to the first disk, and the stand-in adds an empty one.
             $"-serial file:{Serial} -drive file={Image},format=raw,if=none,id=disk -device virtio-blk-pci,drive=disk,bootindex=1"),
             "virtio0: /disk.raw");
-        File.CreateSymbolicLink(Path.Combine(_cluster.OptionsOf(Node).HostRoot, "disk.raw"), Image);
+        File.CreateSymbolicLink(Path.Combine(Cluster.OptionsOf(Node).HostRoot, "disk.raw"), Image);
     }
 
     public override string Driver => "proxmox";
@@ -33,23 +59,27 @@ internal sealed class ProxmoxWorld : BackendWorld
 
     public override string Guest { get; }
 
-    public override bool IsAsked => File.Exists(Asked);
+    private string Add(string arguments, params string[] lines) => Cluster.Add(Node, [$"args: {arguments}", .. lines]).Id;
+}
 
-    private string Asked => Path.Combine(_cluster.Dir, "asked");
-
-    private string Frozen => Path.Combine(_cluster.Dir, "frozen");
-
-    public override void Freeze() => File.WriteAllText(Frozen, "");
-
-    public override void Thaw() => File.Delete(Frozen);
-
-    protected override HypervisorOptions Fill(HypervisorOptions options) => options with
+internal sealed class ContainerWorld : ProxmoxNodeWorld
+{
+    public ContainerWorld()
     {
-        Qemu = options.Qemu with { Host = StandInCluster.MemberOf(Node) },
-        Proxmox = _cluster.OptionsOf(Node),
-    };
+        Empty = Cluster.AddContainer(Node, "hookscript: local:snippets/wait").Id;
+        Broken = Cluster.AddContainer(Node, "rootfs: /nowhere/disk.raw").Id;
+        Guest = Cluster.AddContainer(Node).Id;
+        File.WriteAllText($"{Cluster.RootOf(Empty)}/deaf", "");
+    }
 
-    protected override ValueTask EndAsync() => _cluster.DisposeAsync();
+    public override string Driver => "proxmox-lxc";
 
-    private string Add(string arguments, params string[] lines) => _cluster.Add(Node, [$"args: {arguments}", .. lines]).Id;
+    public override string Empty { get; }
+
+    public override string Broken { get; }
+
+    public override string Guest { get; }
+
+    /// <summary>A container is not told its epoch.</summary>
+    public override Task SpeaksAsync(long epoch) => Bench.UntilAsync(() => new FileInfo($"{Cluster.RootOf(Guest)}/log").Length > 0);
 }

@@ -1,3 +1,4 @@
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Testing;
 
@@ -144,6 +145,25 @@ public sealed class ReplicationTests : IAsyncLifetime
         _node.Configure("hosta");
         Directory.Delete(_node.At("tank"), recursive: true);
         await RefusedAsync(Keep, "not imported");
+    }
+
+    [NeedsFact("bash")]
+    public async Task A_containers_file_system_is_taken_over_migrated_and_kept_like_a_disk()
+    {
+        const string Root = "rootfs: tank:subvol-ID-disk-0";
+        _node.Kind = ProxmoxKind.Container;
+        File.Move(_node.At("tank/vm-ID-disk-1"), _node.At("tank/subvol-ID-disk-0"));
+        _node.Configure("hosta", $"{Root}\nmp0: /srv/media,mp=/media,replicate=0");
+        await RefusedAsync(TakeOver, "mp0 mounts /srv/media of the host");
+
+        _node.Configure("hosta", Root);
+        Assert.Null((await _node.DoAsync(TakeOver)).Failure);
+        Assert.Equal(["pvesr disable ID-0", "zfs rollback -r tank/subvol-ID-disk-0@__replicate_ID-0_100__"], _node.Calls);
+        _node.Configure("hostb", Root);
+        Assert.Null((await _node.DoAsync(Migrate)).Failure);
+        Assert.Equal("pct migrate ID hosta", _node.Calls[^1]);
+        Assert.Null((await _node.DoAsync(Keep)).Failure);
+        Assert.Contains("zfs set refreservation=none tank/actorha-kept-7-1-subvol-ID-disk-0", _node.Calls);
     }
 
     [NeedsFact("bash")]

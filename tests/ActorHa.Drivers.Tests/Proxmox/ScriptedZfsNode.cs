@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
 using ActorHa.Drivers.Hypervisors.Proxmox;
@@ -24,14 +25,14 @@ internal sealed class ScriptedZfsNode
           'zfs list'*)
             [ -d tank ] || { echo "cannot open 'tank': dataset does not exist" >&2; exit 1; }
             printf 'tank\t-\t0\t%s\n' "$(<available)"
-            for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done ;;
+            for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done | sed '/subvol/s/\t100/\t-/' ;;
           'zfs rollback'*) sed -i "/${3#*@}/q" "${3%@*}" ;;
           'zfs rename'*) mv "$2" "$3" ;;
           'zfs destroy'*) rm "$3" ;;
           'zfs recv'*) echo receiving; read ;;
           'pvesm import'*) "$PWD/zfs" recv -F -- "${2/://}" || { sleep 0.3; "$PWD/zfs" rollback -r "${2/://}@$3"; } ;;
           'pvesr disable'*) sed -i "/: $2/a\ disable 1" pve/replication.cfg ;;
-          'qm migrate'*) mv pve/nodes/{hostb,hosta}/qemu-server/$2.conf; sed -i s/hostb/hosta/ pve/.vmlist ;;
+          'qm migrate'* | 'pct migrate'*) f=(pve/nodes/hostb/*/$2.conf); mv $f ${f/hostb/hosta}; sed -i s/hostb/hosta/ pve/.vmlist ;;
         esac
         """;
 
@@ -41,7 +42,7 @@ internal sealed class ScriptedZfsNode
 
     public ScriptedZfsNode()
     {
-        foreach (var program in (string[])["zfs", "pvesm", "pvesr", "qm"])
+        foreach (var program in (string[])["zfs", "pvesm", "pvesr", "qm", "pct"])
         {
             Write(program, Script);
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(At(program), (UnixFileMode)0b111_000_000);
@@ -59,6 +60,8 @@ internal sealed class ScriptedZfsNode
     /// <summary>The VM's number, which is nobody else's on this machine. Names and texts say ID for it.</summary>
     public string Id { get; } = $"{Random.Shared.Next(100_000, 99_999_999)}";
 
+    public ProxmoxKind Kind { get; set; } = ProxmoxKind.Vm;
+
     /// <summary>How long a step waits for anything.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(60);
 
@@ -67,7 +70,7 @@ internal sealed class ScriptedZfsNode
 
     public string[] Volumes => [.. Directory.GetFiles(At("tank")).Select(f => Plain(Path.GetFileName(f))).Order(StringComparer.Ordinal)];
 
-    public bool HasVm => File.Exists(At("pve/nodes/hostb/qemu-server/ID.conf"));
+    public bool HasVm => File.Exists(At($"pve/nodes/hostb/{Kind.Folder}/ID.conf"));
 
     public string At(string name) => Path.Combine(_root, Real(name));
 
@@ -82,11 +85,12 @@ internal sealed class ScriptedZfsNode
     {
         foreach (var node in (string[])["hosta", "hostb"])
         {
-            var file = $"pve/nodes/{node}/qemu-server/ID.conf";
-            Write(file, $"scsi0: tank:vm-ID-disk-0,size=1G\nefidisk0: tank:base-9-disk-0/vm-ID-disk-1\n{more}\n");
+            var file = $"pve/nodes/{node}/{Kind.Folder}/ID.conf";
+            var disks = Kind == ProxmoxKind.Vm ? "scsi0: tank:vm-ID-disk-0,size=1G\nefidisk0: tank:base-9-disk-0/vm-ID-disk-1\n" : "";
+            Write(file, $"{disks}{more}\n");
             if (node != home) File.Delete(At(file));
         }
-        Write("pve/.vmlist", $$"""{"ids": {"ID": {"node": "{{home}}", "type": "qemu"} } }""");
+        Write("pve/.vmlist", $$"""{"ids": {"ID": {"node": "{{home}}", "type": "{{Kind.Type}}"} } }""");
     }
 
     /// <summary>A receive that waits until its input is closed. It is then rolled back to the first snapshot.</summary>
@@ -100,10 +104,10 @@ internal sealed class ScriptedZfsNode
     }
 
     public async Task<ReplicationFacts> LookAsync(int descriptions = 2) =>
-        await (await AgentAsync(descriptions)).LookAtReplicationAsync(Vm, new("proxmox", Id), default);
+        await (await AgentAsync(descriptions)).LookAtReplicationAsync(Vm, new(Kind.Driver, Id), default);
 
     public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
-        await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, "proxmox", Id), default);
+        await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), default);
 
     public async Task RemoveAsync()
     {
@@ -122,7 +126,7 @@ internal sealed class ScriptedZfsNode
         });
         _agents.Add(agent);
         agent.Know(new Dictionary<MemberName, bool> { [new("hosta")] = false, [new("hostb")] = false });
-        agent.Know(new Dictionary<VmName, Ports.VmDefinition> { [Vm] = new("proxmox", Id) });
+        agent.Know(new Dictionary<VmName, Ports.VmDefinition> { [Vm] = new(Kind.Driver, Id) });
         for (var i = 0; i < descriptions; i++) await agent.DescribeAsync(default);
         return agent;
     }

@@ -6,6 +6,7 @@ using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Tests.Qemu;
 using ActorHa.Hooks;
+using ActorHa.Lab;
 using ActorHa.Ports;
 using ActorHa.ProxmoxStandIn;
 
@@ -25,6 +26,8 @@ internal sealed class StandInCluster : IAsyncDisposable
     private readonly List<VmName> _vms = [];
     private readonly List<string> _said = [];
     private readonly bool _hasWitness;
+    private readonly HashSet<string> _containers = [];
+    private readonly ControlGroup _groups = ControlGroup.Of($"lxc-{Guid.NewGuid():n}");
 
     public StandInCluster(bool hasWitness = true, params string[] nodes)
     {
@@ -54,6 +57,8 @@ internal sealed class StandInCluster : IAsyncDisposable
             StandstillMs = 2000,
             SynchronisingMs = 500,
             Snippets = Dir,
+            LxcPath = Path.Combine(Dir, name, "lxc"),
+            ControlGroups = _groups.Child(name).Path,
         };
 
     /// <summary>A VM that does nothing, configured on a node; the number is nobody else's on this machine.</summary>
@@ -67,6 +72,23 @@ internal sealed class StandInCluster : IAsyncDisposable
         File.WriteAllLines(NodeOf(node).ConfigurationOf(id, node), [$"name: {vm}", "memory: 96", .. arguments, .. lines]);
         return (vm, id);
     }
+
+    /// <summary>A container whose root is a folder on shared storage, unless the lines name another.</summary>
+    public (VmName Vm, string Id) AddContainer(string node, params string[] lines)
+    {
+        var (vm, id) = (new VmName($"t{Guid.NewGuid().ToString("n")[..10]}"), $"{Random.Shared.Next(100_000, 999_999_999)}");
+        _vms.Add(vm);
+        _containers.Add(id);
+        foreach (var name in Names) _groups.Child(name).Create();
+        Write("storage.cfg", $"dir: nas\n\tpath {Dir}\n\tshared 1\n");
+        ContainerPrograms.MakeRoot(BinOf(node), RootOf(id));
+        string[] settings = [.. lines, $"hostname: {vm}", "memory: 16", $"rootfs: nas:{id}/subvol-{id}-disk-0.subvol"];
+        File.WriteAllLines(NodeOf(node).ConfigurationOf(id, node, "lxc"), settings.DistinctBy(line => line.Split(':')[0]));
+        return (vm, id);
+    }
+
+    /// <summary>That folder.</summary>
+    public string RootOf(string id) => Path.Combine(Dir, "images", id, $"subvol-{id}-disk-0.subvol");
 
     /// <summary>An agent on a node, which knows these VMs, and of these hosts that they are proven off.</summary>
     public HostHypervisor Agent(
@@ -83,7 +105,7 @@ internal sealed class StandInCluster : IAsyncDisposable
         };
         var agent = new HostHypervisor(options, BackendRegistry.Make(options), Bench.Kernel);
         Prove(agent, off);
-        agent.Know(vms.ToDictionary(vm => vm.Vm, vm => new VmDefinition("proxmox", vm.Id)));
+        agent.Know(vms.ToDictionary(vm => vm.Vm, vm => new VmDefinition(_containers.Contains(vm.Id) ? "proxmox-lxc" : "proxmox", vm.Id)));
         if (isCurrent) agent.Confirm(true);
         _agents.Add(agent);
         return agent;
@@ -97,6 +119,9 @@ internal sealed class StandInCluster : IAsyncDisposable
         RuntimeDirectory = NodeOf(name).Run,
         TaskLogs = NodeOf(name).TaskLogs,
         HostRoot = Path.Combine(Dir, name),
+        LxcPath = NodeOf(name).LxcPath,
+        ControlGroups = NodeOf(name).ControlGroups,
+        Systemctl = Path.Combine(BinOf(name), "systemctl"),
         FirewallCycle = TimeSpan.FromSeconds(2),
     };
 
@@ -241,6 +266,8 @@ internal sealed class StandInCluster : IAsyncDisposable
             foreach (var vm in _vms) await agent.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
             await agent.DisposeAsync();
         }
+        _groups.Kill();
+        _groups.Remove();
         foreach (var (name, node) in _nodes)
         {
             if (!node.HasExited) node.Kill(entireProcessTree: true);

@@ -78,7 +78,7 @@ public sealed class InventoryTests
     public async Task A_hypervisor_that_hangs_is_asked_once_and_what_it_said_last_stands()
     {
         using var gate = new SemaphoreSlim(0);
-        await using var backend = new Slow(gate);
+        var backend = new Slow(gate);
         var files = new HypervisorGuests(backend);
         Assert.Null(await files.AskAsync([]));
         gate.Release();
@@ -91,7 +91,7 @@ public sealed class InventoryTests
         gate.Release();
     }
 
-    private sealed class Slow(SemaphoreSlim gate) : IHypervisorBackend
+    private sealed class Slow(SemaphoreSlim gate) : IGuestInventory
     {
         private int _calls;
 
@@ -105,15 +105,5 @@ public sealed class InventoryTests
             gate.Wait();
             return [new(Driver, "1", "one")];
         }
-
-        public void Begin(IVmProcessMonitor processes) => throw new NotSupportedException();
-
-        public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => null;
-
-        public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn) => throw new NotSupportedException();
-
-        public Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel) => throw new NotSupportedException();
-
-        public ValueTask DisposeAsync() => default;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     {
         var path = PathOf(folder);
         var names = Directory.EnumerateFileSystemEntries(OnDisk(path)).Select(f => Path.GetFileName(f));
-        if (path == "/") names = names.Concat([".vmlist", ".members", "local", "qemu-server"]);
+        if (path == "/") names = names.Concat([".vmlist", ".members", "local", .. StandInNode.Kinds.Keys]);
         return [(".", folder), ("..", folder), .. names.Select(n => (n, NumberOf(Join(path, n))))];
     }
 
@@ -135,8 +135,8 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     /// <summary>A number has one configuration in the whole cluster (pve-cluster, measured).</summary>
     private void MustBeTheOnlyOne(string path, string? except)
     {
-        if (path.Split('/') is not ["", "nodes", _, "qemu-server", var file]) return;
-        foreach (var other in node.Nodes.Select(n => $"/nodes/{n}/qemu-server/{file}"))
+        if (path.Split('/') is not ["", "nodes", _, ("qemu-server" or "lxc") and var kind, var file]) return;
+        foreach (var other in node.Nodes.Select(n => $"/nodes/{n}/{kind}/{file}"))
             if (other != path && other != except && System.IO.File.Exists(OnDisk(other))) throw new TreeException(Exists);
     }
 
@@ -155,7 +155,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     private string? LinkOf(string path) => path switch
     {
         "/local" => $"nodes/{node.Name}",
-        "/qemu-server" => $"nodes/{node.Name}/qemu-server",
+        "/qemu-server" or "/lxc" => $"nodes/{node.Name}{path}",
         _ => null,
     };
 
@@ -174,16 +174,15 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
 
     private byte[] List()
     {
-        var vms = node.Nodes.SelectMany(n => node.VmsOf(n).Select(id => $$"""
-            "{{id}}": { "node": "{{n}}", "type": "qemu", "version": {{VersionOf(id, n)}} }
-            """)).ToList();
+        var vms = StandInNode.Kinds.SelectMany(kind => node.Nodes.SelectMany(n => node.VmsOf(n, kind.Key).Select(id => $$"""
+            "{{id}}": { "node": "{{n}}", "type": "{{kind.Value}}", "version": {{VersionOf(node.ConfigurationOf(id, n, kind.Key))}} }
+            """))).ToList();
         var ids = vms.Count == 0 ? "" : $",\n\"ids\": {{\n{string.Join(",\n", vms)}}}\n";
         return Encoding.UTF8.GetBytes($"{{\n\"version\": 1{ids}\n}}\n");
     }
 
     /// <summary>Another number after each write. Its width is fixed, so that a write does not change the size of the list.</summary>
-    private long VersionOf(string id, string of) =>
-        1_000_000_000 + System.IO.File.GetLastWriteTimeUtc(node.ConfigurationOf(id, of)).Ticks % 1_000_000_000;
+    private static long VersionOf(string file) => 1_000_000_000 + System.IO.File.GetLastWriteTimeUtc(file).Ticks % 1_000_000_000;
 
     private string OnDisk(string path) => node.Tree + path;
 

@@ -25,6 +25,7 @@ public static class Catalogue
         .. ClusterStopFaults.All,
         .. StorageFaults.All,
         .. ReplicationFaults.All,
+        .. ContainerFaults.All,
         .. LinkFaults.All,
         .. Themes.Kinds,
         .. Sessions.Kinds,

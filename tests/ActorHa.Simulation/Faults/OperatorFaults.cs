@@ -80,6 +80,7 @@ internal static class OperatorFaults
         // New rules meet VMs that run already.
         if (!VmRelations.Of(w.Journal.State.Config.Vms).Placed.IsEmpty) other = other with { Rules = f.Salt };
         if (w.Storage.Replication is not null) other = other with { Operations = "proxmox", Storage = StorageKind.Zfs };
+        if (w.IsContainer(new("vm0"))) other = other with { Operations = "proxmox", HasContainers = true };
         m.Command(new ApplyConfig("text", $"other{f.Salt}", (other with { Size = w.SiteSize }).Config(), null, Name));
         return null;
     }
