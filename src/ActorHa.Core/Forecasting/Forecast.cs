@@ -59,7 +59,7 @@ public static class Forecast
         var noQuorum = WhyNoQuorum(v, host, facts);
         var obstacle = noQuorum ?? WhyNoFailover(s, host, usable) ?? whyNoProof;
         if (obstacle is null)
-            return new(host, null, wait, new PlacementTrial(Fenced(s, v, host, facts), v, usable, facts).Play(VmsOf(s, host)));
+            return new(host, null, wait, new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts).Play(VmsOf(s, host)));
         var lost = VmsOf(s, host).Select(vm => new VmForecast(vm, null, WhyTied(s, vm), !s.Config.Vms[vm].Failover));
         // A host that cannot write to the journal stops feeding its watchdog.
         var reset =
@@ -116,7 +116,7 @@ public static class Forecast
         return (null, needsWatchdog ? wait : null);
     }
 
-    private static ClusterState Fenced(ClusterState s, View v, MemberName host, ForecastFacts facts)
+    private static ClusterState Fenced(ClusterState s, View v, MemberName host, ForecastFacts facts, TimeSpan? wait)
     {
         var h = s.Host(host);
         var request = h.Request?.Number ?? s.LastEpoch.Next();
@@ -134,7 +134,13 @@ public static class Forecast
             from other in s.Config.Hosts.Keys
             let report = s.Vm(vm).Replication?.ReportOf(s, other)
             where report is not null
-            select new VmReplicaReported(vm, other, report with { Snapshot = facts.Snapshot(other, vm) }, []));
+            select new VmReplicaReported(vm, other, AtProof(vm, report with { Snapshot = facts.Snapshot(other, vm) }), []));
         return s.Evolve(events, s.Index + 1);
+
+        // The host may write until its watchdog fires, so that wait counts as lost.
+        ReplicaReport AtProof(VmName vm, ReplicaReport report) =>
+            report.Use == ReplicaUse.Failover && report.Snapshot?.TakenAt - wait < ReplicaHosts.Oldest(s.Config.Vms[vm], v.Wall)
+                ? report with { Use = ReplicaUse.Move, Problem = "after the watchdog's wait its replica is older than max-data-loss" }
+                : report;
     }
 }
