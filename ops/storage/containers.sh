@@ -81,7 +81,8 @@ pull_under_containers() {
   printf 'applejack unmounted %s\n' "${container[@]}" >>"$outside/mounts"
   each 'nfs lvm' first_write rainbowdash "$pulled"
   start_node applejack
-  on witness 'actorha power on applejack'
+  # Not through its BMC, which does not see the node's new mount.
+  power_on applejack
   for kind in nfs lvm; do await "the move of $kind" on witness "sleep 2; actorha vm move $kind applejack"; done
   for kind in nfs lvm; do await "$kind to be back" writes_on $kind applejack; done
   # The kernel has such a thread for each mounted volume.
