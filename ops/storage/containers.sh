@@ -56,7 +56,8 @@ END
 make_containers() {
   each "${hosts[*]}" install_pct
   on applejack 'make-root /tmp/root; mkdir -p /srv/vms/images/301; lvcreate -qq -y -L 32M -n vm-302-disk-0 vms
-    mkfs.ext4 -q -O mmp -d /tmp/root /srv/vms/images/301/vm-301-disk-0.raw 32M >/dev/null & mkfs.ext4 -q -O mmp -d /tmp/root /dev/vms/vm-302-disk-0
+    mkfs.ext4 -q -O mmp -d /tmp/root /srv/vms/images/301/vm-301-disk-0.raw 32M >/dev/null &
+    mkfs.ext4 -q -O mmp -d /tmp/root /dev/vms/vm-302-disk-0
     wait; pct start 301; pct start 302'
 }
 
@@ -95,20 +96,21 @@ judge_volume() {
   run_on applejack "debugfs -R 'cat /log' $2" </dev/null 2>/dev/null >"$lab/$1.log"
   ! grep -vxFf "$lab/$1.log" "$outside/out/$1" || fail "$1 has lost these completed writes"
   awk '$3 != NR { exit 1 }' "$lab/$1.log" || fail "$1 had two writers"
-  awk -v id="${container[$1]}" '$3 == id && (open += $2 == "mounted" ? 1 : -1) > 1 { exit 1 }' "$outside/mounts" || fail "$1 was mounted twice"
+  awk -v id="${container[$1]}" '$3 == id && (open += $2 == "mounted" ? 1 : -1) > 1 { exit 1 }' "$outside/mounts" ||
+    fail "$1 was mounted twice"
   printf '%s: never mounted twice, clean, and has all %s completed writes\n' "$1" "$(wc -l <"$outside/out/$1")"
 }
 
 container_trials() {
-  local kind
+  local kind clients
   step "without clear-mmp"
   for kind in nfs lvm; do await "the delay of $kind" says history "failover of $kind .*multi-mount"; done
   pull_under_containers
   step "with clear-mmp"
   on witness '{ actorha config show; echo cluster.policies.clear-mmp = yes; } >new.conf; actorha config apply new.conf --yes'
-  for kind in nfs lvm; do await "the client of $kind" says history "$kind has 1 storage client"; done
+  for clients in 'nfs has 2' 'lvm has 1'; do await "the clients" says history "$clients storage client"; done
   pull_under_containers
-  on rainbowdash 'test "$(journalctl -u actorha-agent | grep -c "was evicted from")" = 2'
+  on rainbowdash 'test "$(journalctl -u actorha-agent | grep -c "was evicted from [a-z]*:")" = 2'
   on witness 'actorha vm stop nfs; actorha vm stop lvm'
   await "the volumes to be unmounted" on applejack 'sleep 1; ! pgrep "kmmpd|lxc-start"'
   on applejack 'lvchange -qq -ay vms/vm-302-disk-0'

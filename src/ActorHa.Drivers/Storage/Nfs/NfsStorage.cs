@@ -19,7 +19,9 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
 
     public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
     {
-        foreach (var mount in vm.Paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct())
+        // A container's image is not locked, but its host may hold a delegation of it.
+        var paths = vm.Paths.Concat(vm.FileSystems.Select(volume => volume.Path).OfType<string>());
+        foreach (var mount in paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct())
         {
             try
             {
