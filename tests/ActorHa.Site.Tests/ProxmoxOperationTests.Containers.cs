@@ -112,6 +112,9 @@ public sealed partial class ProxmoxOperationTests
             (await Running.StatusAsync(B))!.Members.Single(m => m.Name == A).Unmanaged?.Count(guest => guest.Running) == 100);
         await ActorhaAsync(A, "vm add --all --yes >/dev/null");
         await AwaitAsync("all to be active", async () => (await Running.StatusAsync(B))!.Vms.Count(v => v.State == VmState.Active) == 104);
+        // The agent would take four minutes to tag them.
+        foreach (var file in Enumerable.Range(400, 100).Select(id => Site.Node(A).ConfigurationOf($"{id}", A, "lxc")))
+            if (!(await File.ReadAllTextAsync(file)).Contains("tags:")) await File.AppendAllTextAsync(file, "tags: actorha\n");
         var after = await ProcessorUseAsync();
         Say($"% of a processor for the agents of {A} and {B}: {before} without containers, {after} with 100 on {A}");
         await NothingWasRestartedAsync();

@@ -12,9 +12,13 @@ public sealed record VmIdentity(string Value, string Definition)
     public static string? Of(ClusterState s, VmName vm)
     {
         if (s.Vm(vm).Identity is not { } identity) return null;
-        var isRedefined = s.Config.Vms.TryGetValue(vm, out var config) && DigestOf(config) != identity.Definition;
+        var isRedefined = s.Config.Vms.TryGetValue(vm, out var config) && !identity.IsOf(config);
         return isRedefined ? null : identity.Value;
     }
+
+    /// <summary>Builds no string, because it is asked for every VM in every round.</summary>
+    private bool IsOf(VmConfig config) => Definition.StartsWith(config.Driver, StringComparison.Ordinal)
+        && Definition.AsSpan(config.Driver.Length) is [' ', .. var digest] && digest.SequenceEqual(OlderDefinitions.DigestOf(config));
 }
 
 /// <summary>The VM is this guest of its hypervisor: for the first time, or again after a restore. Null = it was redefined.</summary>

@@ -16,6 +16,14 @@ internal sealed class PidFd() : SafeHandleZeroOrMinusOneIsInvalid(true)
         return it;
     }
 
+    /// <summary>Whether the process certainly has a thread left. Not for a descriptor that somebody may dispose.</summary>
+    internal bool IsRunning()
+    {
+        var ready = Native.Poll([new() { Fd = (int)handle, Events = Native.PollIn }], 1, 0);
+        GC.KeepAlive(this);
+        return ready == 0;
+    }
+
     /// <summary>Sends SIGKILL; false where the process has ended.</summary>
     internal bool Kill()
     {

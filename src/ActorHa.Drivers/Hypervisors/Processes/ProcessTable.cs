@@ -50,16 +50,12 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         return null;
     }
 
-    /// <summary>Anybody in a container can give a process any name and arguments, so those say nothing about the host.</summary>
-    internal static bool IsInContainer(int pid) => ReadFile($"/proc/{pid}/cgroup").AsSpan().IndexOf("0::/lxc/"u8) >= 0;
-
     private List<VmProcess> Scan(Func<int, bool> isAsked)
     {
         var found = new List<VmProcess>();
         var gone = _qemus.Keys.ToHashSet();
-        foreach (var path in Directory.EnumerateDirectories("/proc"))
+        foreach (var pid in HostProcesses.List())
         {
-            if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid)) continue;
             gone.Remove(pid);
             if (isAsked(pid) && Look(pid) is { } vm) found.Add(vm);
         }
@@ -87,7 +83,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         for (var tries = 0; read($"/proc/{pid}/cmdline") is { } arguments; tries++)
         {
             if (arguments.Length > 0) return Parse(pid, arguments);
-            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return IsInContainer(pid) ? null : vm;
+            if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return HostProcesses.IsInContainer(pid) ? null : vm;
             if (!isBeingExecuted) break;
             if (tries == 1000) throw new IOException($"process {pid} is being executed and shows no arguments");
             // On the search's own thread, which nobody else waits on: an execution takes microseconds, and the kernel tells nobody of its end.
@@ -162,7 +158,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     private VmProcess? Parse(int pid, byte[] arguments)
     {
         var known = _qemus.GetValueOrDefault(pid);
-        if (QemuProcess.Read(pid, arguments, known) is not { } qemu || (qemu != known && IsInContainer(pid)))
+        if (QemuProcess.Read(pid, arguments, known) is not { } qemu || (qemu != known && HostProcesses.IsInContainer(pid)))
         {
             _qemus.TryRemove(pid, out _);
             return null;
@@ -217,26 +213,14 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     internal static List<string> OpenFiles(int pid)
     {
         var files = new List<string>();
-        // Not the framework's listing: that looks behind each link.
-        var directory = Native.OpenDirectory($"/proc/{pid}/fd");
-        // Gone meanwhile, or not ours to look into: the arguments must do.
-        if (directory == 0) return files;
         try
         {
-            while (Native.ReadDirectory(directory) is not 0 and var entry)
-            {
-                // struct dirent of 64-bit Linux: the name stands at 19.
-                if (Marshal.PtrToStringUTF8(entry + 19) is { } fd && fd[0] != '.' && new FileInfo($"/proc/{pid}/fd/{fd}").LinkTarget is ['/', ..] target)
-                    files.Add(target);
-            }
+            foreach (var (fd, _) in Folder.List($"/proc/{pid}/fd") ?? [])
+                if (new FileInfo($"/proc/{pid}/fd/{fd}").LinkTarget is ['/', ..] target) files.Add(target);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // Gone meanwhile: the arguments must do.
-        }
-        finally
-        {
-            _ = Native.CloseDirectory(directory);
         }
 
         return files;

@@ -13,6 +13,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 internal sealed class ClusterFiles(string root, MemberName self)
 {
     private readonly NodeNames _names = new(Path.Combine(root, "nodes"));
+    private volatile ParsedList? _listed;
 
     /// <summary>The kind of guest that it shows.</summary>
     internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
@@ -27,10 +28,11 @@ internal sealed class ClusterFiles(string root, MemberName self)
     {
         try
         {
-            using var list = JsonDocument.Parse(File.ReadAllText(Path.Combine(root, ".vmlist")));
-            if (!list.RootElement.TryGetProperty("ids", out var ids)) return new Dictionary<string, (MemberName, string)>();
-            return ids.EnumerateObject().Where(vm => IsOfKind(vm.Value))
-                .ToDictionary(vm => vm.Name, vm => (NodeOf(vm.Value), VersionOf(vm.Value)));
+            var content = File.ReadAllBytes(Path.Combine(root, ".vmlist"));
+            if (_listed is var (known, guests) && known.AsSpan().SequenceEqual(content)) return guests;
+            using var list = JsonDocument.Parse(content);
+            var ids = list.RootElement.TryGetProperty("ids", out var all) ? all.EnumerateObject().Where(vm => IsOfKind(vm.Value)) : [];
+            return (_listed = new(content, ids.ToDictionary(vm => vm.Name, vm => (NodeOf(vm.Value), VersionOf(vm.Value))))).Guests;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -48,7 +50,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
 
     /// <summary>A VM's configuration, wherever it stands; null where there is none.</summary>
     /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
-    internal VmFile? Find(string id) => Nodes().TryGetValue(id, out var node) ? Find(id, node) : null;
+    internal VmFile? Find(string id) => Listed().TryGetValue(id, out var guest) ? Find(id, guest.Node) : null;
 
     /// <summary>The same, where its node was just read.</summary>
     internal VmFile? Find(string id, MemberName node)
@@ -149,7 +151,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.
-            Nodes();
+            Listed();
             return "";
         }
     }
@@ -171,4 +173,6 @@ internal sealed class ClusterFiles(string root, MemberName self)
     private string PathOf(MemberName node, string id) => Path.Combine(FolderOf(node), $"{id}.conf");
 
     private string FolderOf(MemberName node) => Path.Combine(root, "nodes", _names.NodeOf(node), Kind.Folder);
+
+    private sealed record ParsedList(byte[] Content, IReadOnlyDictionary<string, (MemberName Node, string Version)> Guests);
 }

@@ -1,4 +1,5 @@
 using ActorHa.Configuration.Proxmox;
+using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -17,8 +18,9 @@ internal sealed class ManagedTag(ClusterFiles files, VmNumbers numbers, Func<str
     private const int MostPerLook = 2;
 
     /// <summary>The IDs of the VMs that have a note. Read it before their tags: a tag is removed before its note.</summary>
-    internal static HashSet<string> Noted(ClusterFiles files) =>
-        Directory.Exists(files.TagNotes) ? [.. Directory.EnumerateFiles(files.TagNotes).Select(file => Path.GetFileName(file))] : [];
+    internal static HashSet<string> Noted(ClusterFiles files) => Directory.Exists(files.TagNotes)
+        ? [.. (Folder.List(files.TagNotes) ?? throw new IOException($"{files.TagNotes} cannot be listed")).Select(note => note.Name)]
+        : [];
 
     /// <summary>Tags the managed VMs among these, and untags those that have left. What fails is tried at a later look.</summary>
     /// <param name="here">The IDs of this node's VMs.</param>

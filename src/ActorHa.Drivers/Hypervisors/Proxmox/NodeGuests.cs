@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 internal sealed class NodeGuests(ClusterFiles files, MemberName self)
 {
     /// <summary>Versions are counted anew when pve-cluster restarts, so an old one may come again.</summary>
-    private static readonly TimeSpan ReadAllAfter = TimeSpan.FromMinutes(1);
+    internal static readonly TimeSpan ReadAllAfter = TimeSpan.FromMinutes(1);
 
     private Dictionary<string, (string Version, HostGuest? Guest)> _known = [];
     private long _readAllAt;

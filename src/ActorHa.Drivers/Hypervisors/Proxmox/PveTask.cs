@@ -30,24 +30,16 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     /// <summary>The same, without a word from processes that are none of Proxmox's programs, all of which are written in Perl.</summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
     internal static List<PveTask> OfPerl(Func<string, byte[]?> read) =>
-        Now(path => new FileInfo($"{path}/exe").LinkTarget?.Contains("perl", StringComparison.Ordinal) != false, read);
+        Now(pid => new FileInfo($"/proc/{pid}/exe").LinkTarget?.Contains("perl", StringComparison.Ordinal) != false, read);
 
-    private static List<PveTask> Now(Func<string, bool> isAsked, Func<string, byte[]?> read)
-    {
-        var found = new List<PveTask>();
-        foreach (var path in Directory.EnumerateDirectories("/proc"))
-        {
-            if (!int.TryParse(Path.GetFileName(path.AsSpan()), out var pid) || !isAsked(path)) continue;
-            if (Of(pid, read) is { } task) found.Add(task);
-        }
-        return found;
-    }
+    private static List<PveTask> Now(Func<int, bool> isAsked, Func<string, byte[]?> read) =>
+        [.. HostProcesses.List().Where(isAsked).Select(pid => Of(pid, read)).OfType<PveTask>()];
 
     /// <summary>One process; null if it is gone, or is neither a task nor <c>qm</c>.</summary>
     internal static PveTask? Of(int pid) => Of(pid, ProcessTable.ReadFile);
 
     private static PveTask? Of(int pid, Func<string, byte[]?> read) =>
-        read($"/proc/{pid}/cmdline") is { Length: > 0 } line && MayBe(line) && !ProcessTable.IsInContainer(pid)
+        read($"/proc/{pid}/cmdline") is { Length: > 0 } line && MayBe(line) && !HostProcesses.IsInContainer(pid)
             ? new PveTask(pid, Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0'))
             : null;
 

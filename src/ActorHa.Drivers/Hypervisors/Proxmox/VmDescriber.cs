@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -27,6 +28,11 @@ internal sealed class VmDescriber
     private readonly SingleFlightWorker<IReadOnlyList<VmDescription>> _inspection;
     private readonly SingleFlightWorker<List<string>> _taken;
     private volatile bool _hadQuorum, _wasCurrent;
+
+    /// <summary>Guests with nothing to set right, and all that their descriptions were made of. Each file costs a call of FUSE.</summary>
+    private readonly Dictionary<string, (object Inputs, VmDescription Description, VmFile File)> _settled = [];
+    private object? _surroundings;
+    private long _readAllAt;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -131,21 +137,45 @@ internal sealed class VmDescriber
         // On a host without Proxmox there is nothing to look at, and nothing to say.
         if (managed.Count == 0 && !Directory.Exists(_files.Notes) && !Directory.Exists(_files.TagNotes)) return [];
         var isCurrent = IsCurrent();
-        var nodes = _files.Nodes();
+        var listed = _files.Listed();
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
-        var told = managed.Select(vm => Describe(vm.Key, vm.Value, nodes, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
+        // The managed VMs are another object after each entry of the journal.
+        var surroundings =
+            (managed, isCurrent, _files.Text("storage.cfg"), _files.Text("replication.cfg"), _files.Text("ha/resources.cfg"));
+        if (!surroundings.Equals(_surroundings) || Stopwatch.GetElapsedTime(_readAllAt) > NodeGuests.ReadAllAfter)
+        {
+            (_surroundings, _readAllAt) = (surroundings, Stopwatch.GetTimestamp());
+            _settled.Clear();
+        }
+
+        var told = managed.Select(vm => Describe(vm.Key, vm.Value, listed, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
-        _boots.GiveBack(id => nodes.TryGetValue(id, out var node) && node == _self);
-        if (isCurrent) Tag.Follow(nodes.Where(vm => vm.Value == _self).Select(vm => vm.Key), Changeable);
+        _boots.GiveBack(id => listed.GetValueOrDefault(id).Node == _self);
+        if (isCurrent) Tag.Follow(listed.Where(vm => vm.Value.Node == _self).Select(vm => vm.Key), Changeable);
         return told;
 
-        VmFile? Changeable(string id) => _files.Find(id, _self) is { Lock: null } file && file.Node == _self ? file : null;
+        VmFile? Changeable(string id) =>
+            (_settled.GetValueOrDefault(id).File ?? _files.Find(id, _self)) is { Lock: null } file && file.Node == _self ? file : null;
     }
 
-    private VmDescription Describe(string id, VmName vm, IReadOnlyDictionary<string, MemberName> nodes, bool isCurrent)
+    private VmDescription Describe(
+        string id, VmName vm, IReadOnlyDictionary<string, (MemberName Node, string Version)> listed, bool isCurrent)
     {
-        var file = nodes.TryGetValue(id, out var node) ? _files.Find(id, node) : null;
+        if (!listed.TryGetValue(id, out var entry)) return Absent(id, vm, null, isCurrent);
+        var inputs = (entry, IsRunning: entry.Node == _self ? _isRunning(id) : _runsHere(id), TroubleOf(id), _numbers.IsManaged(id));
+        if (_settled.TryGetValue(id, out var known) && inputs.Equals(known.Inputs)) return known.Description;
+        _settled.Remove(id);
+        var file = _files.Find(id, entry.Node);
         if (file is null || IsOther(id, file)) return Absent(id, vm, file, isCurrent);
+        var description = Describe(id, vm, file, isCurrent);
+        var isAtRest = isCurrent && entry.Version.Length > 0 && file.Node == entry.Node && (file.Node == _self || !inputs.IsRunning);
+        if (isAtRest && description.Trouble.Length == 0 && file is { Lock: null, HasSavedMemory: false } && file.HasTag(ManagedTag.Name))
+            _settled[id] = (inputs, description, file);
+        return description;
+    }
+
+    private VmDescription Describe(string id, VmName vm, VmFile file, bool isCurrent)
+    {
         var misplaced = Follow(id, file);
         var trouble = _starts.WhyNever(id, file) ?? misplaced;
         // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.

@@ -5,9 +5,18 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 
 /// <summary>A process, told from a later one with the same number by its start time.</summary>
-internal sealed record ProcessStamp(int Pid, string Started)
+internal sealed class ProcessStamp(int pid, string started)
 {
-    internal bool IsAlive => Of(Pid) == this;
+    /// <summary>Cheaper to ask than <c>/proc</c>. The collector closes it.</summary>
+    private PidFd? _handle;
+
+    internal int Pid => pid;
+
+    internal string Started => started;
+
+    internal bool IsAlive => (_handle ??= Open())?.IsRunning() == true || IsListed;
+
+    private bool IsListed => Of(Pid)?.Started == Started;
 
     /// <summary>Null if it has ended. A process whose main thread alone has ended has not.</summary>
     internal static ProcessStamp? Of(int pid) =>
@@ -17,7 +26,7 @@ internal sealed record ProcessStamp(int Pid, string Started)
     internal PidFd? Open()
     {
         var fd = PidFd.Open(Pid);
-        if (IsAlive) return fd;
+        if (IsListed) return fd;
         fd?.Dispose();
         return null;
     }

@@ -46,7 +46,7 @@ internal sealed record ReplicationWork(int Pid, string[] Call)
             var words = Text($"{path}/cmdline").TrimEnd('\0').Split('\0');
             // An interpreter may come first. What follows ssh runs on another node.
             var at = Array.FindIndex(words, word => Names.Contains(Path.GetFileName(word)));
-            if (at >= 0 && Path.GetFileName(words[0]) != "ssh" && !ProcessTable.IsInContainer(pid))
+            if (at >= 0 && Path.GetFileName(words[0]) != "ssh" && !HostProcesses.IsInContainer(pid))
                 found.Add(new(pid, [Path.GetFileName(words[at]), .. words[(at + 1)..]]));
         }
         return found;
