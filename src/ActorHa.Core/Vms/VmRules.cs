@@ -12,7 +12,7 @@ internal static class VmRules
             var (vm, state, seen, _) = own;
             if (WhyDropMove(s, v, own) is { } why)
                 return Decision.Record("move-dropped", $"{vm} stays on {v.Self}: {why}", new VmMoveDropped(vm, why));
-            if (StopReasons.WhyLeave(s, v, own) is not { } reason) continue;
+            if ((StopReasons.WhyLeave(s, v, own) ?? WhyNotStay(s, v, own)) is not { } reason) continue;
             if (s.Maintenance is not null) { no.Say(vm.Value, $"{vm} stays: maintenance ({reason})"); continue; }
             if (VmEligibility.WhyNotStop(s, v, vm) is { } busy) { no.Say(vm.Value, $"{vm} {busy}: {reason}"); continue; }
             if ((StopOrder.WhyNotYet(s, v, own) ?? ClusterStopRules.WhyNotYet(s, v, own)) is { } order)
@@ -85,6 +85,14 @@ internal static class VmRules
                     placed.Vm.Value,
                     $"{placed.Vm} waits for the agent of {host}, which has power: it may run there already (or actorha power off {host})");
         return null;
+    }
+
+    /// <summary>The reason for a stop has passed, and no start has followed. The VM would count as stopping for ever.</summary>
+    private static string? WhyNotStay(ClusterState s, View v, in SeenVm own)
+    {
+        if (own.State.Stop is not { } stop || !own.Seen.IsGone) return null;
+        var isOverdue = v.SinceLearned(stop.Index) > s.StopGraceOf(own.Vm) && v.Now - own.Seen.Since > TimeSpan.FromSeconds(2);
+        return isOverdue ? "it could not be started again" : null;
     }
 
     /// <summary>A guest is not shut down for a target that would not take it: it would only boot where it was.</summary>
