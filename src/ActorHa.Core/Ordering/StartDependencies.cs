@@ -24,7 +24,7 @@ public static class StartDependencies
     {
         if (s.IsOwned(vm) || !s.Derived.Relations.HasPlacementRules(vm)) return false;
         var related = s.Derived.Relations.With(vm).Concat(s.Derived.Relations.ApartFrom(vm));
-        if (related.Any(other => s.IsOwned(other) && s.Vm(other).MoveTo is not null)) return false;
+        if (related.Any(other => GroupMoves.IsMoving(s, other))) return false;
         return new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
     }
 

@@ -38,6 +38,8 @@ internal static class Takeover
             // It starts at once only where nothing of it is here, and not too many start together.
             if (v.Vms.GetValueOrDefault(vm) is not { } seen || !seen.IsGone) continue;
             if (starts >= s.Config.Policies.StartsAtOnce) continue;
+            // This entry may give a host to a VM that it starts after, and that a strict rule has kept down.
+            if (s.Derived.Relations.After(vm).Any(other => s.Vm(other).Wanted && !s.IsOwned(other))) continue;
             if (StartDependencies.WhyWait(s, vm) is not null) continue;
             if (DiskAccess.WhyDataElsewhere(s, s.Vm(vm), v.Self) is not null) continue;
             events.Add(new VmStarting(vm, epoch, s.Host(v.Self).Joined, v.Run));
