@@ -83,6 +83,11 @@ public sealed partial class Audit
             case VmReleased r:
                 Witnessed(s, sender, r.Vm);
                 break;
+            // A change that could not be recorded before the release ends with its process (docs/observe.md).
+            case VmGivenBack back:
+                _replacements.RemoveAll(r => r.Vm == back.Vm && s.Vm(r.Vm).Writes?.Has(r.New) != true
+                    && r.Host.Hypervisor.ProcessOf(r.Vm)?.Guest != r.Guest);
+                break;
             case VmAdopted a:
                 TookOver(a.Host, a.Vm, a.Pid);
                 break;

@@ -53,6 +53,11 @@ public sealed partial class Audit
                 _onlyCopies.Clear();
                 _failedOn.Clear();
                 break;
+            // It cannot know whether the process or the operator's stop came first, and the stop counts.
+            case AgentStarted started:
+                foreach (var process in world.Member(started.Member).Machine.Processes)
+                    if (s.Vm(process.Vm).Search?.Index < s.Vm(process.Vm).Since) _onlyCopies.Remove(process.Vm);
+                break;
             case VmAssigned taken:
                 _onlyCopies.Remove(taken.Vm);
                 _mayGoBackLive.Remove((taken.Vm, taken.Host));
@@ -64,6 +69,9 @@ public sealed partial class Audit
             // Another VM's start has shown that the hosts were not to blame.
             case VmTriedAgain again when entry.Because.EndsWith("runs again", StringComparison.Ordinal):
                 foreach (var host in s.Vm(again.Vm).GaveUpOn) _mayGoBackLive.Add((again.Vm, host));
+                break;
+            case VmTriedAgain again when entry.Because.EndsWith("is available again", StringComparison.Ordinal):
+                _mayGoBackLive.Add((again.Vm, entry.Who));
                 break;
             case VmSteady steady:
                 foreach (var host in s.Vm(steady.Vm).GaveUpOn) _mayGoBackLive.Add((steady.Vm, host));

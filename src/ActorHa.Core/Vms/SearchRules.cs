@@ -46,8 +46,7 @@ internal static class SearchRules
             var how = state.Operation is { IsEnding: true } migration
                 ? $"was migrated {(found.Config!.Capabilities.WhyNeverLive is null ? "live " : "")}from {migration.Host} to {v.Self}"
                 : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
-            // A stop that was recorded since the search began is newer than the start.
-            var isWanted = state is { Wanted: false, Search: { AfterMaintenance: true } open } && state.Since <= open.Index;
+            var isWanted = !state.Wanted && WasStartedAfterItsStop(v, found);
             Event[] wanted = isWanted && !seen.Activity.IsBackup ? [new VmWanted(vm, true, found.Config!.Driver)] : [];
             return Decision.Record(
                 "adopt",
@@ -71,6 +70,15 @@ internal static class SearchRules
         // Of several copies, one is kept: that on its last host, or else on the first by name.
         var self = v.Self;
         return self == state.LastHost || Searches.CopyHosts(s, vm).All(other => other != state.LastHost && other.CompareTo(self) >= 0);
+    }
+
+    /// <summary>A stop that was recorded since the search began is newer than the start, unless this agent saw both happen.</summary>
+    private static bool WasStartedAfterItsStop(View v, in SeenVm found)
+    {
+        var (state, search) = (found.State, found.State.Search!);
+        if (state.Since <= search.Index) return search.AfterMaintenance;
+        var stopped = v.Learned.Of(state.Since, v.Now);
+        return state.Operation is null && v.Learned.Of(search.Index, v.Now) < stopped && stopped < found.Seen.Since;
     }
 
     /// <summary>An owner reports only after it has recorded the end of its process: what is active then was seen running.</summary>
