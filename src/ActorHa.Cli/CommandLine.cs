@@ -65,8 +65,9 @@ public sealed class CommandLine
         root.Subcommands.Add(ImportCommands.Make(Act));
         root.Subcommands.Add(HookCommands.Make(Act));
         var setup = new Setup.SetupCommands(Act);
-        foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), setup.Watchdog(), Doctor.DoctorCommand.Make(Act) })
+        foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), setup.Secrets(), setup.Watchdog() })
             root.Subcommands.Add(command);
+        root.Subcommands.Add(Doctor.DoctorCommand.Make(Act));
     }
 
     /// <summary>Runs one command line and gives the exit code.</summary>

@@ -160,6 +160,7 @@ public static class ClusterConfigReader
             "new-guests", ("warn", NewGuestPolicy.Warn), ("protect", NewGuestPolicy.Protect), ("ignore", NewGuestPolicy.Ignore)),
         NfsEviction = section.Boolean("nfs-eviction"),
         ClearMmp = section.Boolean("clear-mmp"),
+        WitnessFences = section.Boolean("witness-fences"),
         NfsCommand = HealthReader.Command(section, "nfs-command"),
         GuestLink = section.Text("guest-link").ToLowerInvariant(),
         IsolationLimit = section.Duration("isolation-limit", TimeSpan.FromSeconds(10), TimeSpan.FromDays(30)),

@@ -90,7 +90,11 @@ public enum MemberRole
 /// <summary>Heartbeats of this member.</summary>
 /// <param name="Listen">Address and port of its socket.</param>
 /// <param name="Key">The shared key: 32 bytes at least.</param>
-public sealed record HeartbeatSettings(IPEndPoint Listen, Secret Key);
+public sealed record HeartbeatSettings(IPEndPoint Listen, Secret Key)
+{
+    /// <summary>The file that the key was read from.</summary>
+    public string? KeyFile { get; init; }
+}
 
 /// <summary>Another member.</summary>
 /// <param name="Heartbeat">Where its beats come from and go to.</param>

@@ -114,7 +114,10 @@ public static class MemberSettingsReader
 
     private static HeartbeatSettings ReadHeartbeat(Section section, SecretReader secrets) => new(
         EndPoint(section, "listen"),
-        secrets.ReadHexKey(section, "key-file", LeastKeyBytes) ?? new Secret(""));
+        secrets.ReadHexKey(section, "key-file", LeastKeyBytes) ?? new Secret(""))
+    {
+        KeyFile = section.IsBad("key-file") ? null : secrets.PathOf(section, "key-file"),
+    };
 
     private static ImmutableSortedDictionary<MemberName, PeerSettings> ReadPeers(Section member, MemberName self)
     {

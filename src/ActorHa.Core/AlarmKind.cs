@@ -188,6 +188,9 @@ public enum AlarmKind
     /// <summary>A VM's replication does not work, or its replica would not do for a failover.</summary>
     Replication,
 
+    /// <summary>An entry or an order lacks a host's signature, or a host cannot sign.</summary>
+    NotSigned,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -207,6 +210,6 @@ public static class AlarmKinds
     public static bool FailsStatus(this AlarmKind kind) => kind
         is AlarmKind.GuestStandsStill or AlarmKind.GuestFailed or AlarmKind.GuestUnchecked or AlarmKind.StorageLost
         or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
-        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication
+        or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication or AlarmKind.NotSigned
         or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded;
 }

@@ -41,6 +41,9 @@ public sealed record ClusterConfig(
     /// <summary>Networks between members beside the main one, by name.</summary>
     [Since("0.4.0")]
     public ImmutableSortedDictionary<string, LinkConfig> Links { get; init; } = ImmutableSortedDictionary<string, LinkConfig>.Empty;
+
+    /// <summary>Whether a member uses the fence devices.</summary>
+    public bool MayFence(MemberName member) => Policies.WitnessFences || !Witnesses.Contains(member);
 }
 
 /// <summary>A notification channel.</summary>
@@ -210,6 +213,10 @@ public sealed record Policies
     /// <summary>Whether the multi-mount protection of a container's volumes is cleared when its host is proven off.</summary>
     [Since("0.4.0")]
     public bool ClearMmp { get; init; }
+
+    /// <summary>Whether witnesses have the fence devices' passwords, and step in for a host that cannot reach a device.</summary>
+    [Since("0.4.0")]
+    public bool WitnessFences { get; init; } = true;
 
     /// <summary>The link that the guests are on, or <see cref="LinkConfig.None"/>.</summary>
     [Since("0.4.0")]

@@ -24,6 +24,7 @@ public static class ClusterDecider
         (FenceRules.WithdrawSeen, Modes.Protected),
         (FenceRules.End, Modes.Protected),
         (FenceRules.Prove, Modes.Protected),
+        (FenceRules.CheckReported, Modes.Protected),
         (WatchdogRules.Expired, Modes.Protected),
         (MemberRules.Admit, Modes.All),
         (MemberRules.NotJoined, Modes.Protected),
@@ -98,6 +99,7 @@ public static class ClusterDecider
         (DiskRules.Warn, Modes.Protected),
         (ReplicaWarnings.Say, Modes.All),
         (MemberRules.Names, Modes.All),
+        (TrustRules.Warn, Modes.All),
     ];
 
     /// <summary>A stopped cluster can be in maintenance too. A rule must then name both.</summary>
@@ -147,7 +149,9 @@ public static class ClusterDecider
             else if (LowSpacePolicy.WhyNot(v, decision.Events) is { } full) no.Say(v.Self.Value, $"rule \"{decision.Rule}\" waits: {full}");
             else if (JournalCodec.WhyTooLarge(decision.Events) is { } large)
                 no.Alarm(AlarmKind.EntryTooLarge, v.Self.Value, $"rule \"{decision.Rule}\" makes {large}");
-            else return new(decision, no.All);
+            else if (Signatures.WhyNot(s, v, decision.Events) is not { } unsigned) return new(decision, no.All);
+            // A witness leaves it to the hosts, which have the same rule.
+            else if (v.IsHost) return new(null, [new(v.Self.Value, unsigned, AlarmKind.NotSigned)]);
         }
         return new(null, no.All);
     }

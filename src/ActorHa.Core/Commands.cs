@@ -71,6 +71,7 @@ public static class CommandDecider
     {
         var decision = Choose(s, v, command);
         if (!decision.Acts) return decision;
+        if (Signatures.WhyNot(s, v, decision.Events) is { } unsigned) return Decision.NotHere(unsigned);
         var why = WhyUnread(s, command, decision.Events.SelectMany(SchemaAdditions.In)) ?? LowSpacePolicy.WhyNot(v, decision.Events);
         return why is null ? decision : Decision.Refused(why);
     }
@@ -91,6 +92,7 @@ public static class CommandDecider
         _ when Membership.HasMembers(s) && Membership.WhyNoMember(s, v) is { } stranger => Decision.NotHere(stranger.Because),
         ApplyConfig c => ConfigCommand.Apply(s, v, c),
         _ when s.ConfigNumber == 0 => Decision.Refused("no configuration has been applied yet: run actorha config apply FILE"),
+        TrustCommand c when v.Quorate => TrustRules.Decide(s, v, c),
         _ when s.IsObserving && ModeCommands.WhileObserving(v, command) is { } answer => answer,
         ClaimDisks when !v.Quorate => Decision.Refused("not quorate: nothing can be recorded", isTemporary: true),
         _ when !v.Quorate => Decision.NotHere("not quorate: nothing can be recorded"),

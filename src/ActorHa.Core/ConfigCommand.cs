@@ -40,7 +40,7 @@ internal static class ConfigCommand
             $"{c.Operator} applied configuration {number}{released}{disks.Notes}{mode}{guests}",
             [
                 .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals,
-                .. NewGuests.KeptStopped(s, c),
+                .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
             ]);
     }
 }

@@ -72,6 +72,9 @@ public sealed record View
     /// <summary>Reads the disks out of a VM's definition.</summary>
     public DiskReader DisksOf { get; init; } = static (_, _) => DiskSet.Empty;
 
+    /// <summary>Signs entries and checks those of others; null = this member can do neither.</summary>
+    public IJournalKeys? Keys { get; init; }
+
     /// <summary>This host's guests at the newest scan; null = none was made yet.</summary>
     public GuestsListed? Listed { get; init; }
 
@@ -174,6 +177,9 @@ public sealed record View
     /// <summary>The view of a peer.</summary>
     public PeerView Peer(MemberName peer) => Peers.GetValueOrDefault(peer) ?? PeerView.Unheard;
 
+    /// <summary>Whether this member uses the fence devices.</summary>
+    internal bool MayFence(ClusterState s) => s.Config.MayFence(Self);
+
     /// <summary>Rule 2: whether this agent process has itself committed the permission.</summary>
     internal bool Permits(StartPermission? permission) => permission?.Run == Run && OwnEntries.Contains(permission.Index);
 
@@ -193,6 +199,7 @@ public sealed record View
         {
             Learned = Learned.Add(after.Index, now),
             RequestEnded = ended,
+            Protections = MayFence(after) ? Protections : Protections.Clear(),
             RecoveredAt = HostRecovery.Learn(RecoveredAt, before, after, now),
             ClearHosts = ClearHosts.Learn(before, after),
             LeavingSince = after.Host(Self).Leaving ? LeavingSince ?? now : null,

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorHa.Dashboard.Monitoring;
 using ActorHa.Dashboard.Pages;
+using ActorHa.Ports.Api;
 
 namespace ActorHa.Dashboard;
 
@@ -22,21 +23,20 @@ internal sealed class DashboardContent : IDisposable
     private readonly TimeProvider _time;
     private readonly bool _hasPassword;
     private readonly Recent<ClusterPicture> _picture;
-    private readonly Recent<RenderedOverview> _overview;
+    private readonly Recent<RenderedOverview> _overview, _withButtons;
     private readonly Recent<byte[]> _metrics;
-    private RenderedOverview? _last;
 
     public DashboardContent(IDashboardSource source, TimeProvider time, bool hasPassword)
     {
         (_source, _time, _hasPassword) = (source, time, hasPassword);
         _picture = new(Keep, time, () => _worker.RunAsync(source.Picture));
-        _overview = new(Keep, time, () => OfPictureAsync(RenderOverview));
+        (_overview, _withButtons) = (Overview(mayAct: false), Overview(mayAct: true));
         _metrics = new(Keep, time, () => OfPictureAsync(ClusterMetrics.Export));
     }
 
     public Task<ClusterPicture> PictureAsync() => _picture.GetAsync();
 
-    public Task<RenderedOverview> OverviewAsync() => _overview.GetAsync();
+    public Task<RenderedOverview> OverviewAsync(bool mayAct) => (mayAct ? _withButtons : _overview).GetAsync();
 
     public Task<byte[]> MetricsAsync() => _metrics.GetAsync();
 
@@ -52,10 +52,10 @@ internal sealed class DashboardContent : IDisposable
         }));
     }
 
-    public async Task<byte[]> GuestAsync(HistoryForm form)
+    public async Task<byte[]> GuestAsync(HistoryForm form, bool mayAct)
     {
         var history = await await _worker.RunAsync(() => _source.HistoryAsync(form.Filter(_time.GetUtcNow())));
-        return await OfPictureAsync(picture => _renderer.Render<GuestPage>(new(Frame(picture))
+        return await OfPictureAsync(picture => _renderer.Render<GuestPage>(new(Frame(picture, mayAct))
         {
             [nameof(GuestPage.Form)] = form,
             [nameof(GuestPage.History)] = history,
@@ -65,8 +65,32 @@ internal sealed class DashboardContent : IDisposable
     public Task<byte[]> RunbookAsync(string? name) => OfPictureAsync(picture =>
         _renderer.Render<RunbookPage>(new(Frame(picture)) { [nameof(RunbookPage.Name)] = name }));
 
-    public Task<byte[]> SignInAsync(string? error) =>
-        _worker.RunAsync(() => _renderer.Render<SignInPage>(new() { [nameof(SignInPage.Error)] = error }));
+    public Task<CommandResult> PreviewAsync(DashboardAction action, string user) => _worker.RunAsync(() => _source.Preview(action, user));
+
+    public Task<CommandResult> ActAsync(DashboardAction action, string user) =>
+        _worker.RunAsync(() => _source.ActAsync(action, user)).Unwrap();
+
+    public Task<byte[]> ActionAsync(DashboardAction action, CommandResult result, string? token) =>
+        OfPictureAsync(picture => _renderer.Render<ActionPage>(new(Frame(picture, mayAct: true))
+        {
+            [nameof(ActionPage.Action)] = action,
+            [nameof(ActionPage.Result)] = result,
+            [nameof(ActionPage.Token)] = token,
+        }));
+
+    public async Task<byte[]> ProgressAsync(DashboardAction action, long entry)
+    {
+        var history = await await _worker.RunAsync(() => _source.HistoryAsync(new(null, null, null, null, null)));
+        return await OfPictureAsync(picture => _renderer.Render<ProgressPage>(new(Frame(picture, mayAct: true))
+        {
+            [nameof(ProgressPage.Action)] = action,
+            [nameof(ProgressPage.Entry)] = entry,
+            [nameof(ProgressPage.History)] = history,
+        }));
+    }
+
+    public Task<byte[]> SignInAsync(string? error, bool hasUsers) => _worker.RunAsync(() =>
+        _renderer.Render<SignInPage>(new() { [nameof(SignInPage.Error)] = error, [nameof(SignInPage.HasUsers)] = hasUsers }));
 
     public void Dispose() => _worker.Dispose();
 
@@ -76,13 +100,21 @@ internal sealed class DashboardContent : IDisposable
         return await _worker.RunAsync(() => make(picture));
     }
 
-    private RenderedOverview RenderOverview(ClusterPicture picture)
+    private Recent<RenderedOverview> Overview(bool mayAct)
     {
-        var html = _renderer.Render<OverviewPage>(Frame(picture), _last?.Html);
-        var tag = html == _last?.Html ? _last.Tag : Convert.ToHexStringLower(SHA256.HashData(html), 0, 8);
-        return _last = new(html, tag, picture.Status.Index);
+        RenderedOverview? last = null;
+        return new(Keep, _time, () => OfPictureAsync(picture =>
+        {
+            var html = _renderer.Render<OverviewPage>(Frame(picture, mayAct), last?.Html);
+            var tag = html == last?.Html ? last.Tag : Convert.ToHexStringLower(SHA256.HashData(html), 0, 8);
+            return last = new(html, tag, picture.Status.Index);
+        }));
     }
 
-    private Dictionary<string, object?> Frame(ClusterPicture picture) =>
-        new() { [nameof(ClusterPage.Picture)] = picture, [nameof(ClusterPage.HasPassword)] = _hasPassword };
+    private Dictionary<string, object?> Frame(ClusterPicture picture, bool mayAct = false) => new()
+    {
+        [nameof(ClusterPage.Picture)] = picture,
+        [nameof(ClusterPage.HasPassword)] = _hasPassword || mayAct,
+        [nameof(ClusterPage.MayAct)] = mayAct,
+    };
 }

@@ -1,23 +1,22 @@
 using System.Net;
-using System.Text;
+using ActorHa.Core;
 using ActorHa.Dashboard.Access;
 using ActorHa.Dashboard.Pages;
 using ActorHa.Ports.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using static ActorHa.Dashboard.Responses;
 
 namespace ActorHa.Dashboard;
 
-/// <summary>Answers the dashboard's requests. None changes anything but the client's own session.</summary>
+/// <summary>Answers the dashboard's requests.</summary>
 internal sealed partial class DashboardRoutes(
-    DashboardContent content, PasswordGate gate, TimeProvider time, ILogger log, CancellationToken stopping)
+    DashboardContent content, AccessRoutes access, TimeProvider time, ILogger log, CancellationToken stopping)
 {
-    private const string Html = "text/html; charset=utf-8", Text = "text/plain; charset=utf-8", Cookie = "actorha-session";
-    private const string TooMany = "Too many wrong passwords. Try again in a minute.";
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1), ContentTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
     private static readonly Dictionary<string, (string Type, byte[] Bytes)> Assets = new[]
     {
@@ -39,6 +38,7 @@ internal sealed partial class DashboardRoutes(
             var (status, why) = e switch
             {
                 BusyException or TimeoutException => (503, "The dashboard is busy. Try again in a moment."),
+                TooManyAttemptsException => (429, e.Message),
                 BadHttpRequestException or InvalidDataException => (400, "The request cannot be read."),
                 _ => (500, "Internal error: see the agent's log."),
             };
@@ -50,13 +50,15 @@ internal sealed partial class DashboardRoutes(
     private async Task RouteAsync(HttpContext context)
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
-        if (!gate.HasPassword && !IsThisMachine(request.Host.Host)) await SendAsync(context, 421, "Without a password, use localhost.");
-        else if (gate.HasPassword && (request.Method, path) is ("POST", "/login")) await SignInAsync(context);
-        else if (gate.HasPassword && (request.Method, path) is ("POST", "/logout")) SignOut(context);
-        else if (request.Method is not ("GET" or "HEAD")) await SendAsync(context, 405, "The dashboard is read-only.");
+        var isForm = access.CanSignIn && (request.Method, path) is ("POST", "/login" or "/logout" or "/act");
+        if (!access.HasPassword && !IsThisMachine(request.Host.Host)) await SendAsync(context, 421, "Without a password, use localhost.");
+        else if (!isForm && request.Method is not ("GET" or "HEAD")) await SendAsync(context, 405, "This page is read-only.");
+        else if (isForm && access.IsFromElsewhere(request)) await SendAsync(context, 403, "Forms of other sites are refused.");
+        else if (isForm && path == "/login") await access.SignInAsync(context);
+        else if (isForm && path == "/logout") await access.SignOutAsync(context);
         else if (Assets.TryGetValue(path, out var asset)) await SendAsync(context, 200, asset.Type, asset.Bytes);
         else if (path == "/health") await HealthAsync(context);
-        else if (await AdmitAsync(context, path)) await ShowAsync(context, path);
+        else if (await access.AdmitAsync(context, path) is { } user) await ShowAsync(context, path, user);
     }
 
     /// <summary>
@@ -64,17 +66,19 @@ internal sealed partial class DashboardRoutes(
     /// </summary>
     private static bool IsThisMachine(string host) => host == "localhost" || IPAddress.TryParse(host, out _);
 
-    private async Task ShowAsync(HttpContext context, string path)
+    private async Task ShowAsync(HttpContext context, string path, DashboardUser user)
     {
         const string alarms = "/alarms/";
         var runbook = path.StartsWith(alarms, StringComparison.Ordinal) ? path[alarms.Length..] : null;
-        if (path == "/") await SendAsync(context, 200, Html, (await content.OverviewAsync().WaitAsync(ContentTimeout)).Html);
+        var mayAct = user.Role == DashboardRole.Operator;
+        if (path == "/") await SendAsync(context, 200, Html, (await content.OverviewAsync(mayAct).WaitAsync(ContentTimeout)).Html);
+        else if (path == "/act") await new ActionRoutes(content).AnswerAsync(context, user);
         else if (path == "/history") await SendAsync(context, Html, content.HistoryAsync(HistoryForm.Of(context.Request.Query)));
         else if (path == "/guest" && HistoryForm.Of(context.Request.Query) is { Vm.Length: > 0 } guest)
-            await SendAsync(context, Html, content.GuestAsync(guest));
+            await SendAsync(context, Html, content.GuestAsync(guest, mayAct));
         else if (path == "/metrics") await SendAsync(context, "text/plain; version=0.0.4; charset=utf-8", content.MetricsAsync());
-        else if (path == "/events") await FollowAsync(context);
-        else if (path == "/login") context.Response.Redirect("/");
+        else if (path == "/events") await FollowAsync(context, mayAct, access.StaysAdmitted(context, user));
+        else if (path == "/login") await access.OfferAsync(context);
         else if (runbook == "") await SendAsync(context, Html, content.RunbookAsync(null));
         else if (AlarmPages.Names.Contains(runbook)) await SendAsync(context, Html, content.RunbookAsync(runbook));
         else await SendAsync(context, 404, "There is no such page.");
@@ -89,97 +93,20 @@ internal sealed partial class DashboardRoutes(
     /// <summary>
     /// Says each second whether there is anything new. The page fetches that itself, so a stalled client holds no large buffer.
     /// </summary>
-    private async Task FollowAsync(HttpContext context)
+    private async Task FollowAsync(HttpContext context, bool mayAct, Func<bool> staysAdmitted)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         context.Response.ContentType = "text/event-stream";
         context.Response.Headers["X-Accel-Buffering"] = "no";
-        var session = gate.HasPassword ? gate.NewSession() : null;
-        while (!over.IsCancellationRequested && (session is null || gate.IsSession(session)))
+        over.CancelAfter(Sessions.Lifetime);
+        while (!over.IsCancellationRequested && staysAdmitted())
         {
-            var page = await content.OverviewAsync().WaitAsync(ContentTimeout, over.Token);
+            var page = await content.OverviewAsync(mayAct).WaitAsync(ContentTimeout, over.Token);
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             await context.Response.WriteAsync(
                 $"data: {{\"page\":\"{page.Tag}\",\"journal\":{page.JournalIndex},\"now\":{now}}}\n\n", over.Token);
             await Task.Delay(Tick, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    }
-
-    /// <summary>Whether the client may see the cluster. If not, it has been answered.</summary>
-    private async Task<bool> AdmitAsync(HttpContext context, string path)
-    {
-        if (!gate.HasPassword || gate.IsSession(context.Request.Cookies[Cookie])) return true;
-        var attempt = BasicPassword(context.Request) is { } password ? await gate.CheckAsync(password, From(context)) : Attempt.Wrong;
-        if (attempt == Attempt.Right) return true;
-        if (attempt == Attempt.TooMany)
-        {
-            await SendAsync(context, 429, TooMany);
-        }
-        else if (path == "/metrics")
-        {
-            context.Response.Headers.WWWAuthenticate = "Basic realm=\"ActorHa\", charset=\"UTF-8\"";
-            await SendAsync(context, 401, "Use basic authentication with any user name and the dashboard's password.");
-        }
-        else
-        {
-            await SendAsync(context, 401, Html, await content.SignInAsync(null));
-        }
-        return false;
-    }
-
-    private static string? BasicPassword(HttpRequest request)
-    {
-        if (request.Headers.Authorization.ToString().Split(' ') is not [var scheme, var encoded]) return null;
-        if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase)) return null;
-        var bytes = new byte[encoded.Length];
-        if (!Convert.TryFromBase64String(encoded, bytes, out var length)) return null;
-        return Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2).ElementAtOrDefault(1);
-    }
-
-    private async Task SignInAsync(HttpContext context)
-    {
-        var isForm = context.Request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase);
-        if (isForm != true) throw new InvalidDataException();
-        var form = await context.Request.ReadFormAsync(context.RequestAborted);
-        var attempt = await gate.CheckAsync(form["password"].ToString(), From(context));
-        if (attempt != Attempt.Right)
-        {
-            var (status, why) = attempt == Attempt.TooMany ? (429, TooMany) : (401, "That is not the password.");
-            await SendAsync(context, status, Html, await content.SignInAsync(why));
-            return;
-        }
-        context.Response.Cookies.Append(Cookie, gate.NewSession(), new()
-        {
-            HttpOnly = true,
-            Secure = context.Request.IsHttps,
-            SameSite = SameSiteMode.Lax,
-            MaxAge = PasswordGate.SessionLifetime,
-        });
-        context.Response.Redirect("/");
-    }
-
-    private static void SignOut(HttpContext context)
-    {
-        context.Response.Cookies.Delete(Cookie);
-        context.Response.Redirect("/");
-    }
-
-    private static IPAddress From(HttpContext context) => context.Connection.RemoteIpAddress ?? IPAddress.None;
-
-    private static Task SendAsync(HttpContext context, int status, string text) =>
-        SendAsync(context, status, Text, Encoding.UTF8.GetBytes(text + "\n"));
-
-    private static async Task SendAsync(HttpContext context, string type, Task<byte[]> body) =>
-        await SendAsync(context, 200, type, await body.WaitAsync(ContentTimeout));
-
-    /// <summary>In pieces: Kestrel copies whatever it is given at once, also for a client that does not read.</summary>
-    private static async Task SendAsync(HttpContext context, int status, string type, byte[] body)
-    {
-        const int piece = 8 << 10;
-        var response = context.Response;
-        (response.StatusCode, response.ContentType, response.ContentLength) = (status, type, body.Length);
-        for (var sent = 0; sent < body.Length; sent += piece)
-            await response.Body.WriteAsync(body.AsMemory(sent, Math.Min(piece, body.Length - sent)), context.RequestAborted);
     }
 
     private static (string, (string, byte[])) Asset(string path, string type)

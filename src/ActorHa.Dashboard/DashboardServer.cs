@@ -31,28 +31,30 @@ public sealed class DashboardServer : IAsyncDisposable
 
     /// <summary>Reads its files; nothing listens yet.</summary>
     /// <param name="settings">Address and files.</param>
-    /// <param name="secret">Signs sessions, so that they outlast the agent.</param>
+    /// <param name="folder">For the keys of the sessions.</param>
     /// <param name="source">The agent.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Gets refused sign-ins and internal errors.</param>
     /// <exception cref="IOException">A file cannot be used; the message says why.</exception>
-    public DashboardServer(DashboardSettings settings, byte[] secret, IDashboardSource source, TimeProvider time, ILogger log)
+    public DashboardServer(DashboardSettings settings, string folder, IDashboardSource source, TimeProvider time, ILogger log)
     {
         _files = new DashboardFiles(settings);
         _content = new DashboardContent(source, time, settings.PasswordFile is not null);
-        var gate = new PasswordGate(() => _files.Password, secret, _passwords, time, log);
-        var routes = new DashboardRoutes(_content, gate, time, log, _stopping.Token);
+        var gate = new PasswordGate(() => _files.Password, () => source.Users, _passwords, time, log);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        var access = new AccessRoutes(_content, gate, new Sessions(builder.Services, folder, gate, time), settings.Url);
+        var routes = new DashboardRoutes(_content, access, time, log, _stopping.Token);
         builder.WebHost.UseKestrelCore()
             .UseSockets(sockets => (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (BufferBytes * 2, BufferBytes))
             .ConfigureKestrel(kestrel => Configure(kestrel, settings));
         _app = builder.Build();
-        _app.Run(async context =>
+        _app.Use(async (context, next) =>
         {
             using var turn = await _requests.AcquireAsync(1, context.RequestAborted);
-            if (turn.IsAcquired) await routes.AnswerAsync(context);
+            if (turn.IsAcquired) await next(context);
             else context.Abort();
         });
+        _app.UseAuthentication().Run(routes.AnswerAsync);
     }
 
     /// <summary>Where it listens, once it does.</summary>

@@ -3,11 +3,19 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Dashboard;
 
-/// <summary>
-/// What the dashboard can read of the agent. It can change nothing. All calls come from one thread, which they may block.
-/// </summary>
+/// <summary>What the dashboard needs of the agent. All methods are called from one thread, which they may block.</summary>
 public interface IDashboardSource
 {
+    /// <summary>The named users. Any thread may ask.</summary>
+    IReadOnlyList<DashboardUser> Users { get; }
+
+    /// <summary>What the cluster would record for an action now, or why it would refuse.</summary>
+    CommandResult Preview(DashboardAction action, string user);
+
+    /// <summary>Gives the command in this user's name.</summary>
+    /// <exception cref="TimeoutException">Its outcome is not known.</exception>
+    Task<CommandResult> ActAsync(DashboardAction action, string user);
+
     /// <summary>The cluster now.</summary>
     ClusterPicture Picture();
 

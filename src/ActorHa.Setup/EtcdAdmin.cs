@@ -35,12 +35,19 @@ public sealed class EtcdAdmin : IDisposable
             handler.SslOptions = new SslClientAuthenticationOptions
             {
                 ClientCertificates = [_own],
+                RemoteCertificateValidationCallback = Check,
                 CertificateChainPolicy = AuthorityFile.Trust(AuthorityFile.Read(Encoding.UTF8.GetBytes(authorities))),
             };
         }
 
         _http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = 1 << 20 };
     }
+
+    /// <summary>Only a certificate for this name is accepted; null = that of any member.</summary>
+    public string? ExpectedName { get; set; }
+
+    /// <summary>Whether a member has shown a certificate of another CA, as all do once this machine has been revoked.</summary>
+    public bool HasMetOtherAuthority { get; private set; }
 
     /// <summary>A client with a member's own addresses and certificates.</summary>
     public static EtcdAdmin Of(MemberSettings settings) => settings.Etcd.Tls is { } tls
@@ -100,6 +107,15 @@ public sealed class EtcdAdmin : IDisposable
     {
         _http.Dispose();
         _own?.Dispose();
+    }
+
+    private bool Check(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+    {
+        const X509ChainStatusFlags unknown = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+        HasMetOtherAuthority |= chain?.ChainStatus.Any(link => (link.Status & unknown) != 0) == true;
+        if (errors != SslPolicyErrors.None)
+            throw new HttpRequestException($"its certificate is refused: {errors} {chain?.ChainStatus.FirstOrDefault().StatusInformation}");
+        return ExpectedName is null || ((X509Certificate2)shown!).MatchesHostname(ExpectedName, allowWildcards: false);
     }
 
     private static EtcdMember MemberOf(JsonNode member) => new(

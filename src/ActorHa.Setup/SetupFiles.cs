@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using ActorHa.Configuration;
 using ActorHa.Hocon;
@@ -11,7 +12,7 @@ namespace ActorHa.Setup;
 /// <param name="Self">The new member.</param>
 /// <param name="IsWitness">It runs no VMs.</param>
 /// <param name="Peers">The other members.</param>
-/// <param name="Authority">The CA. Every member has its key, so that none is needed to renew or to add the others.</param>
+/// <param name="Authority">The CA. Its key is empty for a member that may not have it.</param>
 /// <param name="HeartbeatKey">In hexadecimal.</param>
 /// <param name="Passwords">By their names in <c>member.secrets</c>, without <c>-file</c>.</param>
 public sealed record MemberSetup(
@@ -23,6 +24,9 @@ public sealed record MemberSetup(
     string HeartbeatKey,
     IReadOnlyDictionary<string, string> Passwords)
 {
+    /// <summary>The certificate of a member that does not get the CA's key.</summary>
+    public KeyPair? Own { get; init; }
+
     /// <summary>A host's agent installs Proxmox VE's hook once the cluster is protected.</summary>
     public bool InstallsHook { get; init; }
 
@@ -42,6 +46,9 @@ public sealed class SetupFiles(Host host)
     private const string Folder = "/etc/actorha";
     private const UnixFileMode Public = AtomicFile.Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
+    /// <summary>etcd runs as another user, and has copies of its own.</summary>
+    private static readonly string[] TlsFolders = ["etcd", "tls"];
+
     /// <summary>The agent's file. It is written last: where it exists, all others do.</summary>
     public string Member => At("actorha.conf");
 
@@ -51,11 +58,14 @@ public sealed class SetupFiles(Host host)
     /// <summary>The other members' addresses. Where this file exists, the agent keeps it current.</summary>
     public string Peers => At("peers.conf");
 
-    /// <summary>The CA's certificate.</summary>
+    /// <summary>The CA's certificate. During a rotation, that of the other CA follows it.</summary>
     public string AuthorityCertificate => At("tls/ca.crt");
 
     /// <summary>The CA's key. Where it exists, the agent renews its certificate and lets members join.</summary>
     public string AuthorityKey => At("tls/ca.key");
+
+    /// <summary>Exists during a rotation.</summary>
+    public string NextSecrets => At("tls/next.json");
 
     /// <summary>The hash of the dashboard's password.</summary>
     public string DashboardPassword => At("dashboard.password");
@@ -78,8 +88,30 @@ public sealed class SetupFiles(Host host)
     /// <summary>The CA with its key.</summary>
     public KeyPair Authority => new(File.ReadAllText(AuthorityCertificate), File.ReadAllText(AuthorityKey));
 
+    /// <summary>The CAs that this member accepts.</summary>
+    public X509Certificate2Collection Authorities => AuthorityFile.Read(File.ReadAllBytes(AuthorityCertificate));
+
+    /// <summary>Whether only hosts have the CA's key.</summary>
+    public bool IsHostsOnly => File.Exists(AuthorityCertificate) && Authorities.All(Certificates.IsHostsOnly);
+
     /// <summary>This member's certificate with its key.</summary>
     public KeyPair Own => new(File.ReadAllText(At("tls/member.crt")), File.ReadAllText(At("tls/member.key")));
+
+    /// <summary>Whether a member with these settings has its certificates here.</summary>
+    public bool AreUsedBy(MemberSettings settings) => settings.Etcd.Tls?.CaFile == AuthorityCertificate;
+
+    /// <summary>Replaces <c>ca.crt</c> or <c>member.crt</c>, for etcd and for the agent.</summary>
+    public void WriteCertificate(string name, string text)
+    {
+        foreach (var folder in TlsFolders) WritePublic(At($"{folder}/{name}"), text);
+    }
+
+    /// <summary>Replaces the CA's key; an empty one removes it.</summary>
+    public void WriteAuthorityKey(string key)
+    {
+        if (key.Length > 0) WritePrivate(AuthorityKey, key);
+        else File.Delete(AuthorityKey);
+    }
 
     /// <summary>A path below the folder.</summary>
     public string At(string name) => host.At($"{Folder}/{name}");
@@ -99,7 +131,7 @@ public sealed class SetupFiles(Host host)
         if (!OperatingSystem.IsWindows() && Directory.Exists(top) && (File.GetUnixFileMode(top) & passable) == 0)
             throw new SetupException(
                 $"etcd could not read its certificates below {top}: run chmod 755 {top} (secrets have their own mode)");
-        foreach (var folder in new[] { "tls", "etcd" })
+        foreach (var folder in TlsFolders)
         {
             WritePublic(At($"{folder}/ca.crt"), setup.Authority.Certificate);
             WritePublic(At($"{folder}/member.crt"), own.Certificate);
@@ -107,7 +139,8 @@ public sealed class SetupFiles(Host host)
         }
 
         if (host.Run("chown", ["etcd", At("etcd/member.key")]) is { } why) throw new SetupException($"etcd cannot be given its key: {why}");
-        WritePrivate(AuthorityKey, setup.Authority.Key);
+        WriteAuthorityKey(setup.Authority.Key);
+        File.Delete(NextSecrets);
         WritePrivate(At("heartbeat.key"), setup.HeartbeatKey + "\n");
         foreach (var (name, password) in setup.Passwords) WritePrivate(PasswordFile(name), password + "\n");
         if (setup.DashboardPassword is { } hash) WritePrivate(DashboardPassword, hash + "\n");

@@ -85,7 +85,7 @@ public sealed class CommandTests
     [InlineData("status --jsn", "actorha status has no --jsn: did you mean --json?")]
     [InlineData("dance", "found dance, expected status, alarm, protection, forecast, report, protect, unprotect, history, config, backup, vm, "
         + "replica, maintenance, standby, cluster, power, fence, journal, host, notify, dashboard, import, hook, init, join, member, "
-        + "watchdog or doctor")]
+        + "secrets, watchdog or doctor")]
     [InlineData("vm start", "found no VM, expected actorha vm start VM")]
     [InlineData("vm move mail luna now", "found now, expected actorha vm move VM [HOST]")]
     [InlineData("config check a.conf b.conf c.conf", "found b.conf, expected actorha config check FILE")]

@@ -62,6 +62,9 @@ public sealed class JournalLeaves
         new ReplicationStepBegan(Mail, B, RunOf(B), new(ReplicationAction.TakeOver) { Peer = A, RollsBackFrom = DateTimeOffset.MaxValue }),
         new ReplicationStepEnded(Mail, B, "too old"), new KeptCopyGivenUp(Mail, A, "20270114-120000", "ann"),
         new HostSilencesRecorded(A, TimeSpan.FromMilliseconds(500), 1),
+        new SigningBegan("key"), new EntryRejected(), new ProofReported(E(5), A, AProof), new RotationRequested("ann", [W]),
+        new RotationBegan(A, "next", [A, B]), new RotationStepDone(A, RotationStep.Use), new SecretChanged("ims-password", A, [B]),
+        new SecretReceived(B, 7), new DashboardUserSet("ann", new("ann", DashboardRole.Operator, "hash")),
         new JournalRestored("operator"), new HostReported(A, I(1), [new ReportedVm(Mail, E(3), 7)]),
     }.ToImmutableDictionary(e => e.GetType().Name);
 

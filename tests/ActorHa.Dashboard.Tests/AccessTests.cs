@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using ActorHa.Configuration;
+using ActorHa.Core;
 using ActorHa.Dashboard.Access;
 
 namespace ActorHa.Dashboard.Tests;
@@ -14,6 +15,7 @@ public sealed class AccessTests
     [InlineData("/history")]
     [InlineData("/guest?vm=vm000")]
     [InlineData("/events")]
+    [InlineData("/act?do=Stop&vm=vm000")]
     [InlineData("/metrics")]
     [InlineData("/alarms/vm-waits")]
     [InlineData("/no-such-page")]
@@ -35,7 +37,7 @@ public sealed class AccessTests
         await server.StopAsync();
         await server.ListenAsync();
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(client));
-        server.Advance(PasswordGate.SessionLifetime);
+        server.Advance(Sessions.Lifetime + TimeSpan.FromSeconds(1));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(client));
 
         Assert.Equal(HttpStatusCode.OK, await SignInAsync(client, TestServer.Password));
@@ -91,6 +93,19 @@ public sealed class AccessTests
         for (var i = 0; i < 2 * AttemptLimiter.MostOfOne; i++)
             Assert.Equal(HttpStatusCode.OK, await ScrapeAsync(client, TestServer.Password));
         Assert.Equal(HttpStatusCode.Unauthorized, await ScrapeAsync(client, "wrong"));
+    }
+
+    [Fact]
+    public async Task The_token_opens_the_metrics_and_nothing_else()
+    {
+        await using var server = await TestServer.StartAsync(isSecure: true);
+        server.Users = [new(DashboardUser.Prometheus, DashboardRole.Metrics, $"{PasswordHash.Of("token", rounds: 1)}")];
+        using var client = server.Client();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", "token");
+        Assert.Contains("actorha_", await client.GetStringAsync("/metrics"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(client));
+        using var form = new FormUrlEncodedContent([new("user", DashboardUser.Prometheus), new("password", "token")]);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await client.PostAsync("/login", form)).StatusCode);
     }
 
     [Theory]

@@ -42,6 +42,17 @@ internal sealed class Browser(IPlaywright playwright, IBrowser chromium) : IAsyn
         }
     }
 
+    /// <summary>A phone on which a named user has signed in.</summary>
+    public async Task<IPage> SignInAsync(Uri url, string user, string password)
+    {
+        var page = await OpenAsync(url, Phone);
+        await page.FillAsync("[name=user]", user);
+        await page.FillAsync("[name=password]", password);
+        await page.Keyboard.PressAsync("Enter");
+        await page.WaitForSelectorAsync("#hosts");
+        return page;
+    }
+
     /// <summary>
     /// The page fits its width, and axe finds nothing serious. If <c>ACTORHA_SCREENSHOTS</c> names a folder, a picture is saved there.
     /// </summary>

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using ActorHa.Configuration;
+using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -27,6 +29,11 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
 
     public HistoryFilter? LastFilter { get; private set; }
 
+    public IReadOnlyList<DashboardUser> Users { get; set; } = [];
+
+    /// <summary>The commands that the server has given.</summary>
+    public ConcurrentQueue<(DashboardAction Action, string User)> Given { get; } = [];
+
     public DashboardServer Server => _server!;
 
     public Uri Url { get; private set; } = null!;
@@ -48,7 +55,7 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
     /// <summary>Listens, on the same port if it has before.</summary>
     public async Task ListenAsync()
     {
-        _server = new DashboardServer(_settings, [1, 2, 3], this, this, NullLogger.Instance);
+        _server = new DashboardServer(_settings, Path.Combine(_folder.FullName, "sessions"), this, this, NullLogger.Instance);
         await _server.StartAsync(CancellationToken.None);
         Url = _server.Address;
         _settings = _settings with { Listen = new(IPAddress.Loopback, Url.Port) };
@@ -93,6 +100,14 @@ internal sealed class TestServer : TimeProvider, IDashboardSource, IAsyncDisposa
     {
         OnPicture();
         return Shown;
+    }
+
+    public CommandResult Preview(DashboardAction action, string user) => new(true, $"{user} would do it");
+
+    public Task<CommandResult> ActAsync(DashboardAction action, string user)
+    {
+        Given.Enqueue((action, user));
+        return Task.FromResult(new CommandResult(true, "", 1));
     }
 
     public Task<HistoryDto> HistoryAsync(HistoryFilter filter)

@@ -45,6 +45,7 @@ public sealed class ApiModule : IAsyncDisposable
         _server.Show(ApiContract.Forecast, forecasts.AnswerAsync);
         guests.Map(_server, page);
         ConfigRoutes.Map(_server, model, history.Queries);
+        SecretRoutes.Map(_server, model);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         Fencing.FenceProbeRoute.Map(_server, agent);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);

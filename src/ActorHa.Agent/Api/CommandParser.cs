@@ -48,6 +48,9 @@ public sealed class CommandParser
         Add<HostReleaseCommand>(ApiContract.HostRelease, c => new ReleaseHost(new(c.Host), c.Operator));
         Add<StandbyCommand>(ApiContract.Standby, c => new SetStandby(new(c.Host), c.On, c.Operator) { Force = c.Force });
         Add<ModeCommand>(ApiContract.Unprotect, c => new Unprotect(c.Operator));
+        Add<RotateSecretsCommand>(ApiContract.RotateSecrets, c => new RotateSecrets(c.Revoked is { } name ? new(name) : null, c.Operator));
+        Add<ShareSecretCommand>(ApiContract.ShareSecret, c => new ShareSecret(c.Name, c.Operator));
+        Add<DashboardUserCommand>(ApiContract.DashboardUsers, c => new SetDashboardUser(c.Name, UserOf(c), c.Operator));
         Add<JournalAcceptCommand>(ApiContract.JournalAccept, c => new AcceptJournal(c.TypedName, c.Operator));
     }
 
@@ -83,6 +86,18 @@ public sealed class CommandParser
         >= 1 and <= Century => TimeSpan.FromSeconds(seconds.Value),
         _ => throw new BadCommandException($"forSeconds: found {seconds}, expected 1 to {Century}"),
     };
+
+    private static DashboardUser? UserOf(DashboardUserCommand c)
+    {
+        if (c.Name.Length is 0 or > 64 || !c.Name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '.' or '-' or '_'))
+            throw new BadCommandException("a user's name has up to 64 letters from a to z, digits, dots, hyphens or underscores");
+        if (c.Role is null) return null;
+        if (!Enum.TryParse<DashboardRole>(c.Role, ignoreCase: true, out var role) || !Enum.IsDefined(role))
+            throw new BadCommandException($"role: found {c.Role}, expected viewer, operator or metrics");
+        if (role == DashboardRole.Metrics != (c.Name == DashboardUser.Prometheus))
+            throw new BadCommandException($"the name {DashboardUser.Prometheus} is that of the token: see actorha dashboard token");
+        return new(c.Name, role, $"{PasswordHash.Parse(c.Hash ?? "") ?? throw new BadCommandException("hash: this is no password hash")}");
+    }
 
     private static ApplyConfig ConfigCommand(string cluster, ApplyConfigCommand c)
     {

@@ -63,9 +63,13 @@ internal static class HistoryRoute
         _ => null,
     };
 
-    /// <summary>A configuration's text is long and stands under /config.</summary>
-    private static string Print(Event e) =>
-        e is ConfigurationApplied c ? $"ConfigurationApplied {c.Number} sha256 {c.Sha256}" : JournalCodec.Print(e);
+    /// <summary>A configuration's text is long and stands under /config. A password's hash is shown to nobody.</summary>
+    private static string Print(Event e) => e switch
+    {
+        ConfigurationApplied c => $"ConfigurationApplied {c.Number} sha256 {c.Sha256}",
+        DashboardUserSet { User: { } user } set => JournalCodec.Print(set with { User = user with { Hash = "" } }),
+        _ => JournalCodec.Print(e),
+    };
 
     /// <summary>People say "fence" or "vm-failed".</summary>
     public static IReadOnlyList<string> KindsOf(string word)

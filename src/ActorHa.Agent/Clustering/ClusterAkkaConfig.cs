@@ -65,6 +65,7 @@ internal static class ClusterAkkaConfig
             akka {
               loggers = ["{{typeof(AkkaLog).AssemblyQualifiedName}}"]
               stdout-loglevel = OFF
+              log-serializer-override-on-start = off
               actor {
                 provider = cluster
                 serialization-settings.allow-unregistered-types = false

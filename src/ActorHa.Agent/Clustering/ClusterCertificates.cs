@@ -10,7 +10,7 @@ namespace ActorHa.Agent.Clustering;
 /// </summary>
 internal sealed class ClusterCertificates : IDisposable
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
     private readonly ClusterSystemSettings _site;
     private readonly string _stamp;
     private long _looked = Stopwatch.GetTimestamp();

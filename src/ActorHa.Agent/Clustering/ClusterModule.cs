@@ -18,6 +18,7 @@ public sealed class ClusterModule
         Members = new MemberStatusCollector(who.Name, LocalStatus, () => model.Now, () => Host.Now, tls is not null);
         Forwarder = new CommandForwarder(agent.Commands, new CommandParser(who.Cluster).Parse, () => Host.Now, IsHost);
         agent.ClusterServices.AddRange([Members, Forwarder]);
+        agent.Alarms.Add(() => Forwarder.Alarms, AlarmTargets.People | AlarmTargets.Log | AlarmTargets.Peers);
         // The status shows these with the members' reports.
         agent.Alarms.Add(Members.Alarms, AlarmTargets.Notifications);
 

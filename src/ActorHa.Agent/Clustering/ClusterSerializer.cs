@@ -33,7 +33,10 @@ public sealed class ClusterSerializer : SerializerWithStringManifest
 
     /// <summary>Brings the kinds to a system.</summary>
     public static SerializationSetup SetupOf(IReadOnlyCollection<ClusterMessageType> kinds) => SerializationSetup.Create(system =>
-        [SerializerDetails.Create("site", new ClusterSerializer(system, kinds), [.. kinds.Select(k => k.Type)])]);
+    [
+        SerializerDetails.Create("site", new ClusterSerializer(system, kinds), [.. kinds.Select(k => k.Type)]),
+        .. RestrictedSerializers.Of(system),
+    ]);
 
     /// <inheritdoc/>
     public override string Manifest(object o) => _manifests[o.GetType()];

@@ -61,6 +61,12 @@ public sealed class CommandForwarder(
     private static readonly TimeSpan TurnWithin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DecidedWithin = TimeSpan.FromSeconds(8);
     private volatile ClusterContext? _room;
+    private volatile bool _wasSentConfiguration;
+
+    /// <summary>No agent forwards a configuration, so somebody else has a member's certificate.</summary>
+    public IEnumerable<AlarmDto> Alarms => _wasSentConfiguration
+        ? [AlarmKind.NotSigned.Raise("a configuration came through the management cluster, and was refused", "management cluster")]
+        : [];
 
     /// <inheritdoc/>
     public IEnumerable<ClusterMessageType> Messages =>
@@ -154,6 +160,7 @@ public sealed class CommandForwarder(
             Receive<CommandForwarded>(order =>
             {
                 var isInTime = _turns.Remove(order.Ticket, out var given) && Stopwatch.GetElapsedTime(given) < Soon;
+                if (order.Path == ApiContract.ConfigApply) orders._wasSentConfiguration = true;
                 if (!isInTime) Refuse("it came too late", elsewhere: true);
                 else if (!Handed.Contains(order.Path)) Refuse($"{order.Path} cannot be forwarded", elsewhere: false);
                 else _ = orders.AnswerAsync(order, Sender);

@@ -60,7 +60,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var monitors = new MonitorModule(_agent, vms);
         _cluster = new ClusterModule(_agent);
         _notifications = new NotificationModule(_agent);
-        SetupModule.Register(_agent);
+        SetupModule.Register(_agent, _heartbeats);
         DoctorModule.Register(_agent, _cluster);
         HookModule.Register(_agent, _cluster);
         HealthModule.Register(_agent, vms);
@@ -71,7 +71,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         var forecasts = new ForecastModule(_agent, vms, monitors, _history, _cluster);
         var guests = new Guests.GuestModule(_agent, forecasts);
         _api = new ApiModule(_agent, _heartbeats, monitors, _history, _cluster, _notifications, forecasts, guests, vms);
-        DashboardModule.Register(_agent, _api, forecasts, _history, _cluster);
+        DashboardModule.Register(_agent, _api, forecasts, _history, _cluster, guests);
     }
 
     /// <summary>The process's exit code: 0 if it was told to stop, 70 if a part that the cluster relies on has failed.</summary>

@@ -73,7 +73,7 @@ public static class RealParts
     private static EtcdMembership? MembershipOf(MemberSettings settings, ILogger log)
     {
         var files = new SetupFiles(Host.This);
-        if (settings.Etcd.Tls?.CaFile != files.AuthorityCertificate || !File.Exists(files.Peers)) return null;
+        if (!files.AreUsedBy(settings) || !File.Exists(files.Peers)) return null;
         bool IsOwn(IPAddress address) => address.Equals(settings.Heartbeat.Listen.Address) || NetworkAddresses.Has(address);
         var etcd = settings.Etcd.Endpoint.Host;
         var hasOwnEtcd = IPAddress.TryParse(etcd, out var at) ? IsOwn(at) : etcd == settings.Name.Value;

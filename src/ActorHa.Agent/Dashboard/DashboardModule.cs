@@ -1,6 +1,7 @@
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Forecasting;
+using ActorHa.Agent.Guests;
 using ActorHa.Agent.History;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Watching;
@@ -15,20 +16,22 @@ public static class DashboardModule
     private static readonly TimeSpan LookAtFiles = TimeSpan.FromSeconds(5);
 
     /// <summary>Registers the module.</summary>
-    public static void Register(AgentContext agent, ApiModule api, ForecastModule forecasts, HistoryModule history, ClusterModule cluster)
+    public static void Register(
+        AgentContext agent, ApiModule api, ForecastModule forecasts, HistoryModule history, ClusterModule cluster, GuestModule guests)
     {
         if (agent.Settings.Dashboard is not { } settings) return;
         cluster.LocalStatus.Dashboard = settings.Url?.ToString();
         agent.Jobs.Add("dashboard", stop => ServeAsync(agent, settings, Source(), stop));
 
-        DashboardSource Source() => new(agent, api.Status, forecasts, history.Forwarder, cluster.Members);
+        DashboardSource Source() =>
+            new(agent, api.Status, forecasts, history.Forwarder, cluster.Members, new(agent, cluster.Forwarder, guests.Adder));
     }
 
     private static async Task ServeAsync(AgentContext agent, DashboardSettings settings, DashboardSource source, CancellationToken stop)
     {
-        var (secret, log) = (agent.Settings.Heartbeat.Key.Reveal().ToArray(), agent.Logs.CreateLogger("dashboard"));
+        var (folder, log) = (Path.Combine(agent.Settings.StateDir, "dashboard"), agent.Logs.CreateLogger("dashboard"));
         // The files may be on Proxmox VE's cluster file system, which can hang.
-        await using var server = await BlockingWork.RunAsync(() => new DashboardServer(settings, secret, source, TimeProvider.System, log));
+        await using var server = await BlockingWork.RunAsync(() => new DashboardServer(settings, folder, source, TimeProvider.System, log));
         await server.StartAsync(stop);
         await PeriodicLoop.RunAsync(LookAtFiles, TimeProvider.System, () => BlockingWork.RunAsync(server.Reload), stop, atOnce: false);
     }

@@ -11,10 +11,10 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Dashboard;
 
-/// <summary>Gives the dashboard what the decision loop has published. It never asks that loop.</summary>
+/// <summary>Gives the dashboard what the decision loop has published. Only a command reaches that loop.</summary>
 internal sealed class DashboardSource(
-    AgentContext agent, StatusPage status, ForecastModule forecasts, HistoryForwarder history, MemberStatusCollector members)
-    : IDashboardSource
+    AgentContext agent, StatusPage status, ForecastModule forecasts, HistoryForwarder history, MemberStatusCollector members,
+    DashboardCommands commands) : IDashboardSource
 {
     private static readonly TimeSpan AskMembersAgain = TimeSpan.FromSeconds(3);
 
@@ -22,6 +22,12 @@ internal sealed class DashboardSource(
     private long _asked;
     private SiteDto? _site;
     private ImmutableSortedDictionary<string, Uri> _dashboards = ImmutableSortedDictionary.Create<string, Uri>(StringComparer.Ordinal);
+
+    public IReadOnlyList<DashboardUser> Users => agent.ReadModel.First is null ? [] : agent.ReadModel.Now!.State.Users;
+
+    public CommandResult Preview(DashboardAction action, string user) => commands.Preview(action, user);
+
+    public Task<CommandResult> ActAsync(DashboardAction action, string user) => commands.GiveAsync(action, user);
 
     public ClusterPicture Picture()
     {

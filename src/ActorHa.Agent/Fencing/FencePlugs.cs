@@ -25,6 +25,12 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     private ClusterState _state = ClusterState.Empty;
     private long _config;
 
+    /// <summary>This member.</summary>
+    public MemberName Self { get; init; }
+
+    /// <summary>Whether this member uses the devices at all.</summary>
+    public bool AreUsed => Volatile.Read(ref _state).Config.MayFence(Self);
+
     /// <summary>Takes the state in; devices are made anew when the configuration is another. Returns those no longer used.</summary>
     public IReadOnlyList<IFenceDevice> Know(ClusterState s)
     {

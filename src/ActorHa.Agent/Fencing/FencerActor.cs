@@ -186,6 +186,7 @@ public sealed class FencerActor(
 
     private void Check()
     {
+        if (!bench.AreUsed) { _checked = ""; return; }
         if (_checking) { _checkAgain = true; return; }
         _checking = true;
         _checked = bench.Fingerprint(host) ?? "";

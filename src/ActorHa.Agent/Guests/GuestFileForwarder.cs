@@ -23,6 +23,9 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
     private volatile ClusterContext? _cluster;
 
+    /// <summary>The files become a definition, and any member can answer in a host's name. So hosts sign them as they do entries.</summary>
+    public Func<(IJournalKeys Keys, string Key)?> Signing { get; init; } = () => null;
+
     /// <inheritdoc/>
     public IEnumerable<ClusterMessageType> Messages =>
         [ClusterMessageType.Of<GuestFilesRequested>("guest-files-requested/1"), ClusterMessageType.Of<GuestFilesDto>("guest-files/1")];
@@ -41,7 +44,11 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         var silent = GuestFiles.Refused($"the agent of {host} does not answer");
         try
         {
-            return _cluster?.Find(host, Name) is { } there ? await there.Ask<GuestFilesDto>(new GuestFilesRequested(key), Timeout) : silent;
+            if (_cluster?.Find(host, Name) is not { } there) return silent;
+            var files = await there.Ask<GuestFilesDto>(new GuestFilesRequested(key), Timeout);
+            return Signing() is not var (keys, signer) || keys.Verifies(signer, Content(key, files), files.Signature ?? "")
+                ? files
+                : GuestFiles.Refused($"the answer was not signed by a host: run the command on {host}");
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -61,10 +68,17 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         }
     }
 
-    private async Task<GuestFilesDto> AnswerAsync(string key) =>
-        await ReadAsync(key) is var files && JsonSerializer.SerializeToUtf8Bytes(files, ApiContract.Json).Length <= MostBytes
-            ? files
-            : GuestFiles.Refused($"its configuration is too large to be sent: run the command on {self}");
+    private static byte[] Content(string key, GuestFilesDto files) =>
+        JsonSerializer.SerializeToUtf8Bytes<object[]>([key, files with { Signature = null }], ApiContract.Json);
+
+    private async Task<GuestFilesDto> AnswerAsync(string key)
+    {
+        var files = await ReadAsync(key);
+        if (Content(key, files).Length > MostBytes)
+            files = GuestFiles.Refused($"its configuration is too large to be sent: run the command on {self}");
+        if (Signing() is not var (keys, signer) || !keys.CanSign(signer)) return files;
+        return files with { Signature = keys.Sign(signer, Content(key, files)) };
+    }
 
     private sealed class Responder : ReceiveActor
     {

@@ -2,6 +2,7 @@ using ActorHa.Agent.Api;
 using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Os;
+using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
@@ -23,12 +24,19 @@ public sealed class GuestModule
         (_agent, _forecasts) = (agent, forecasts);
         var (self, files) = (agent.Who.Name, new GuestFiles(agent.Settings.Proxmox.ConfigDir, new LibvirtOptions().DefinitionDirectory));
         _files = new GuestFileForwarder(self, key =>
-            agent.ReadModel.Now is { } now ? files.Read(now.State, self, key) : GuestFiles.Refused($"{self} has not read the journal yet"));
-        agent.ClusterServices.Add(_files);
+            agent.ReadModel.Now is { } now ? files.Read(now.State, self, key) : GuestFiles.Refused($"{self} has not read the journal yet"))
+        {
+            Signing = () => agent.ReadModel.Now?.State.Trust?.Key is { } key ? (agent.Keys, key) : null,
+        };
+        Adder = new GuestAdder(self, AddAsync);
+        agent.ClusterServices.AddRange([_files, Adder]);
         if (!agent.Who.IsHost) return;
         var job = new NewGuestJob(() => agent.ReadModel.Now, AddAsync, TimeProvider.System, agent.Logs.CreateLogger("guests"));
         agent.Jobs.Add("new guests", job.RunAsync);
     }
+
+    /// <summary>Has a guest's host protect it.</summary>
+    public GuestAdder Adder { get; }
 
     /// <summary>Adds the routes.</summary>
     public void Map(ApiServer server, StatusPage status)
@@ -39,6 +47,14 @@ public sealed class GuestModule
             return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Page().Vms, forecast) : new([]);
         });
         server.Show(ApiContract.GuestFiles, async query => await _files.AskAsync(new($"{query["host"]}"), $"{query["key"]}"));
+    }
+
+    private async Task<string?> AddAsync(GuestAddRequested request)
+    {
+        var (self, state) = (_agent.Who.Name, _agent.ReadModel.Now?.State ?? ClusterState.Empty);
+        return HostInventory.Unmanaged(state, self).FirstOrDefault(guest => guest.Id == request.Id) is { } found
+            ? await AddAsync([NewGuests.IgnoreEntry(found)], PlainText.Short(request.Operator), CancellationToken.None)
+            : $"{self} has no unprotected guest of this name";
     }
 
     /// <summary>By the command that people use, so that there is one import with one set of checks.</summary>

@@ -22,13 +22,13 @@ public sealed class HeartbeatThread : IDisposable
     private readonly IHeartbeatSink _sink;
     private readonly ILogger _log;
     private readonly MonotonicClock _clock;
-    private readonly BeatCodec _codec;
     private readonly HeartbeatSocket _socket;
     private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<HeartbeatPriority> _priority = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long[] _refused = new long[Enum.GetValues<BeatRefusal>().Length];
     private readonly Lock _taking = new();
+    private volatile BeatCodec _codec;
     private BeatReceiver? _receiver;
     private HeartbeatPeer[] _peers = [];
     private PeerSlot[] _slots = [];
@@ -51,6 +51,9 @@ public sealed class HeartbeatThread : IDisposable
         _codec = new BeatCodec(options.Cluster, options.Key.Span);
         _socket = new HeartbeatSocket(options.Bind, _clock);
     }
+
+    /// <summary>Signs with one key from now on, and also accepts the other unless that is empty.</summary>
+    public void UseKeys(byte[] key, byte[] other) => _codec = new BeatCodec(_options.Cluster, key) { OtherKey = other };
 
     /// <summary>Where we listen.</summary>
     public IPEndPoint Local => _socket.Local;

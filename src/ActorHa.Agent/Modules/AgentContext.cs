@@ -5,6 +5,7 @@ using ActorHa.Agent.Observing;
 using ActorHa.Agent.Quorum;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Setup.Secrets;
 using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Modules;
@@ -26,6 +27,9 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
 
     /// <summary>The drivers, behind <see cref="Gate"/>.</summary>
     public AgentParts Parts => field ??= Gate.Guard(parts);
+
+    /// <summary>Signs this host's entries, and checks those of others.</summary>
+    public JournalKeys Keys { get; } = new();
 
     /// <summary>Creates loggers.</summary>
     public ILoggerFactory Logs => logs;

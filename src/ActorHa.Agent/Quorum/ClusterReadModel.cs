@@ -24,6 +24,9 @@ public sealed class ClusterReadModel
     /// <summary>Newest picture; null until the journal was read.</summary>
     public Snapshot? Now => Volatile.Read(ref _now);
 
+    /// <summary>The state of a configured cluster, while a majority confirms that it is the newest; otherwise null.</summary>
+    public ClusterState? Confirmed => Now is { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state } ? state : null;
+
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public Snapshot? First => Volatile.Read(ref _first);
 

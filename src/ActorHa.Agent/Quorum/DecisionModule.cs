@@ -30,7 +30,8 @@ public sealed class DecisionModule : IDisposable
         };
         fencing.OnDevicesChanged = _workers.CheckFencing;
         var seen = new SeenHead(agent.Settings.StateDir);
-        var engine = new DecisionEngine(FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms }, seen.Read());
+        var view = FirstView(agent.Who) with { CanMigrate = parts.Hypervisor is IMigratesVms, Keys = agent.Keys };
+        var engine = new DecisionEngine(view, seen.Read());
         agent.OnNewHead += head => _ = seen.Keep(head);
         agent.Alarms.AddFirst(() => agent.ReadModel.Now is { } now ? RefusalAlarms.Of(now, agent.ReadModel) : []);
         agent.Alarms.Add(() => agent.Actors.Alarms.Concat(seen.Alarms));

@@ -5,6 +5,7 @@ using ActorHa.Agent.Watching;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
+using ActorHa.Setup;
 using ActorHa.Setup.Checks;
 
 namespace ActorHa.Agent.Setup;
@@ -45,8 +46,20 @@ public static class DoctorModule
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
-            findings = [.. waiting, .. Delays(state, self), .. DeviceWarnings(view), .. MachineChecks.Run(machine)];
+            findings = [.. waiting, .. Delays(state, self), .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
         }
+    }
+
+    private static IEnumerable<FindingDto> Trust(AgentContext agent, ClusterState s)
+    {
+        var files = new SetupFiles(Host.This);
+        if (s.Trust?.Key is not null || !files.AreUsedBy(agent.Settings) || !File.Exists(files.Peers)) yield break;
+        yield return new(
+            "trust",
+            agent.Who.Cluster,
+            IsSerious: false,
+            "whoever has the files of any member, also of a witness or a removed one, is root on the hosts",
+            "actorha secrets rotate, on a host; the VMs keep running (SECURITY.md)");
     }
 
     private static IEnumerable<FindingDto> Delays(ClusterState s, MemberName host) =>

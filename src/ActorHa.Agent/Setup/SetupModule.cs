@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorHa.Agent.Heartbeats;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
@@ -11,52 +12,67 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Setup;
 
 /// <summary>
-/// On a member that <c>init</c> or <c>join</c> has set up: lets others join, follows the members, and renews its certificate.
+/// On a member that <c>init</c> or <c>join</c> has set up: lets others join, follows the members, and renews and replaces its secrets.
 /// </summary>
 public sealed class SetupModule
 {
     private static readonly TimeSpan LookForTokens = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LookForPeers = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LookAtCertificate = TimeSpan.FromHours(6);
+    private static readonly TimeSpan LookAtCertificate = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LookAtOthers = TimeSpan.FromSeconds(10);
 
     private readonly SetupFiles _files = new(Host.This);
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly AgentContext _agent;
     private readonly ILogger _log;
     private string _membership = "";
+    private volatile bool _isRevoked;
 
     private SetupModule(AgentContext agent) => (_agent, _log) = (agent, agent.Logs.CreateLogger("setup"));
 
-    /// <summary>Registers its jobs.</summary>
-    public static void Register(AgentContext agent)
+    /// <summary>Loads the keys, and registers its jobs.</summary>
+    public static void Register(AgentContext agent, HeartbeatModule heartbeats)
     {
         var module = new SetupModule(agent);
         var files = module._files;
-        if (agent.Settings.Etcd.Tls?.CaFile != files.AuthorityCertificate) return;
-        if (File.Exists(files.Peers))
-            agent.Jobs.Add("peer list", stop => PeriodicLoop.RunAsync(LookForPeers, module._time, () => module.FollowAsync(stop), stop));
-        if (!File.Exists(files.AuthorityKey)) return;
-        agent.Jobs.Add("certificate renewal", stop => PeriodicLoop.RunAsync(LookAtCertificate, module._time, module.Renew, stop));
-        agent.Jobs.Add("join server", stop => PeriodicLoop.RunAsync(LookForTokens, module._time, () => module.ServeAsync(stop), stop));
+        if (!files.AreUsedBy(agent.Settings)) return;
+        var secrets = new SecretsJob(agent, files, heartbeats.Thread, module._log);
+        secrets.Load();
+        Every(LookAtCertificate, "certificate renewal", secrets.RenewAsync);
+        Every(LookForTokens, "join server", module.ServeAsync);
+        if (!File.Exists(files.Peers)) return;
+        Every(LookForPeers, "peer list", module.FollowAsync);
+        Every(LookForTokens, "secrets", secrets.FollowAsync);
+        Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
+        var revoked = $"the others have a new CA, so this machine was removed or replaced: run actorha member remove {agent.Who.Name} here";
+        agent.Alarms.Add(() => module._isRevoked ? [AlarmKind.Certificate.Raise(revoked)] : [], AlarmTargets.Status | AlarmTargets.Log);
+
+        void Every(TimeSpan pause, string name, Func<CancellationToken, Task> look) =>
+            agent.Jobs.Add(name, stop => PeriodicLoop.RunAsync(pause, module._time, () => look(stop), stop));
     }
 
-    private void Renew()
-    {
-        if (_files.RenewCertificate(_time.GetUtcNow())) SetupLog.Done(_log, "this member's certificate was renewed");
-    }
+    /// <summary>Whether a restart of the agent or of etcd would interrupt a fence or a migration.</summary>
+    internal static bool IsBusy(ClusterState s) =>
+        s.Hosts.Values.Any(host => host is { IsClosed: true, IsLiving: true })
+        || s.Vms.Values.Any(vm => vm.Operation is { IsMigration: true });
 
-    /// <summary>Listens for as long as a token is valid.</summary>
+    /// <summary>Listens for as long as a token is valid, and always on a host that hands out secrets.</summary>
     private async Task ServeAsync(CancellationToken stop)
     {
         var tokens = new TokenStore(_files, _time);
-        if (!tokens.IsOpen) return;
+        bool IsOpen() => (_agent.Who.IsHost && _agent.ReadModel.Now?.State.Trust is not null) || tokens.IsOpen;
+        if (!IsOpen()) return;
         var address = _agent.Settings.Heartbeat.Listen.Address;
         using var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(address, MemberAddress.JoinPort));
         listener.Listen();
         using var closing = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var serving = new JoinServer(_files, _agent.Settings, _time, what => SetupLog.Done(_log, what)).RunAsync(listener, closing.Token);
-        while (!serving.IsCompleted && tokens.IsOpen) await Task.WhenAny(serving, Task.Delay(LookForTokens, stop));
+        var server = new JoinServer(_files, _agent.Settings, _time, what => SetupLog.Done(_log, what))
+        {
+            State = () => _agent.ReadModel.Confirmed,
+        };
+        var serving = server.RunAsync(listener, closing.Token);
+        while (!serving.IsCompleted && IsOpen()) await Task.WhenAny(serving, Task.Delay(LookForTokens, stop));
         if (serving.IsCompleted) await serving;
         await closing.CancelAsync();
     }
@@ -64,16 +80,17 @@ public sealed class SetupModule
     /// <summary>A member that was added or replaced shows in the journal when its agent starts; etcd then knows its address.</summary>
     private async Task FollowAsync(CancellationToken stop)
     {
-        if (_agent.ReadModel.Now is not { View.Quorate: true, ReadOnly: null, State: { ConfigNumber: > 0 } state }) return;
+        if (_agent.ReadModel.Confirmed is not { } state) return;
         var self = _agent.Settings.Name;
         List<MemberName> others = [.. state.Config.Hosts.Keys.Concat(state.Config.Witnesses).Where(member => member != self)];
         var membership = string.Join(' ', others.Select(member => $"{member}={state.Agents.GetValueOrDefault(member)}"));
-        if (membership == _membership) return;
-        // The restart must not interrupt a fence or a migration.
-        if (state.Hosts.Values.Any(host => host.IsClosed) || state.Vms.Values.Any(vm => vm.Operation is { IsMigration: true })) return;
-        if (await ListEtcdAsync(stop) is not { } etcd) return;
+        if (membership == _membership || IsBusy(state)) return;
+        using var admin = EtcdAdmin.Of(_agent.Settings);
+        if (await ListAsync(admin, stop) is not { } etcd) return;
         List<MemberAddress> known = [.. MemberAddress.AllOf(_agent.Settings).Skip(1)];
         var peers = PeerList.Of(known, others.Select(member => member.Value), etcd);
+        foreach (var moved in state.Trust?.Key is null ? [] : peers.Except(known))
+            if (!await HasCertificateAsync(etcd.First(member => member.Name == moved.Name), stop)) return;
         // A peer that somebody has added to another file differs after every restart.
         if (!peers.ToHashSet().SetEquals(known) && _files.WritePeers(peers))
         {
@@ -84,11 +101,24 @@ public sealed class SetupModule
         _membership = membership;
     }
 
-    private async Task<IReadOnlyList<EtcdMember>?> ListEtcdAsync(CancellationToken stop)
+    /// <summary>A witness can change etcd's members. Only a host can issue a certificate for a name at an address.</summary>
+    private async Task<bool> HasCertificateAsync(EtcdMember member, CancellationToken stop)
+    {
+        using var etcd = EtcdAdmin.Of(_agent.Settings);
+        etcd.ExpectedName = member.Name;
+        return member.ClientUrl?.StartsWith("https:", StringComparison.Ordinal) == true && await etcd.IsHealthyAsync(member, stop);
+    }
+
+    private async Task NoticeRevocationAsync(CancellationToken stop)
+    {
+        using var etcd = _agent.ReadModel.Now is { View.Quorate: false } ? EtcdAdmin.Of(_agent.Settings) : null;
+        _isRevoked = etcd is not null && await ListAsync(etcd, stop) is null && etcd.HasMetOtherAuthority;
+    }
+
+    private static async Task<IReadOnlyList<EtcdMember>?> ListAsync(EtcdAdmin etcd, CancellationToken stop)
     {
         try
         {
-            using var etcd = EtcdAdmin.Of(_agent.Settings);
             return await etcd.ListAsync(stop);
         }
         catch (SetupException)
@@ -103,4 +133,7 @@ internal static partial class SetupLog
 {
     [LoggerMessage(950, LogLevel.Information, "{What}")]
     public static partial void Done(ILogger log, string what);
+
+    [LoggerMessage(951, LogLevel.Warning, "the change of the secrets waits: {Why}")]
+    public static partial void Waits(ILogger log, string why);
 }

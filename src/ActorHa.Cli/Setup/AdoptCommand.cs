@@ -63,7 +63,7 @@ internal sealed class AdoptCommand(Call call, Machine machine)
         // New members are told these addresses.
         if (settings.Etcd.Endpoint.IsLoopback || !Machine.Addresses.Contains(settings.Heartbeat.Listen.Address))
             yield return "with --ca-key, member.etcd.endpoint and member.heartbeat.listen must have addresses that the others can reach";
-        if (settings.Etcd.Tls?.CaFile != _files.AuthorityCertificate)
+        if (!_files.AreUsedBy(settings))
             yield return $"with --ca-key, the member's certificates must be in {_files.At("tls")}, as the manual has them";
         else if (!IsKeyOfAuthority(authorityKey))
             yield return $"{authorityKey} is not the key of the CA that signed this member's certificate";

@@ -25,7 +25,7 @@ internal static class FenceTrial
     {
         await using var registry = new DeviceRegistry(secrets) { AgentFolder = host.At("/usr/sbin") };
         var missing = FenceChecks.MissingAgents(host, config).ToHashSet();
-        var devices = config.Hosts.Where(other => other.Key != self)
+        var devices = config.Hosts.Where(other => other.Key != self && config.MayFence(self))
             .SelectMany(other => other.Value.Fencing.SelectMany(level => level.Plugs))
             .Where(plug => !missing.Contains(config.Devices[plug.Device].Options.GetValueOrDefault("agent", "")))
             .ToLookup(plug => plug.Device, plug => registry.Make(plug.Device, config.Devices[plug.Device], plug.Plug));

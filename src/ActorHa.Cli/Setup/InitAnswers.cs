@@ -39,6 +39,9 @@ internal sealed record InitOptions
     /// <summary>Whether the agents install Proxmox VE's hook: yes or no.</summary>
     public string? Hook { get; init; }
 
+    /// <summary>Whether the witness gets the fence passwords: yes or no.</summary>
+    public string? WitnessFences { get; init; }
+
     /// <summary>Whether the members serve the dashboard: yes or no.</summary>
     public string? Dashboard { get; init; }
 

@@ -69,7 +69,7 @@ internal sealed class InitCommand(Call call, Machine machine)
             self,
             choices.IsWitness,
             [.. plan.Members.Where(member => member != self)],
-            Certificates.NewAuthority(plan.Config.Name, now),
+            Certificates.NewAuthority(plan.Config.Name, now, isHostsOnly: !choices.IsWitness),
             RandomNumberGenerator.GetHexString(64, lowercase: true),
             choices.Passwords)
         {

@@ -87,7 +87,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         if (choices.HasDashboard) Say($"Each member serves a read-only dashboard on port {DashboardSettings.UsualPort}, with a password.");
         if (choices.DisablesSleep) Say("Sleep is disabled on each host (systemctl mask), because a host that can sleep is not protected.");
         foreach (var note in choices.Plan.Notes) Say($"Note: {note}");
-        foreach (var line in WatchdogChoice.Consequences(config)) Say(line);
+        foreach (var line in WatchdogChoice.Consequences(config).Concat(OfWitness(choices))) Say(line);
         var machine = new CheckedMachine(terminal.Host, new(choices.Self.Name), config)
         {
             Address = choices.Self.Address,
@@ -165,6 +165,18 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
         return password.Length < least || password.Any(char.IsControl)
             ? throw new BadRequestException($"the password {name} must be one line of at least {least} characters")
             : password;
+    }
+
+    private static IEnumerable<string> OfWitness(InitChoices choices)
+    {
+        var config = choices.Plan.Config;
+        if (choices.IsWitness)
+            yield return "This witness will have the CA's key. When all have joined, run actorha secrets rotate on a host.";
+        if (config.Witnesses.Count == 0 || config.Devices.Count == 0) yield break;
+        yield return config.Policies.WitnessFences
+            ? "The witness gets the fence passwords, and steps in if a host cannot reach the device. Whoever takes it can switch the "
+                + "hosts, and on most BMCs use their consoles (--witness-fences no)."
+            : "The witness gets no fence passwords. If the surviving host cannot reach the device, the failover waits for you.";
     }
 
     private void Say(string line) => terminal.Out.WriteLine(Terminal.Plain(line));

@@ -44,6 +44,10 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
             choices.Notes.Add("corosync's other links are used too; if the guests are on one of them, set policies.guest-link");
         }
 
+        const string share = "Give the witness the fence passwords";
+        var hasChoice = witness is not null && draft.Devices.Count > 0;
+        if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: true))
+            text += "\ncluster.policies.witness-fences = no\n";
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
     }

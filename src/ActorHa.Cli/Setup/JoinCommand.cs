@@ -94,7 +94,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
         Machine.Refuse([.. ClockObstacle(now, offer.Now), .. machine.Obstacles(offer.Member, offer.IsWitness, offer.HasDashboard)]);
         if (!File.Exists(_files.Joining)) SetupFiles.WritePrivate(_files.Joining, RandomNumberGenerator.GetHexString(64));
         var setup = await server.ClaimAsync(await File.ReadAllBytesAsync(_files.Joining, call.Cancel), call.Cancel);
-        var own = Certificates.NewMember(setup.Authority, setup.Self.Name, setup.Self.Address, now);
+        var own = setup.Own ?? Certificates.NewMember(setup.Authority, setup.Self.Name, setup.Self.Address, now);
         using var etcd = new EtcdAdmin(setup.Peers, setup.Authority.Certificate, own);
         var members = await machine.RetryAsync("the other members' etcd cannot be asked", () => etcd.ListAsync(call.Cancel));
         var version = await machine.RetryAsync("etcd does not say its version", () => etcd.VersionAsync(call.Cancel));

@@ -14,9 +14,16 @@ internal sealed record NewMember(bool IsWitness, string? Memory, string? Plug);
 /// <summary><c>actorha member add</c>, <c>replace</c> and <c>remove</c>. Each can be repeated after an interruption.</summary>
 internal sealed class MemberChanges(Call call, Machine machine)
 {
+    internal const string InstalledByHand =
+        "this member was installed by hand: first run actorha init --adopt --ca-key FILE on every member";
+
     private const string PackagedAgent = "ExecStart=/usr/lib/actorha/";
 
     private readonly SetupFiles _files = machine.Files;
+    private readonly SecretCommands _secrets = new(call, machine);
+
+    /// <summary>Also during the rotation that takes the CA's key from the witness.</summary>
+    private bool Revokes => _files.IsHostsOnly || File.Exists(_files.NextSecrets);
 
     /// <summary>Whether the package may be removed. A member's file is put aside when it has left.</summary>
     public int CanUninstall()
@@ -36,6 +43,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         using var held = machine.Lock();
         var settings = Issuer();
         await machine.WaitForAgentAsync();
+        if (Revokes) await _secrets.AwaitRotationAsync();
         var member = AddressOf(settings, name, address);
         using var etcd = EtcdAdmin.Of(settings);
         if ((await etcd.ListAsync(call.Cancel)).Any(m => !m.IsLearner && m.Name == name))
@@ -68,6 +76,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         if (!yes && !call.Terminal.Confirm($"Take the vote of {name} away, so that a new machine can join in its place?"))
             return ExitCodes.Bad;
         await RemoveVoteAsync(etcd, name);
+        await RevokeAsync(name, isRequested: false);
         await machine.PrintTokenAsync(settings, member, isWitness);
         return ExitCodes.Ok;
     }
@@ -79,11 +88,12 @@ internal sealed class MemberChanges(Call call, Machine machine)
         var isSelf = name == settings.Name.Value;
         using var etcd = EtcdAdmin.Of(settings);
         if (isSelf && (File.Exists(_files.Founding) || File.Exists(_files.Leaving))) return Leave(settings);
-        var members = await etcd.ListAsync(call.Cancel);
-        var voter = members.FirstOrDefault(m => !m.IsLearner && m.Name == name);
-        if (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter)))
+        if (!isSelf) RequireHost(settings);
+        var members = await ListUnlessRevokedAsync(etcd, isSelf);
+        var voter = members?.FirstOrDefault(m => !m.IsLearner && m.Name == name);
+        if (members is null || (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter))))
         {
-            // Its join was never finished, or it has been replaced.
+            // Its join was never finished, or it has been replaced or removed.
             await CheckOwnMachineAsync();
             return Leave(settings);
         }
@@ -94,7 +104,10 @@ internal sealed class MemberChanges(Call call, Machine machine)
         if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
         var text = ConfigEdits.Remove(current.Text, name);
         var invalid = ConfigEdits.WhyInvalid(text);
-        var status = await CheckAsync(name, etcd, members, now => Membership.MayKeepVms(name, now, staysConfigured: invalid is not null));
+        // Such a witness cannot remove itself.
+        var mayRun = Revokes && !config.Hosts.ContainsKey(new(name));
+        var status = await CheckAsync(
+            name, etcd, members, now => Membership.MayKeepVms(name, now, staysConfigured: invalid is not null), mayRun);
         if (isSelf) await CheckOwnMachineAsync();
         // A cluster that only observes may be taken apart. actorha protect refuses while members are missing.
         if (invalid is not null && !status.Observing)
@@ -107,8 +120,41 @@ internal sealed class MemberChanges(Call call, Machine machine)
         new TokenStore(_files, call.Terminal.Clock).Revoke(name);
         if (members.Any(m => !m.IsLearner && m.Name != name)) await RemoveVoteAsync(etcd, name);
         if (isSelf) return Leave(settings);
-        machine.Say($"{name} is no longer a member. If its machine comes back, run actorha member remove {name} there.");
+        machine.Say($"{name} is no longer a member. If you still have its machine, run actorha member remove {name} there.");
+        await RevokeAsync(name, isRequested: !isConfigured || invalid is null);
         return ExitCodes.Ok;
+    }
+
+    /// <summary>A configuration without the member has asked for the rotation already.</summary>
+    private async Task RevokeAsync(string name, bool isRequested)
+    {
+        if (!Revokes)
+        {
+            machine.Say($"The old certificate and keys of {name} still work. Once all members are there, run actorha secrets rotate.");
+            return;
+        }
+
+        machine.Say($"Replacing the secrets that {name} had.");
+        await (isRequested ? _secrets.AwaitRotationAsync() : _secrets.RotateWithoutAsync(name));
+        machine.Say("Its certificate and keys no longer work. If it is in other hands, also change the passwords: actorha secrets set");
+    }
+
+    /// <summary>Null if this machine removes itself, and the others have a new CA.</summary>
+    private async Task<IReadOnlyList<EtcdMember>?> ListUnlessRevokedAsync(EtcdAdmin etcd, bool isSelf)
+    {
+        try
+        {
+            return await etcd.ListAsync(call.Cancel);
+        }
+        catch (SetupException) when (isSelf && etcd.HasMetOtherAuthority)
+        {
+            return null;
+        }
+    }
+
+    private void RequireHost(MemberSettings settings)
+    {
+        if (settings.Role != MemberRole.Host && Revokes) throw new SetupException("members are changed on a host: run the command there");
     }
 
     private static bool IsOnAnotherMachine(EtcdMember member) =>
@@ -117,9 +163,8 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private MemberSettings Issuer()
     {
         var settings = machine.Settings();
-        return File.Exists(_files.AuthorityKey) && File.Exists(_files.Peers)
-            ? settings
-            : throw new SetupException("this member was installed by hand: first run actorha init --adopt --ca-key FILE on every member");
+        RequireHost(settings);
+        return File.Exists(_files.AuthorityKey) && File.Exists(_files.Peers) ? settings : throw new SetupException(InstalledByHand);
     }
 
     private static MemberAddress AddressOf(MemberSettings settings, string name, string? address)
@@ -161,14 +206,14 @@ internal sealed class MemberChanges(Call call, Machine machine)
     }
 
     private async Task<StatusDto> CheckAsync(
-        string name, EtcdAdmin etcd, IReadOnlyList<EtcdMember> members, Func<StatusDto, bool> mayKeepVms)
+        string name, EtcdAdmin etcd, IReadOnlyList<EtcdMember> members, Func<StatusDto, bool> mayKeepVms, bool mayRun = false)
     {
         var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
         if (!status.Quorate) throw new SetupException($"this member is not quorate: {status.QuorateDetail}");
         var voters = await Task.WhenAll(
             members.Where(m => !m.IsLearner).Select(async m => KeyValuePair.Create(m.Name, await etcd.IsHealthyAsync(m, call.Cancel))));
-        Machine.Refuse(
-            [.. Membership.WhyStillNeeded(name, status, mayKeepVms(status)), .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
+        var needed = mayRun ? [] : Membership.WhyStillNeeded(name, status, mayKeepVms(status));
+        Machine.Refuse([.. needed, .. Membership.WhyNoMajority(name, voters.ToDictionary())]);
         return status;
     }
 
@@ -209,7 +254,8 @@ internal sealed class MemberChanges(Call call, Machine machine)
         if (Directory.Exists(_files.EtcdData)) Directory.Move(_files.EtcdData, _files.EtcdData + suffix);
         foreach (var file in new[] { Path.Combine(settings.StateDir, "seen-head"), _files.Cluster, _files.Member }.Where(File.Exists))
             File.Move(file, file + suffix);
-        foreach (var file in new[] { _files.AuthorityKey, _files.Founding, _files.Joining, _files.Leaving }) File.Delete(file);
+        foreach (var file in new[] { _files.AuthorityKey, _files.NextSecrets, _files.Founding, _files.Joining, _files.Leaving })
+            File.Delete(file);
         machine.Say($"{settings.Name} has left {settings.Cluster}. The package can be removed: apt-get purge actorha");
         return ExitCodes.Ok;
     }

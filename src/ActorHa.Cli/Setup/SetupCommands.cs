@@ -26,19 +26,20 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var hook = Text("--hook", "ANSWER", "Install Proxmox VE's hook on the hosts when protection begins: yes (default) or no");
         var dashboard = Text("--dashboard", "ANSWER", "Serve the dashboard on every member: yes, or no (default with --yes)");
         var sleep = Text("--disable-sleep", "ANSWER", "Mask systemd's sleep targets on each host: yes, or no (default with --yes)");
+        var fences = Text("--witness-fences", "ANSWER", "Give the witness the fence passwords: yes (default) or no");
         var adopt = new Option<bool>("--adopt") { Description = "Move this member from an installation by hand to the package" };
         var key = FileArguments.Option("--ca-key", "FILE", "With --adopt: the CA's key, to renew certificates and add members");
         var yes = Yes();
         var command = new Command("init", "Create a cluster on its first host, and print a join command for each other member")
         {
             name, hosts, witness, memory, fence, watchdog, address, user, password, plugs, config, noVms, hook, dashboard, sleep,
-            adopt, key, yes,
+            fences, adopt, key, yes,
         };
         command.Validators.Add(result =>
         {
             bool Has(Option option) => result.GetResult(option) is { Implicit: false };
             if (Has(key) && !Has(adopt)) result.AddError("--ca-key needs --adopt");
-            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms];
+            Option[] generated = [name, memory, fence, watchdog, address, user, plugs, noVms, fences];
             if (Has(config) && generated.FirstOrDefault(Has) is { } ignored)
                 result.AddError($"{ignored.Name} cannot be used with --config");
         });
@@ -61,6 +62,7 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
                 Hook = parsed.GetValue(hook),
                 Dashboard = parsed.GetValue(dashboard),
                 DisableSleep = parsed.GetValue(sleep),
+                WitnessFences = parsed.GetValue(fences),
                 Yes = parsed.GetValue(yes),
             }));
         return command;
@@ -102,6 +104,17 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         return new("member", "List, add, replace or remove members") { list, add, replace, remove, uninstall };
 
         string NameIn(ParseResult parsed) => parsed.GetRequiredValue(name).ToLowerInvariant();
+    }
+
+    public Command Secrets()
+    {
+        var name = new Argument<string>("NAME") { Description = "The fence device, or a name in member.secrets" };
+        var yes = Yes();
+        var rotate = new Command("rotate", "Replace the CA and the heartbeat key; only hosts get the new CA's key") { yes };
+        var set = new Command("set", "Change a fence password; it is asked, or read from standard input") { name };
+        Act(rotate, (call, machine, parsed) => new SecretCommands(call, machine).RotateAsync(parsed.GetValue(yes)));
+        Act(set, (call, machine, parsed) => new SecretCommands(call, machine).SetAsync(parsed.GetRequiredValue(name).ToLowerInvariant()));
+        return new("secrets", "Replace secrets on all members; run it on a host") { rotate, set };
     }
 
     public Command Watchdog()

@@ -111,11 +111,24 @@ internal static class FenceRules
             var events = ImmutableArray.CreateBuilder<Event>();
             if (report.AllAnswered)
                 events.Add(new FenceEnded(r.Number, host, report.Switch, true, "every power-off command was acknowledged"));
-            events.Add(new HostFenced(r.Number, host, r.Incarnation, proof).Marked(s));
-            var after = s.Evolve(events, s.Index + 1);
-            var takes = Takeover.Takes(after, v);
-            events.AddRange(takes.Events);
-            return new Decision("prove", $"{host} is proven off{takes.Behind}", events.ToImmutable(), proof.Says);
+            if (v.IsHost || s.Trust?.Key is null) return Proven(s, v, host, proof, events);
+            if (r.Reported is not null) continue;
+            events.Add(new ProofReported(r.Number, host, proof));
+            return Decision.Record("report-proof", $"{v.Self} has proven {host} off, which a host is to check", events).On(proof.Says);
+        }
+        return null;
+    }
+
+    /// <summary>A witness's proof counts when a host has no sign of life either, and does not read the power as on.</summary>
+    public static Decision? CheckReported(ClusterState s, View v, Refusals no)
+    {
+        foreach (var (host, h) in Others(s, v))
+        {
+            if (!v.IsHost || h.Request?.Reported is not { Method: Proof.Device } proof || WatchdogRules.NeedsTwo(s, host)) continue;
+            var peer = v.Peer(host);
+            var agrees = peer is { Verdict: Verdict.Silent or Verdict.PoweredOff, Power: not Power.On };
+            if (agrees && !v.IsLate(s.Config.Timers)) return Proven(s, v, host, proof, []).On(peer.Evidence);
+            no.Say(host.Value, $"a witness reports {host} off, but {v.Self} sees it as {peer.Verdict} with power {peer.Power}");
         }
         return null;
     }
@@ -243,6 +256,14 @@ internal static class FenceRules
             else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
         }
         return null;
+    }
+
+    private static Decision Proven(ClusterState s, View v, MemberName host, Proof proof, IEnumerable<Event> before)
+    {
+        var r = s.Host(host).Request!;
+        Event[] events = [.. before, new HostFenced(r.Number, host, r.Incarnation, proof).Marked(s)];
+        var takes = Takeover.Takes(s.Evolve(events, s.Index + 1), v);
+        return new Decision("prove", $"{host} is proven off{takes.Behind}", [.. events, .. takes.Events], proof.Says);
     }
 
     private static ConfiguredHost[] Others(ClusterState s, View v) => s.Derived.Others(v.Self);

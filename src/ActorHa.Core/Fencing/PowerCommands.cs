@@ -31,6 +31,7 @@ internal static class PowerCommands
     {
         var isOn = c.Host == v.Self || v.Peer(c.Host).Verdict == Verdict.Alive;
         if (isOn && s.Config.Hosts.ContainsKey(c.Host) && !s.Host(c.Host).IsClosed) return Decision.Already($"{c.Host} is alive");
+        if (!v.MayFence(s)) return Decision.NotHere(PowerRules.NoDevices);
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return Decision.Refused(why);
         var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
         var when = wait > 0 ? $" in {wait:0} s, when no earlier power-off command can still take effect" : "";
@@ -45,6 +46,7 @@ internal static class PowerCommands
         var h = s.Host(host);
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
         if (host == v.Self) return Decision.NotHere($"{host} cannot fence itself: run the command on another member");
+        if (!v.MayFence(s)) return Decision.NotHere(PowerRules.NoDevices);
         if (!h.IsLiving) return Decision.Refused(WhyNotOff(s, v, host) ?? OffAlready(v, host));
         if (h.IsClosed) return Decision.Refused($"{host} is being fenced already");
         if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);

@@ -3,6 +3,9 @@ namespace ActorHa.Core;
 /// <summary>Powering hosts on: when it is allowed, how an order ends, the policy, and power-on without quorum.</summary>
 internal static class PowerRules
 {
+    /// <summary>Why a witness switches nothing.</summary>
+    public const string NoDevices = "only hosts use the fence devices (witness-fences = no)";
+
     /// <summary>
     /// After this time without quorum, a host that ActorHa powered off may be powered on (docs/safety.md, "Further safeguards"). A
     /// power-off always needs quorum.
@@ -50,6 +53,7 @@ internal static class PowerRules
     private static string? WhyNever(ClusterState s, View v, MemberName host)
     {
         if (!s.Config.Hosts.TryGetValue(host, out var config)) return $"there is no host {host}";
+        if (!v.MayFence(s)) return NoDevices;
         var h = s.Host(host);
         if (h.IsClosed) return $"{host} is being fenced: it cannot be powered on until that has finished";
         if (v.Peer(host).Verdict == Verdict.Alive || host == v.Self) return $"{host} is alive";

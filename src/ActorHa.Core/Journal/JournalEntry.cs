@@ -25,4 +25,9 @@ public sealed record JournalEntry(
     ImmutableArray<string> Evidence,
     string Previous,
     string StateAfter,
-    ImmutableArray<Event> Events);
+    ImmutableArray<Event> Events)
+{
+    /// <summary>A host's signature; null = none. See <see cref="Signatures"/>.</summary>
+    [Since("0.4.0")]
+    public string? Signature { get; init; }
+}

@@ -91,12 +91,12 @@ public sealed record HostReported(MemberName Host, Incarnation Incarnation, Immu
 internal static class RestoreRules
 {
     /// <summary>Decides <c>actorha journal accept</c>.</summary>
-    public static Decision Accept(ClusterState s, AcceptJournal c) => s.ConfigNumber == 0 || c.TypedName != s.Config.Name
+    public static Decision Accept(ClusterState s, View v, AcceptJournal c) => s.ConfigNumber == 0 || c.TypedName != s.Config.Name
         ? Decision.Refused($"you typed \"{c.TypedName}\", the cluster is {s.Config.Name}: nothing is accepted")
         : Decision.Record(
             "journal accept",
             $"{c.Operator} accepts the journal as it is: no VM starts until each host has reported its VMs or is proven off",
-            new JournalRestored(c.Operator));
+            [new JournalRestored(c.Operator), .. Signatures.Beginning(s, v)]);
 
     /// <summary>
     /// A host reports its running VMs once in each generation, and again when VMs are added. By rule 18, it does so only when it has looked
@@ -205,7 +205,7 @@ internal static class RestoreRules
         if (seen.Condition != VmCondition.Running || s.Config.Vms.GetValueOrDefault(vm) is not { } config) return false;
         var state = s.Vm(vm);
         // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
-        var isJustStopped = state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
+        var isJustStopped = !state.Wanted && state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;
         var isNew = (state.Wanted || isJustStopped) && state.Stray is null && state.Epoch == Epoch.None;
         // One that was released may come back under another driver.
         var needsNoEpoch = config.HasOtherStarters || s.GivenBack.GetValueOrDefault(vm)?.Release is not null;

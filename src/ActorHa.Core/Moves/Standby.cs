@@ -59,20 +59,31 @@ internal static class StandbyRules
         return v.Links.HasLostGuestLink ? MoveNext(s, v, no, "isolated", LinkRules.Policy) : null;
     }
 
+    /// <summary>A host's VMs, in the order in which they leave.</summary>
+    public static List<VmName> VmsOf(ClusterState s, MemberName host) =>
+        [.. s.Config.Vms.Keys.Where(vm => s.Owns(host, vm)).OrderByDescending(vm => s.Config.Vms[vm].Priority)];
+
+    /// <summary>Where a VM would move now; null = it stays.</summary>
+    public static MemberName? TargetOf(ClusterState s, View v, VmName vm) =>
+        WhyGroupLater(s, v, vm) is null ? MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null) : null;
+
+    /// <summary>Why it stays.</summary>
+    public static string WhyKept(ClusterState s, View v, VmName vm) => WhyGroupLater(s, v, vm) ?? WhyNowhere(s, v, vm);
+
     private static Decision? MoveNext(ClusterState s, View v, Refusals no, string condition, string by)
     {
-        var here = s.Config.Vms.Where(vm => s.Owns(v.Self, vm.Key)).OrderByDescending(vm => vm.Value.Priority).ThenBy(vm => vm.Key).ToList();
+        var here = VmsOf(s, v.Self);
         if (here.Count == 0) return null;
         if (s.Config.Vms.FirstOrDefault(vm => IsOnItsWay(s.Vm(vm.Key), vm.Value) && !IsOnlyWaiting(s, vm.Key)) is { Value: not null } busy)
             return no.Say(v.Self.Value, $"{v.Self} is {condition}: the next VM leaves it when {busy.Key} runs");
         var mode = v.CanMigrate ? MoveMode.PreferLive : MoveMode.Offline;
-        foreach (var (vm, _) in here)
-            if (WhyGroupLater(s, v, vm) is null && MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null) is { } target)
+        foreach (var vm in here)
+            if (TargetOf(s, v, vm) is { } target)
                 return Decision.Record(
                     "standby",
                     $"{v.Self} is {condition}: {vm} moves to {target}{GroupMoves.Beside(MoveTargets.Along(s, vm))}",
                     GroupMoves.Order(s, vm, target, mode, by));
-        var kept = here.Select(vm => $"{vm.Key} ({WhyGroupLater(s, v, vm.Key) ?? WhyNowhere(s, v, vm.Key)})");
+        var kept = here.Select(vm => $"{vm} ({WhyKept(s, v, vm)})");
         return no.Say(v.Self.Value, $"{v.Self} is {condition}, and keeps {string.Join(", ", kept)}");
     }
 

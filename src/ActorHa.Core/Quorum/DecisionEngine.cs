@@ -56,12 +56,13 @@ public sealed partial class DecisionEngine
     public DecisionEngine(View view, JournalHead? seen)
     {
         (_view, _seen) = (view, seen);
+        _needsSignature = view.Keys?.AreRequired == true;
         (_nextPulse, _nextRead) = (view.Started, view.Started);
         _idPrefix = $"{view.Self}/{view.Run}/";
     }
 
     /// <summary>Newest committed state that is known here.</summary>
-    public ClusterState State => _state;
+    public ClusterState State => IsHidden ? ClusterState.Empty : _state;
 
     /// <summary>Newest head that is known here.</summary>
     public JournalHead Head => _head;
@@ -73,7 +74,7 @@ public sealed partial class DecisionEngine
     public View View => _view;
 
     /// <summary>Why nothing may be decided on this journal; null when it may.</summary>
-    public string? ReadOnly => _readOnly ?? _short;
+    public string? ReadOnly => _readOnly ?? _short ?? (IsHidden && (_atEnd || _loaded) ? Unsigned : null);
 
     /// <summary>Whether the journal has been read to its end once. Entries learned after that are new.</summary>
     public bool HasRead => _loaded;
@@ -148,7 +149,7 @@ public sealed partial class DecisionEngine
                 break;
             case LinksSaid l: _view = _view with { Links = l.Links }; break;
             case FencerSaid f: _view = _view with { Fencers = _view.Fencers.SetItem(f.Host, f.Report) }; break;
-            case ProtectionSaid p:
+            case ProtectionSaid p when _view.MayFence(_state):
                 var proven = p.Protection.Ready ? p.Protection.At : _view.Protections.GetValueOrDefault(p.Host)?.ReadyAt;
                 _view = _view with { Protections = _view.Protections.SetItem(p.Host, p.Protection with { ReadyAt = proven }) };
                 break;
@@ -247,7 +248,7 @@ public sealed partial class DecisionEngine
         if (ReadOnly is { } why) { Refuse([new(_view.Self.Value, $"read-only: {why}", _distrusted)], todo); AnswerAll(why, todo); }
         else if (!_loaded) Refuse([new(_view.Self.Value, "the journal has not been read yet")], todo);
         else Decide(now, wall, todo);
-        if (_loaded) Order(todo);
+        if (_loaded && !IsHidden) Order(todo);
     }
 
     private void Decide(Instant now, DateTimeOffset wall, List<QuorumEffect> todo)

@@ -39,7 +39,7 @@ public sealed partial class DecisionEngine
             d.Rule, because, InputSanitizer.Plain(d.Evidence), _head.Hash, JournalCodec.Hash(after), d.Events);
         if (Invariants.Breach(_state, entry, after) is { } breach)
             throw new InvariantException($"rule \"{d.Rule}\" would break an invariant: {breach} ({d.Because})");
-        var bytes = JournalCodec.Encode(entry);
+        (entry, var bytes) = Signatures.Sign(_state, entry, _view.Keys);
         if (bytes.Length > JournalCodec.MostBytes)
         {
             var large = $"an entry of {bytes.Length} bytes: the journal's limit is {JournalCodec.MostBytes}";

@@ -49,7 +49,8 @@ public sealed partial class DecisionEngine
     {
         if (_accept is not { } c || _pending is not null) return null;
         _accept = null;
-        var decision = WhyNotAccept() is { } why ? Decision.Refused(why) : RestoreRules.Accept(_state, (AcceptJournal)c.Command);
+        var decision = WhyNotAccept() is { } why ? Decision.Refused(why) : RestoreRules.Accept(_state, _view, (AcceptJournal)c.Command);
+        if (decision.Acts && Signatures.WhyNot(_state, _view, decision.Events) is { } unsigned) decision = Decision.Refused(unsigned);
         return (decision, c);
     }
 

@@ -42,6 +42,7 @@ public sealed partial class DecisionEngine
         var why = WhyNot(copied, tail);
         todo.Add(new CopyJudged(why is null, why ?? $"the journal holds {NameOf(copied)}, and it leads to this state"));
         if (why is not null) return false;
+        _needsSignature = false;
         var before = _state;
         if (!Stand(copied.State, copied.Head, now)) return true;
         // The views of hosts that have rejoined are about their previous boots.
@@ -52,7 +53,7 @@ public sealed partial class DecisionEngine
 
     private static string NameOf(StateCopied copied) => $"entry {JournalHead.Name(copied.Head.Position)}";
 
-    private static string? WhyNot(StateCopied copied, TailRead tail)
+    private string? WhyNot(StateCopied copied, TailRead tail)
     {
         var name = NameOf(copied);
         if (tail.Entries is not [var raw, ..] || raw.Index != copied.Head.Index) return $"the journal does not hold {name}";
@@ -63,7 +64,7 @@ public sealed partial class DecisionEngine
             if (entry.Lineage != copied.Head.Lineage) return $"{name} of the journal belongs to generation {entry.Lineage}";
             if (entry.StateAfter != JournalCodec.Hash(copied.State))
                 return $"{name} leads to a different state: the snapshot is damaged or from another version";
-            return null;
+            return _needsSignature && !IsSignedSnapshot(copied.State, entry, raw.Bytes.Span) ? $"no host has signed {name}" : null;
         }
         catch (UnknownEntryException e)
         {

@@ -58,7 +58,7 @@ public sealed partial class DecisionEngine
         _short = !(tail.Head?.Position >= _seen?.Position) && _head.Position < _seen?.Position
             ? $"this member has seen entry {JournalHead.Name(_seen.Position)}, the journal ends at {JournalHead.Name(_head.Position)}: it does not extend what was seen"
             : null;
-        if (head <= _state.Index && _short is null) _loaded = true;
+        if (head <= _state.Index && _short is null && !IsHidden) _loaded = true;
         _atEnd = head == _state.Index;
         _goneSince = head < _state.Index ? _goneSince ?? now : null;
         SettleUnknown(todo);
@@ -89,7 +89,7 @@ public sealed partial class DecisionEngine
             if (raw.Index != state.Index + 1) return new($"entry {state.Index + 1} is missing before {raw.Index}");
             try
             {
-                var entry = JournalCodec.Decode(raw.Bytes.Span);
+                var entry = Signatures.Checked(state, JournalCodec.Decode(raw.Bytes.Span), raw.Bytes.Span, _view.Keys);
                 if (entry.Previous != head.Hash && entry.Lineage > head.Lineage) return new("", Line: entry.Lineage);
                 if (entry.Previous != head.Hash || entry.Index != raw.Index)
                     return new($"entry {raw.Index} does not follow entry {state.Index}");
@@ -170,6 +170,11 @@ public sealed partial class DecisionEngine
             return;
         }
         if (Invariants.Breach(_state, entry, next) is { } breach) { Distrust($"entry {entry.Index} breaks an invariant: {breach}"); return; }
+        if (!NoteSignature(entry))
+        {
+            Distrust($"entry {entry.Index} names a key that is not the hosts'", AlarmKind.NotSigned);
+            return;
+        }
         var before = _state;
         if (!Stand(next, new JournalHead(entry.Lineage, entry.Index, JournalCodec.Hash(bytes.Span)), now)) return;
         if (_pending is { } p && p.Entry.Id == entry.Id) _pending = p with { Found = true };
@@ -182,7 +187,7 @@ public sealed partial class DecisionEngine
         foreach (var e in entry.Events.OfType<PowerOnEnded>()) _view = _view with { OnWithoutQuorum = _view.OnWithoutQuorum.Remove(e.Host) };
         Yield(before);
         todo.Add(new EntryLearned(entry, entry.Who == _view.Self));
-        todo.Add(new StateChanged(_state, _head));
+        if (!IsHidden) todo.Add(new StateChanged(_state, _head));
     }
 
     /// <summary>Moves to the state after an entry; false = the journal is not the one that this member has seen.</summary>

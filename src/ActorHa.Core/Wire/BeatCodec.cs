@@ -45,6 +45,9 @@ public sealed class BeatCodec
         _key = key.ToArray();
     }
 
+    /// <summary>During a rotation: a second key that received heartbeats may have.</summary>
+    public ReadOnlyMemory<byte> OtherKey { get; init; }
+
     private static ReadOnlySpan<byte> Magic => "AHAB"u8;
 
     /// <summary>Writes a heartbeat; returns its length, at most <see cref="MaxLength"/>.</summary>
@@ -102,9 +105,14 @@ public sealed class BeatCodec
         if (!datagram.StartsWith(Magic)) return BeatRefusal.BadMagic;
         if (datagram[4] != Version) return BeatRefusal.BadVersion;
         if (BinaryPrimitives.ReadUInt64BigEndian(datagram[8..]) != _cluster) return BeatRefusal.OtherCluster;
+        return HasMac(datagram, _key) || (!OtherKey.IsEmpty && HasMac(datagram, OtherKey.Span)) ? BeatRefusal.None : BeatRefusal.BadMac;
+    }
+
+    private static bool HasMac(ReadOnlySpan<byte> datagram, ReadOnlySpan<byte> key)
+    {
         Span<byte> expected = stackalloc byte[Mac];
-        HMACSHA256.HashData(_key, datagram[..^Mac], expected);
-        return CryptographicOperations.FixedTimeEquals(expected, datagram[^Mac..]) ? BeatRefusal.None : BeatRefusal.BadMac;
+        HMACSHA256.HashData(key, datagram[..^Mac], expected);
+        return CryptographicOperations.FixedTimeEquals(expected, datagram[^Mac..]);
     }
 
     private static bool Read(ReadOnlySpan<byte> signed, ref Beat beat)

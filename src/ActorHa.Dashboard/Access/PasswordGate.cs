@@ -1,62 +1,53 @@
-using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using ActorHa.Configuration;
+using ActorHa.Core;
 using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Dashboard.Access;
 
-/// <summary>What became of a password.</summary>
-internal enum Attempt
-{
-    Right,
-    Wrong,
-    TooMany,
-}
+/// <summary>Too many wrong passwords came from an address.</summary>
+internal sealed class TooManyAttemptsException() : Exception("Too many wrong passwords. Try again in a minute.");
 
-/// <summary>Checks passwords and sessions. A new password ends all sessions.</summary>
-internal sealed partial class PasswordGate(Func<PasswordHash?> stored, byte[] secret, Worker worker, TimeProvider time, ILogger log)
+/// <summary>Knows the users, and checks their passwords. This member's shared password is that of a viewer without a name.</summary>
+internal sealed partial class PasswordGate(
+    Func<PasswordHash?> shared, Func<IReadOnlyList<DashboardUser>> users, Worker worker, TimeProvider time, ILogger log)
 {
-    public static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(14);
-
     private readonly AttemptLimiter _limiter = new(time);
 
-    /// <summary>The signature of the password that was last right, so that not each scrape of Prometheus costs a hash.</summary>
-    private volatile string _right = "";
+    /// <summary>A digest of the password that was last right, so that not each scrape of Prometheus costs a slow hash.</summary>
+    private volatile byte[] _right = [];
 
-    public bool HasPassword => stored() is not null;
+    public bool HasPassword => shared() is not null;
 
-    public async Task<Attempt> CheckAsync(string password, IPAddress from)
+    public bool HasUsers => users().Any(user => user.Role >= DashboardRole.Viewer);
+
+    /// <summary>The user as they are now; null if there is none.</summary>
+    public DashboardUser? Find(string name) =>
+        name.Length == 0 ? new("", DashboardRole.Viewer, $"{shared()}") : users().FirstOrDefault(user => user.Name == name);
+
+    /// <summary>The user whose token this is; null = none.</summary>
+    public DashboardUser? OfToken(string token) =>
+        Find(DashboardUser.Prometheus) is { } user && PasswordHash.Parse(user.Hash)?.Matches(token) == true ? user : null;
+
+    /// <summary>The user whose password this is; null = none. Any unknown name goes with the shared password, and takes as long.</summary>
+    /// <exception cref="TooManyAttemptsException">It was not checked.</exception>
+    public async Task<DashboardUser?> CheckAsync(string name, string password, IPAddress from)
     {
-        if (!_limiter.TryBegin(from)) return Attempt.TooMany;
-        var hash = stored()!;
-        var signature = Sign(hash, $"password {password}");
-        if (!AreEqual(signature, _right) && !await worker.RunAsync(() => hash.Matches(password)))
+        if (!_limiter.TryBegin(from)) throw new TooManyAttemptsException();
+        var user = Find(name.Trim().ToLowerInvariant()) is { Role: >= DashboardRole.Viewer } named ? named : Find("")!;
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes($"{user.Hash} {password}"));
+        if (!CryptographicOperations.FixedTimeEquals(digest, _right)
+            && !await worker.RunAsync(() => PasswordHash.Parse(user.Hash)?.Matches(password) == true))
         {
             WrongPassword(log, from);
-            return Attempt.Wrong;
+            return null;
         }
-        _right = signature;
+        _right = digest;
         _limiter.WasRight(from);
-        return Attempt.Right;
+        return user;
     }
-
-    /// <summary>A session: its end, and a signature of that.</summary>
-    public string NewSession() => Session((time.GetUtcNow() + SessionLifetime).ToUnixTimeSeconds());
-
-    public bool IsSession(string? text) =>
-        long.TryParse(text?.Split('.')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var ends)
-        && ends > time.GetUtcNow().ToUnixTimeSeconds()
-        && AreEqual(text!, Session(ends));
-
-    private string Session(long ends) => $"{ends}.{Sign(stored()!, $"session {ends}")}";
-
-    private string Sign(PasswordHash hash, string what) =>
-        Convert.ToHexStringLower(HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes($"actorha dashboard {hash} {what}")));
-
-    private static bool AreEqual(string one, string other) =>
-        CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
 
     [LoggerMessage(1100, LogLevel.Warning, "a wrong dashboard password came from {Address}")]
     private static partial void WrongPassword(ILogger log, IPAddress address);

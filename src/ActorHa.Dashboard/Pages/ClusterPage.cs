@@ -12,4 +12,8 @@ public abstract class ClusterPage : ComponentBase
     /// <summary>Whether the visitor can sign out.</summary>
     [Parameter]
     public bool HasPassword { get; set; }
+
+    /// <summary>Whether the visitor gets buttons.</summary>
+    [Parameter]
+    public bool MayAct { get; set; }
 }

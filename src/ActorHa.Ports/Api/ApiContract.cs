@@ -61,6 +61,18 @@ public static class ApiContract
     /// <summary>POST <see cref="DiscardCopyCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string DiscardCopy = "/replica/discard";
 
+    /// <summary>GET → <see cref="SecretsDto"/>.</summary>
+    public const string Secrets = "/secrets";
+
+    /// <summary>POST <see cref="RotateSecretsCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string RotateSecrets = "/secrets/rotate";
+
+    /// <summary>POST <see cref="ShareSecretCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string ShareSecret = "/secrets/share";
+
+    /// <summary>GET → each user's role by name. POST <see cref="DashboardUserCommand"/> → <see cref="CommandResult"/>.</summary>
+    public const string DashboardUsers = "/dashboard/users";
+
     /// <summary>POST <see cref="FencePeerCommand"/> → <see cref="CommandResult"/>; accepted when the other copy is outdated.</summary>
     public const string FencePeer = "/hook/fence-peer";
 

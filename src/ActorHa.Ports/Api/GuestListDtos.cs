@@ -42,7 +42,12 @@ public enum GuestProtection
 /// <summary>The files in which a hypervisor describes an unmanaged guest.</summary>
 /// <param name="Files">By their paths below the hypervisor's folder.</param>
 /// <param name="Obstacle">Why the guest cannot be added now; null = nothing is known against it.</param>
-public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, string? Obstacle);
+public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, string? Obstacle)
+{
+    /// <summary>Between members whose hosts sign: that of the host which has read the files.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Signature { get; init; }
+}
 
 /// <summary>Pauses a VM's health checks, or resumes them.</summary>
 /// <param name="Vm">Its name.</param>

@@ -20,6 +20,7 @@ public static class FenceChecks
 
     internal static IEnumerable<FindingDto> Agents(CheckedMachine machine) =>
         from agent in MissingAgents(machine.Host, machine.Config)
+        where machine.Config.MayFence(machine.Name)
         select machine.Serious(
             "fence-agent", $"{agent} is not installed", FenceAgentPackage.HowToInstall(agent, machine.Read("/etc/debian_version")));
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ActorHa.Setup.Secrets;
 
 namespace ActorHa.Setup.Joining;
 
@@ -11,7 +12,9 @@ internal sealed record JoinGreeting(string Authority);
 
 /// <param name="Secret">Of the token.</param>
 /// <param name="Claim">Empty only asks whom the token is for. Otherwise random bytes that bind the token to this machine.</param>
-internal sealed record JoinRequest(byte[] Secret, byte[] Claim);
+/// <param name="ChecksSignatures">False from versions before 0.4.0.</param>
+/// <param name="Wanted">In place of a token: what a member asks for, with its certificate.</param>
+internal sealed record JoinRequest(byte[] Secret, byte[] Claim, bool ChecksSignatures = false, SecretRequest? Wanted = null);
 
 /// <summary>Whom a token is for. It contains no secret.</summary>
 /// <param name="Cluster">The cluster's name.</param>
@@ -21,8 +24,9 @@ internal sealed record JoinRequest(byte[] Secret, byte[] Claim);
 /// <param name="HasDashboard">It is to serve the dashboard.</param>
 public sealed record JoinOffer(string Cluster, MemberAddress Member, bool IsWitness, DateTimeOffset Now, bool HasDashboard = false);
 
-/// <summary>Exactly one of the three is set.</summary>
-internal sealed record JoinAnswer(string? Refusal = null, JoinOffer? Offer = null, MemberSetup? Setup = null);
+/// <summary>At most one is set.</summary>
+internal sealed record JoinAnswer(
+    string? Refusal = null, JoinOffer? Offer = null, MemberSetup? Setup = null, NextSecrets? Next = null, string? Text = null);
 
 /// <summary>Messages over a stream: four bytes of length, then JSON.</summary>
 internal static class JoinProtocol

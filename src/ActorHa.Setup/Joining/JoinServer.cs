@@ -3,12 +3,15 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using ActorHa.Configuration;
+using ActorHa.Core;
+using ActorHa.Setup.Secrets;
 
 namespace ActorHa.Setup.Joining;
 
-/// <summary>Gives a machine with a valid token what it needs to become a member.</summary>
+/// <summary>Gives a machine with a valid token what it needs to become a member, and members their new secrets.</summary>
 /// <param name="files">This member's files.</param>
 /// <param name="settings">This member's settings, whose secrets are passed on.</param>
 /// <param name="time">The clock.</param>
@@ -23,6 +26,9 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
     private readonly Lock _gate = new();
     private DateTimeOffset _windowBegan;
     private int _connections;
+
+    /// <summary>The journal's present state; null while this member is not sure of it.</summary>
+    public Func<ClusterState?> State { get; init; } = () => ClusterState.Empty;
 
     /// <summary>Serves a socket that listens, until cancelled.</summary>
     public async Task RunAsync(Socket listener, CancellationToken cancel)
@@ -45,12 +51,27 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(JoinProtocol.Timeout);
             using var own = files.Own.Load();
-            var options = new SslServerAuthenticationOptions { ServerCertificate = own, EnabledSslProtocols = SslProtocols.Tls13 };
+            var options = new SslServerAuthenticationOptions
+            {
+                ServerCertificate = own,
+                EnabledSslProtocols = SslProtocols.Tls13,
+                CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
+                // A machine that joins has none. That of a member is checked with its request.
+                ClientCertificateRequired = true,
+                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is null or X509Certificate2,
+            };
             await tls.AuthenticateAsServerAsync(options, limit.Token);
             var greeting = new JoinGreeting(await File.ReadAllTextAsync(files.AuthorityCertificate, limit.Token));
             await JoinProtocol.SendAsync(tls, greeting, JoinJson.Default.JoinGreeting, limit.Token);
             var request = await JoinProtocol.ReceiveAsync(tls, JoinJson.Default.JoinRequest, limit.Token);
-            await JoinProtocol.SendAsync(tls, Answer(request, from), JoinJson.Default.JoinAnswer, limit.Token);
+            var shown = tls.RemoteCertificate as X509Certificate2;
+            var answer = (State(), request.Wanted) switch
+            {
+                (null, _) => new($"{settings.Name} has no quorum: try again when it has"),
+                (var state, null) => Answer(request, from, state),
+                var (state, wanted) => new SecretServer(files, settings, state).Answer(wanted, shown, from, time.GetUtcNow()),
+            };
+            await JoinProtocol.SendAsync(tls, answer, JoinJson.Default.JoinAnswer, limit.Token);
         }
         catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException
             or JsonException)
@@ -64,7 +85,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
     }
 
     /// <summary>One at a time, so that two machines cannot both use a token.</summary>
-    private JoinAnswer Answer(JoinRequest request, IPAddress from)
+    private JoinAnswer Answer(JoinRequest request, IPAddress from, ClusterState state)
     {
         lock (_gate)
         {
@@ -86,6 +107,9 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
 
             var name = token.Member.Name;
             if (token.Expires <= now) return new($"this token has expired: run actorha member add {name} on {self} for a new one");
+            if (TrustRules.RotationWaits(state) is not null)
+                return new($"the secrets are being replaced: run actorha member add {name} on {self} for a new token");
+            if (files.IsHostsOnly && !request.ChecksSignatures) return new("this cluster needs version 0.4.0 or later: upgrade first");
             if (request.Claim.Length == 0)
                 return new(Offer: new JoinOffer(settings.Cluster, token.Member, token.IsWitness, now, DashboardPassword() is not null));
             var claim = SHA256.HashData(request.Claim);
@@ -93,31 +117,26 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
                 return new($"this token has been used already: run actorha member add {name} on {self} for a new one");
             _tokens.Save(token with { ClaimHash = claim });
             log($"{from} has received the secrets to join as {name}");
-            return new(Setup: SetupOf(token));
+            var setup = SetupOf(token, state);
+            if (!token.IsWitness || !files.IsHostsOnly) return new(Setup: setup);
+            var own = Certificates.NewMember(setup.Authority, name, token.Member.Address, now, isWitness: true);
+            return new(Setup: setup with { Authority = setup.Authority with { Key = "" }, Own = own });
         }
     }
 
-    private MemberSetup SetupOf(IssuedToken token) => new(
+    private MemberSetup SetupOf(IssuedToken token, ClusterState state) => new(
         settings.Cluster,
         token.Member,
         token.IsWitness,
         [.. MemberAddress.AllOf(settings).Where(member => member.Name != token.Member.Name)],
         files.Authority,
-        Convert.ToHexStringLower(settings.Heartbeat.Key.Reveal()),
-        Passwords())
+        new RotationFiles(files, settings).HeartbeatKey,
+        new SecretServer(files, settings, state).Passwords(token.IsWitness))
     {
         InstallsHook = settings.Proxmox.InstallsHook,
         DisablesSleep = File.Exists(files.DisableSleep),
         DashboardPassword = DashboardPassword(),
     };
-
-    /// <summary>A file may have been corrected since the agent started.</summary>
-    private Dictionary<string, string> Passwords()
-    {
-        var secrets = new SecretStore(settings);
-        secrets.Reload();
-        return secrets.Where(secret => secret.Key != "postgresql-password").ToDictionary(s => s.Key, s => s.Value.RevealText());
-    }
 
     /// <summary>A new member serves the dashboard to other machines only if this one does.</summary>
     private string? DashboardPassword()

@@ -19,7 +19,7 @@ public sealed class TokenStore(SetupFiles files, TimeProvider time)
 
     private readonly string _folder = files.At("tokens");
 
-    /// <summary>Whether any token is still valid. Only then is the port open.</summary>
+    /// <summary>Whether any token is still valid.</summary>
     public bool IsOpen => All().Any(token => token.Expires > time.GetUtcNow());
 
     /// <summary>Issues a token. An earlier one for this member is void.</summary>
@@ -34,6 +34,12 @@ public sealed class TokenStore(SetupFiles files, TimeProvider time)
     public void Revoke(string member)
     {
         if (Directory.Exists(_folder)) File.Delete(FileOf(member));
+    }
+
+    /// <summary>Makes all tokens void. The machine that has used one could otherwise fetch the secrets again.</summary>
+    public void RevokeAll()
+    {
+        if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
     }
 
     internal IssuedToken? Find(byte[] secret) =>

@@ -53,6 +53,16 @@ public sealed class ClusterSerializerTests : IAsyncLifetime
     public void What_no_tenant_names_is_not_sent() =>
         Assert.ThrowsAny<Exception>(() => _system.Serialization.Serialize(new Forgotten("x")));
 
+    [Theory]
+    [InlineData(1, "", """{"$type":"System.Diagnostics.ProcessStartInfo, System.Diagnostics.Process"}""")]
+    [InlineData(2, "System.Object", "")]
+    [InlineData(3, "", "")]
+    [InlineData(16, "STF", "")]
+    [InlineData(22, "Akka.Dispatch.SysMsg.Recreate, Akka", "")]
+    public void A_peer_cannot_name_a_type_to_be_created(int serializer, string manifest, string content) => Assert.Contains(
+        "members do not exchange",
+        Record.Exception(() => _system.Serialization.Deserialize(Encoding.UTF8.GetBytes(content), serializer, manifest))?.Message);
+
     public sealed record Asked(string Vm, int Times = 1);
 
     public sealed record Forgotten(string Vm);

@@ -49,10 +49,11 @@ public sealed class InitDialogTests : IDisposable
     [Fact]
     public async Task What_is_assumed_can_be_changed_and_the_earlier_answers_are_the_defaults()
     {
-        var again = string.Join('\n', "", "", "", "", "First", "", "Office", "3G", "", "", "192.0.2.21 192.0.2.22", "", "no", "no", "");
+        var again = string.Join('\n', "", "", "", "", "First", "", "Office", "3G", "", "", "192.0.2.21 192.0.2.22", "", "no\nno\nno", "");
         var choices = (await RunAsync(new StringReader($"{Ipmi}{Password}\nc\n{again}\ny\n"), triesDevices: false))!;
         var config = choices.Plan.Config;
         Assert.Equal(("office", 3072, "first"), (config.Name, config.Hosts[new("first")].MemoryMb, choices.Self.Name));
+        Assert.False(config.Policies.WitnessFences);
         Assert.Equal("192.0.2.22", config.Hosts[new("rainbowdash")].Fencing[0].Plugs[0].Plug);
         Assert.Equal((false, false, Password), (choices.HasDashboard, choices.DisablesSleep, choices.Passwords["ipmi-password"]));
     }

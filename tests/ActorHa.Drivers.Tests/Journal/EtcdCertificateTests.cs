@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorHa.Drivers.Journal.Etcd;
+using ActorHa.Setup;
 using ActorHa.Testing;
 
 namespace ActorHa.Drivers.Tests.Journal;
@@ -25,6 +26,22 @@ public sealed class EtcdCertificateTests
         await Eventually.TrueAsync(() => later.Certificates.ContainsKey(other), "certificate of the other");
         Assert.True(later.Certificates[other].Until < DateTimeOffset.UtcNow);
         Assert.DoesNotContain(other, later.Members.Keys);
+    }
+
+    [NeedsFact("etcd openssl")]
+    public async Task An_address_counts_for_a_member_only_with_a_certificate_in_its_name()
+    {
+        await using var cluster = await EtcdCluster.StartAsync(tls: true);
+        var (files, url) = (cluster.TlsOf(EtcdCluster.Names[0]), cluster.Endpoint(1).Address.GetLeftPart(UriPartial.Authority));
+        await Eventually.TrueAsync(() => AnswersAsync(EtcdCluster.Names[1].Value), "an answer under its own name");
+        Assert.False(await AnswersAsync(EtcdCluster.Names[2].Value));
+
+        async Task<bool> AnswersAsync(string name)
+        {
+            var own = new KeyPair(File.ReadAllText(files.CertFile), File.ReadAllText(files.KeyFile));
+            using var admin = new EtcdAdmin([], File.ReadAllText(files.CaFile), own) { ExpectedName = name };
+            return await admin.IsHealthyAsync(new("1", name, "", url, IsLearner: false), default);
+        }
     }
 
     [NeedsFact("etcd openssl")]

@@ -1,0 +1,48 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ActorHa.Dashboard;
+
+/// <summary>The dashboard's buttons. What can lose data, or changes the configuration freely, stays in the terminal.</summary>
+public enum ActionKind
+{
+    /// <summary><c>actorha vm move</c>.</summary>
+    Move,
+
+    /// <summary><c>actorha vm start</c>.</summary>
+    Start,
+
+    /// <summary><c>actorha vm stop</c>.</summary>
+    Stop,
+
+    /// <summary><c>actorha vm add</c>.</summary>
+    Protect,
+
+    /// <summary><c>actorha standby on</c>.</summary>
+    StandbyOn,
+
+    /// <summary><c>actorha standby off</c>.</summary>
+    StandbyOff,
+
+    /// <summary><c>actorha maintenance on</c>.</summary>
+    MaintenanceOn,
+
+    /// <summary><c>actorha maintenance off</c>.</summary>
+    MaintenanceOff,
+
+    /// <summary><c>actorha power on</c>.</summary>
+    PowerOn,
+}
+
+/// <summary>One button.</summary>
+/// <param name="Kind">What it does.</param>
+/// <param name="Vm">A VM's name, or an unprotected guest's ID; empty if it is about none.</param>
+/// <param name="Host">The host that it is about, or a move's target; empty if there is none.</param>
+public sealed record DashboardAction(ActionKind Kind, string Vm = "", string Host = "")
+{
+    internal string Query => $"do={Kind}&vm={Uri.EscapeDataString(Vm)}&host={Uri.EscapeDataString(Host)}";
+
+    /// <exception cref="InvalidDataException">There is no such button.</exception>
+    internal static DashboardAction Of(IQueryCollection query) => Enum.GetNames<ActionKind>().Contains($"{query["do"]}")
+        ? new(Enum.Parse<ActionKind>($"{query["do"]}"), $"{query["vm"]}", $"{query["host"]}")
+        : throw new InvalidDataException();
+}

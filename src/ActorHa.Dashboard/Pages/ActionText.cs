@@ -1,0 +1,63 @@
+using ActorHa.Ports.Api;
+using static ActorHa.Dashboard.ActionKind;
+
+namespace ActorHa.Dashboard.Pages;
+
+/// <summary>Which buttons a page has, what they say, and how far their work is.</summary>
+internal static class ActionText
+{
+    public static IEnumerable<DashboardAction> Of(VmDto vm, StatusDto status)
+    {
+        if (status.Observing) yield break;
+        if (vm.State is VmState.Stopped or VmState.Failed or VmState.Waiting || !vm.Wanted) yield return new(Start, vm.Name);
+        foreach (var host in status.Members.Where(m => m.Role == "host" && vm.Wanted && vm.Host is not null && m.Name != vm.Host))
+            yield return new(Move, vm.Name, host.Name);
+        if (vm.Wanted || vm.State == VmState.Active) yield return new(Stop, vm.Name);
+    }
+
+    public static IEnumerable<DashboardAction> Of(MemberDto host)
+    {
+        if (host.Off) yield return new(PowerOn, Host: host.Name);
+        yield return new(host.Standby is null ? StandbyOn : StandbyOff, Host: host.Name);
+    }
+
+    /// <summary>The button, the heading of its page, and what it means.</summary>
+    public static (string Button, string Title, string Meaning) Words(DashboardAction a) => a.Kind switch
+    {
+        Move => ($"Move to {a.Host}", $"Move {a.Vm} to {a.Host}", "It is migrated live if it can be, and otherwise restarted there."),
+        Start => ("Start", $"Start {a.Vm}", "It starts as soon as a host may take it, and is kept running."),
+        Stop => ("Stop", $"Stop {a.Vm}", "Its guest is shut down, and stays off until somebody starts it."),
+        Protect => ("Protect", $"Protect {a.Vm}", "Its host checks it and takes it over, without a restart."),
+        StandbyOn => ("Standby", $"Set {a.Host} to standby", "Its VMs leave one after the other, live if they can."),
+        StandbyOff => ("End standby", $"End the standby of {a.Host}", "Only VMs with failback come back by themselves."),
+        MaintenanceOn => ("Maintenance", "Begin maintenance", "No VM fails over until you end it."),
+        MaintenanceOff => ("End maintenance", "End maintenance", "The hosts look for their VMs, and start those that should run."),
+        _ => ("Power on", $"Power {a.Host} on", "Make sure that nobody is working on the machine."),
+    };
+
+    /// <summary>How far an action is that was recorded in this entry.</summary>
+    public static (Label Label, string Sentence) Progress(DashboardAction a, StatusDto status, long entry)
+    {
+        if (status.Index < entry) return Until(false, "", $"{status.Member} has not read the entry yet");
+        var (vm, host) = (status.Vms.FirstOrDefault(vm => vm.Name == a.Vm), status.Members.FirstOrDefault(m => m.Name == a.Host));
+        var staying = status.Vms.Where(one => one.Host == a.Host || one.Move is not null).Select(one => one.Name).ToList();
+        var waits = string.Concat(status.Refusals.Where(r => r.Subject == a.Host).Select(r => $"; {r.Because}"));
+        var ofVm = vm is null ? $"There is no VM {a.Vm}" : $"{a.Vm}: {Wording.LabelOf(vm).Text}; {vm.Reason}".TrimEnd(';', ' ');
+        return a.Kind switch
+        {
+            Move when vm is { State: VmState.Active, Move: null } && vm.Host != a.Host =>
+                (new("Not done", Tone.Bad), $"{a.Vm} runs on {vm.Host}"),
+            Move or Start => Until(vm is { State: VmState.Active, Move: null }, $"{a.Vm} runs on {vm?.Host}", ofVm),
+            Stop => Until(vm?.State == VmState.Stopped, $"{a.Vm} is stopped", ofVm),
+            Protect => Until(host?.Unmanaged?.Any(guest => guest.Id == a.Vm) != true, $"{a.Vm} was added", $"{a.Host} is adding it"),
+            StandbyOn => Until(staying.Count == 0, $"{a.Host} has no VMs", $"Not moved yet: {UnprotectedGuests.List(staying)}{waits}"),
+            StandbyOff => Until(host?.Standby is null, $"{a.Host} takes VMs again", $"{a.Host} is in standby"),
+            MaintenanceOn => Until(status.Maintenance.On, "Maintenance is on", "Maintenance is off"),
+            MaintenanceOff => Until(!status.Maintenance.On, "Maintenance is off", "Maintenance is on"),
+            _ => Until(host is { Verdict: "alive", Admitted: true, Off: false }, $"{a.Host} is back", $"{a.Host} is not back yet{waits}"),
+        };
+    }
+
+    private static (Label, string) Until(bool isDone, string done, string meanwhile) =>
+        isDone ? (new("Done", Tone.Good), done) : (new Label("Under way", Tone.Warn), meanwhile);
+}
