@@ -14,6 +14,21 @@ public sealed class SeedTests
     [InlineData(210017621)]
     public void A_seed_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed, World.SiteSize.Two)).Breach);
 
+    [Theory]
+    [InlineData(61229786)] // the forecast for a replica whose host is fenced by its watchdog
+    [InlineData(61230152)] // a stop whose reason passes while the start is blocked
+    [InlineData(61230178)] // an assignment that gives a host to the VM that it starts after
+    [InlineData(61233943)] // a VM that is kept down only until a migration has ended
+    public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
+
+    [Fact]
+    public void A_vm_that_is_stopped_and_started_by_hand_during_a_search_keeps_running()
+    {
+        var plan = Plan.Of(61229114);
+        Assert.Contains(plan.Faults, fault => fault.Kind == "stopped, and started without the hook");
+        Assert.Null(Run.Play(plan with { Faults = [.. plan.Faults.Where(fault => fault.Kind != "agent restarted in order")] }).Breach);
+    }
+
     /// <summary>Jitter, loss, starvation, and a switch that restarts: without <c>CutOffUntil</c> every sixth of them switches a healthy host off.</summary>
     [Fact]
     public void What_healthy_hosts_must_bear_switches_nobody_off() => Assert.All(Enumerable.Range(1, 60), seed =>

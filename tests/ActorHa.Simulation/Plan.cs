@@ -39,6 +39,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         var plan = Themes.Add(Plain(seed, size), Dice(seed, 1));
         plan = LinkFaults.Add(StorageFaults.Add(Sessions.Add(plan, Dice(seed, 2)), Dice(seed, 4)), Dice(seed, 5));
         plan = ContainerFaults.Add(ReplicationFaults.Add(plan, Dice(seed, 6)), Dice(seed, 7));
+        plan = TrustFaults.Add(plan, Dice(seed, 8));
         return plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) };
     }
 

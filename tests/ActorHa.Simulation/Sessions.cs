@@ -39,6 +39,13 @@ public static class Sessions
             ? new ClaimDisks(s.Vm, s.Member.Storage.FactsOf(disks), Who)
             : null),
         Give(s => s.World.Storage.Replicas.FirstOrDefault()?.CopyOn(s.Member) is { } copy ? new ClaimReplica(copy, Who) : null),
+        Give(s => s.World.Rotates ? new RotateSecrets(null, Who) : null),
+        Give(s => s.World.Rotates ? new ShareSecret("ims-password", Who) : null),
+        Give(s => new SetDashboardUser("ann", s.OneIn(2) ? null : new("ann", DashboardRole.Operator, "hash"), Who)),
+        // Reports of an agent that come too late.
+        Give(_ => new BeginRotation("late")),
+        Give(s => new FinishRotationStep("older", s.Pick(Enum.GetValues<RotationStep>()))),
+        Give(_ => new ConfirmSecret(1)),
         KeyValuePair.Create(typeof(AnnounceStop), Script.Kind("agent restarted in order", Class, RestartAgent)),
         KeyValuePair.Create(typeof(LeaveHost), Script.Kind("member rebooted in order", Class, Reboot)),
     }.ToImmutableDictionary();

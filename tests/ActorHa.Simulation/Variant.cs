@@ -49,6 +49,15 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>Every second guest is a container, beginning with the first.</summary>
     public bool HasContainers { get; init; }
 
+    /// <summary>See <see cref="WorldModel.HostsSign"/>.</summary>
+    public bool HostsSign { get; init; }
+
+    /// <summary>See <see cref="WorldModel.Rotates"/>.</summary>
+    public bool Rotates { get; init; }
+
+    /// <summary>See <see cref="Policies.WitnessFences"/>.</summary>
+    public bool WitnessFences { get; init; } = true;
+
     /// <summary>Seconds for which its storage keeps the image locks of a host that has lost its power: Ceph's 30, NFSv4's 90, or 0.</summary>
     public int Lease { get; init; }
 
@@ -105,6 +114,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         var room = Roomy ? Vms : Math.Max(2, Vms * 12 / (10 * Size.Count));
         foreach (var host in b.Hosts.Keys.ToList()) b.Hosts[host] = b.Hosts[host] with { MemoryMb = 64 * room };
         b.Policies = b.Policies with { MaxFences = MaxFences, FenceWhenAgentLost = FenceWhenAgentLost, Shutdown = Shutdown, StartsAtOnce = StartsAtOnce, PowerOnAfterFence = PowerOn };
+        b.Policies = b.Policies with { WitnessFences = WitnessFences };
         if (Timers is { } timers) b.Timers = timers;
         Watchdogs?.Configure(b);
         if (Rules is { } dice) RandomRules.Draw(b, new Random(dice));
@@ -130,6 +140,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
         foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
         world.Chassis.Swapped = Protected == Protected.Swapped;
         world.Operations = Operations is not null;
+        (world.HostsSign, world.Rotates) = (HostsSign, Rotates);
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);
         StorageFaults.Prepare(world, Storage);
         Watchdogs?.Prepare(world);

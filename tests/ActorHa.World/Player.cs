@@ -115,6 +115,10 @@ public sealed class Player
             case "storage" when w[2] is "missing" or "there": w.Member.Machine.StorageMissing = w[2] == "missing"; break;
             case "storage": w.Member.Machine.StorageStalls = w.Is(2, "stalls", "answers"); break;
             case "hand-start": w.Member.Machine.Spawn(new VmName(w[2]), null); break;
+            case "hosts-sign": _world.HostsSign = true; break;
+            case "rotate": w.Member.Command(new RotateSecrets(null, "operator")); break;
+            case "rotations": _world.Rotates = true; break;
+            case "forge": Forgeries.Write(_world, w[2], w.Member.Name, _world.Journal.State.Config.Vms.Keys.First()); break;
             case "reboot-inside": HypervisorTasks.RebootInside(_world, w.Member, new VmName(w[2])); break;
             case "hand-migrate": HandMigration.Begin(_world, w.Member, w.MemberAt(2), new VmName(w[3]), w.Seconds(4), w.OneOf<MigrationEnd>(5), marked: true); break;
             case "operations": _world.Operations = true; break;

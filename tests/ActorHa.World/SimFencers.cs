@@ -61,7 +61,7 @@ internal sealed class SimFencers(WorldModel world, SimMember member)
         if (_state.ConfigNumber == 0) return;
         foreach (var host in _state.Config.Hosts.Keys)
         {
-            if (!member.IsHost && !world.WitnessFences) continue;
+            if (!_state.Config.MayFence(member.Name)) continue;
             var print = Arming.Fingerprint(_state, host);
             if (_fencers.TryGetValue(host, out var box)) box.Measured(world.Chassis.SlowAgent);
             if (_state.Host(host).Macs is [var mac, ..]) world.Chassis.Check(member, world.Member(host).Machine, mac, (ready, wrong, detail) =>

@@ -248,7 +248,7 @@ public sealed class SimJournal(WorldModel world)
     {
         if ((Head ?? JournalHead.Empty) != sent.Expected)
             return _entries.Count >= sent.Next.Index && _entries[(int)sent.Next.Index - 1].Bytes.AsSpan().SequenceEqual(sent.Bytes) ? AppendFate.Committed : AppendFate.Conflict;
-        var entry = JournalCodec.Decode(sent.Bytes);
+        var entry = Signatures.Checked(State, JournalCodec.Decode(sent.Bytes), sent.Bytes, sent.Member.Secrets);
         // A person means it: what was lost stays lost.
         if (_aside.Count > 0 && entry.Events.Any(e => e is JournalRestored))
         {

@@ -35,6 +35,7 @@ public sealed class SimMember : ILetterBox
         Storage = new SimStorageDriver(world, this);
         Watchdog = new SimWatchdog(world, this);
         Copy = new SimCopy(world, this);
+        Secrets = new SimSecrets(world, this);
     }
 
     /// <summary>Its name.</summary>
@@ -77,6 +78,9 @@ public sealed class SimMember : ILetterBox
 
     /// <summary>Its copy of the journal.</summary>
     public SimCopy Copy { get; }
+
+    /// <summary>Its keys.</summary>
+    public SimSecrets Secrets { get; }
 
     /// <summary>Its etcd member answers (it is a process of its own).</summary>
     public bool EtcdUp { get; set; } = true;
@@ -187,6 +191,7 @@ public sealed class SimMember : ILetterBox
             CanSleep = _world.CanSleep.Contains(Name) ? "sleep targets are not masked" : "",
             DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
             CanMigrate = IsHost && _world.Operations,
+            Keys = Secrets,
             Started = now,
             Now = now,
         }, _seen);
@@ -197,6 +202,7 @@ public sealed class SimMember : ILetterBox
         if (cadence.Mind is { } mind) Every(() => mind, due => Post(this, Tick, due));
         else (_turn = Reminder(this, Tick)).Set(TimeSpan.Zero);
         Every(() => cadence.Beat + _world.UpTo(BeatLag), Heart.Beat);
+        if (_world.Rotates) Every(() => TimeSpan.FromSeconds(1), _ => { if (Secrets.Step() is { } step) Ask(step, _ => { }); });
         Supervisors.Begin();
         Storage.Begin();
         Health.Begin();
@@ -242,6 +248,8 @@ public sealed class SimMember : ILetterBox
             Answers.Add(answer);
             if (!answer.Accepted) _world.Say(Name.Value, $"refused: {answer.Because}");
             _world.Audit.Answered(this, command, given, answer);
+            if (answer.Because.StartsWith("a witness may not", StringComparison.Ordinal))
+                _world.Hosts.FirstOrDefault(host => host is { Machine.Runs: true, Mind.View.Quorate: true })?.Command(command);
         });
     }
 

@@ -123,14 +123,17 @@ public sealed class WorldModel
     /// <summary>Where operators run their commands: the witness, or else the last host.</summary>
     public SimMember Admin => Members[^1];
 
+    /// <summary>Whether only the hosts have the CA's key from the beginning.</summary>
+    public bool HostsSign { get; set; }
+
+    /// <summary>Whether the agents carry out rotations. A simulated join hands out no keys, so not where members come and go.</summary>
+    public bool Rotates { get; set; }
+
     /// <summary>Time a machine needs to boot.</summary>
     public TimeSpan BootTime { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Hosts that could come back from sleep.</summary>
     public HashSet<MemberName> CanSleep { get; } = [];
-
-    /// <summary>The witness too checks the chassis, and so may take a fence over.</summary>
-    public bool WitnessFences { get; set; } = true;
 
     /// <summary>Dice of their own for the members' copies of the journal; null = they have none.</summary>
     public Random? Copies { get; set; }

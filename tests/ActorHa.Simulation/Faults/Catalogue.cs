@@ -26,6 +26,7 @@ public static class Catalogue
         .. StorageFaults.All,
         .. ReplicationFaults.All,
         .. ContainerFaults.All,
+        .. TrustFaults.All,
         .. LinkFaults.All,
         .. Themes.Kinds,
         .. Sessions.Kinds,
