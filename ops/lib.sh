@@ -180,3 +180,15 @@ on_storage() {
   for word in "$@"; do [ "$word" = --storage ] || others+=("$word"); done
   exec "$repository/ops/storage-lab" bench "${others[@]}"
 }
+
+# package_of COMMIT: prints the path of that commit's package, which is built once.
+package_of() {
+  local tree=$repository/artifacts/package-$1
+  if [ ! -e "$tree.deb" ]; then
+    mkdir -p "$tree"
+    git -C "$repository" archive "$1" | tar -x -C "$tree"
+    mv "$("$tree/ops/package")" "$tree.deb" || fail "$1 does not build"
+    rm -rf "$tree"
+  fi
+  printf '%s\n' "$tree.deb"
+}

@@ -43,13 +43,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task By_the_manual_a_cluster_is_installed_recovers_from_a_power_pull_and_is_purged_under_running_VMs()
     {
         await Task.WhenAll(Members.Select(member => AptAsync(member, $"install {Deb}")));
-        var tokens = MemberConsole.Tokens(await _console.RunAsync("applejack", SetupTests.Init));
-        await _console.RunAsync("rainbowdash", $"join {tokens[0]}");
-        await _console.RunAsync("witness", $"join {tokens[1]}");
-        await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
-        await _console.RunAsync("applejack", $"config apply --yes {_paths.ClusterConf}");
-        await _site.AwaitAsync("protection", async () => (await _console.TryAsync("witness", "protect --yes")).Code == 0, Generous);
-        await _site.AwaitReadyAsync(Say, Generous);
+        await SetUpAsync();
         await _console.RunAsync("witness", "status");
         await FailOverAsync();
 
@@ -109,6 +103,61 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(before, await VmProcessesAsync());
         Assert.All((await _site.SiteAsync("witness"))!.Members, member => Assert.NotEqual("0.2.0", member.Version));
         await FailOverAsync();
+    }
+
+    [PackageFact]
+    public async Task A_cluster_of_0_3_0_is_upgraded_from_the_repository_and_takes_the_key_from_its_witness_under_running_VMs()
+    {
+        var (old, folder) = (Path.Combine(_paths.Shared, "old.deb"), Path.Combine(_paths.Shared, "release"));
+        File.Copy(Environment.GetEnvironmentVariable("ACTORHA_OLD_PACKAGE")!, old, overwrite: true);
+        const string release = """
+            export GNUPGHOME=$(mktemp -d)
+            trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
+            gpg --quiet --batch --passphrase '' --quick-generate-key test@example.org ed25519 sign never
+            rm -rf "$2"; "$1/ops/release" --key test@example.org --out "$2" "$3"
+            """;
+        using (var making = Process.Start("sh", ["-ec", release, "release", ReleasedVersion.Repository!, folder, Deb]))
+            await making.WaitForExitAsync();
+        await Task.WhenAll(Members.Select(member => AptAsync(member, $"install {old}")));
+        await SetUpAsync();
+        var before = await VmProcessesAsync();
+
+        foreach (var member in Members)
+        {
+            if (member != Members[0])
+                Assert.Contains("needs version 0.4.0", await _console.RefusedAsync(Members[0], "secrets rotate --yes"));
+            await _console.ShellAsync(member, $"""
+                cp -r {folder} /srv; rm -f /etc/apt/sources.list.d/*
+                echo 'deb [signed-by=/srv/release/actorha.gpg] file:/srv/release stable main' >/etc/apt/sources.list
+                """);
+            await AptAsync(member, "update");
+            await AptAsync(member, "install actorha");
+            await _site.AwaitAsync($"{member} to run 0.4.0", async () =>
+                (await _site.SiteAsync(Members[0]))?.Members is { } all && all.All(m => m.Word is not null)
+                && all.Any(m => (m.Name, m.Version) == (member, "0.4.0")), Generous);
+            await _site.AwaitReadyAsync(Say, Generous);
+        }
+
+        Assert.Contains("actorha secrets rotate", (await _console.TryAsync("witness", "doctor")).Text);
+        await _console.RunAsync("witness", "vm set mail priority=900");
+        await _console.RunAsync("rainbowdash", "secrets rotate --yes");
+        await _console.ShellAsync("witness", "test ! -e /etc/actorha/tls/ca.key");
+        Assert.Contains("a witness may not", await _console.RefusedAsync("witness", "vm set mail priority=901"));
+        await _console.ExecuteAsync("rainbowdash", "systemctl restart actorha-agent");
+        await _site.AwaitReadyAsync(Say, Generous);
+        Assert.Equal(before, await VmProcessesAsync());
+        await FailOverAsync();
+    }
+
+    private async Task SetUpAsync()
+    {
+        var tokens = MemberConsole.Tokens(await _console.RunAsync("applejack", SetupTests.Init));
+        await _console.RunAsync("rainbowdash", $"join {tokens[0]}");
+        await _console.RunAsync("witness", $"join {tokens[1]}");
+        await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
+        await _console.RunAsync("applejack", $"config apply --yes {_paths.ClusterConf}");
+        await _site.AwaitAsync("protection", async () => (await _console.TryAsync("witness", "protect --yes")).Code == 0, Generous);
+        await _site.AwaitReadyAsync(Say, Generous);
     }
 
     private void Say(string text) => output.WriteLine($"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}");

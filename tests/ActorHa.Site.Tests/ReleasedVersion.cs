@@ -35,7 +35,7 @@ internal static class ReleasedVersion
             : programs;
     }
 
-    private static string? Repository
+    public static string? Repository
     {
         get
         {

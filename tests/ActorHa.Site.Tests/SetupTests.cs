@@ -39,11 +39,13 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
     [SiteFact]
     public async Task Three_commands_make_a_cluster_that_recovers_from_a_power_pull()
     {
-        var said = await _console.RunAsync("applejack", $"{Init} --dashboard yes");
+        var said = await _console.RunAsync("applejack", $"{Init} --dashboard yes --witness-fences no");
         var tokens = Tokens(said);
         await _console.RefusedAsync("applejack", "protect --yes");
         await Task.WhenAll(_console.RunAsync("rainbowdash", $"join {tokens[0]}"), _console.RunAsync("witness", $"join {tokens[1]}"));
         await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
+        await _console.ShellAsync("witness", "cd /etc/actorha; test ! -e tls/ca.key; test ! -e ims.password");
+        await File.AppendAllTextAsync(_paths.ClusterConf, "\ncluster.policies.witness-fences = no\n");
         Assert.Contains("actorha_observing 1", await MetricsOfWitnessAsync(said.Split("password is ")[1].Split('.')[0]));
 
         await ApplyLabVmsAsync();
@@ -90,12 +92,7 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
     [Trait("Length", "Long")]
     public async Task Members_are_replaced_added_and_removed_under_running_VMs_and_all_leave_in_the_end()
     {
-        var tokens = Tokens(await _console.RunAsync("applejack", Init));
-        await _console.RunAsync("rainbowdash", $"join {tokens[0]}");
-        await _console.RunAsync("witness", $"join {tokens[1]}");
-        await ApplyLabVmsAsync();
-        await _console.RunAsync("witness", "protect --yes");
-        await _site.AwaitReadyAsync(Say, Generous);
+        await ProtectAsync("");
         var before = await VmProcessesAsync();
 
         Assert.Contains("still running", await _console.RefusedAsync("rainbowdash", "member replace witness 192.168.41.14 --yes"));
@@ -114,6 +111,8 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
         token = Tokens(await _console.RunAsync("applejack", "member add second 192.168.41.13 --witness"))[0];
         await _console.RunAsync("witness", $"join {token}");
         foreach (var member in new[] { "applejack", "rainbowdash", "spare" }) await SeesAsync(member, "second", "alive");
+        Assert.Contains("run the command on", await _console.RefusedAsync("witness", "member remove second --yes"));
+        Assert.Contains("no longer work", await _console.RunAsync("applejack", "member remove second --yes"));
         await _console.RunAsync("witness", "member remove second --yes");
         await _site.AwaitAsync("mail to be active", () => RunsOnAsync("applejack"), Generous);
         Assert.Equal(before, await VmProcessesAsync());
@@ -152,8 +151,7 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
     private async Task StaysOutAsync(string machine, string successor)
     {
         var before = (await _site.StatusAsync(successor))!.Index;
-        async Task<bool> KnowsAsync() => (await _site.StatusAsync(machine))?.QuorateDetail.Contains("was replaced") == true;
-        await _site.AwaitAsync($"{machine} to learn that it was replaced", KnowsAsync, Generous);
+        await AlarmAsync(machine, "was removed or replaced");
         Assert.Equal(0, (await _site.StatusAsync(machine))!.Index);
         Assert.DoesNotContain((await _site.HistoryAsync(successor, before)).SelectMany(entry => entry.Events), IsStartOfWitness);
         await SeesAsync(successor, "applejack", "alive");
@@ -181,7 +179,7 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
     private Task<string> ApplyLabVmsAsync() => _console.RunAsync("applejack", $"config apply --yes {_paths.ClusterConf}");
 
     private async Task<bool> RunsOnAsync(string host) =>
-        (await _site.StatusAsync("rainbowdash"))?.Vms.Any(vm => vm is { Name: "mail", State: VmState.Active } && vm.Host == host) == true;
+        (await _site.StatusAsync(host))?.Vms.Any(vm => vm is { Name: "mail", State: VmState.Active } && vm.Host == host) == true;
 
     private Task SeesAsync(string member, string other, string verdict) => _site.AwaitAsync(
         $"{member} to see {other} {verdict}",

@@ -183,7 +183,8 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         return failed is null ? "" : $"last failure: {failed}; ";
     }
 
-    private async Task<T?> GetAsync<T>(string member, string path) where T : class
+    /// <summary>Any route of a member; null if its agent does not answer.</summary>
+    public async Task<T?> GetAsync<T>(string member, string path) where T : class
     {
         try
         {
