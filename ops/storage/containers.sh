@@ -72,6 +72,12 @@ first_write() {
   printf '  %s: first write %.1f s after the pull\n' "$1" "$((${EPOCHREALTIME/./} - ${3/./}))e-6"
 }
 
+# A move is ordered again, because it is dropped if its target is silent for a moment.
+is_moved_back() {
+  on witness "sleep 3; actorha vm move $1 applejack" || true
+  writes_on "$1" applejack
+}
+
 # Pulls the power of applejack, and moves the containers back when it has booted.
 pull_under_containers() {
   local kind pulled
@@ -84,8 +90,7 @@ pull_under_containers() {
   start_node applejack
   # Not through its BMC, which does not see the node's new mount.
   power_on applejack
-  for kind in nfs lvm; do await "the move of $kind" on witness "sleep 2; actorha vm move $kind applejack"; done
-  for kind in nfs lvm; do await "$kind to be back" writes_on $kind applejack; done
+  for kind in nfs lvm; do await "$kind to be back" is_moved_back $kind; done
   # The kernel has such a thread for each mounted volume.
   on rainbowdash '! pgrep -l kmmpd'
 }
