@@ -29,7 +29,7 @@ public interface IStorageAuthority
     /// <summary>The policies in force.</summary>
     Policies Policies { get; }
 
-    /// <summary>See <see cref="Evictions.Allowed"/>. The answer holds for this moment only.</summary>
+    /// <summary>See <see cref="Evictions.Allowed"/>. The answer can take seconds, and holds for its moment only.</summary>
     IReadOnlyList<StorageClient> Evictable(VmName vm);
 
     /// <summary>Has <see cref="ClaimDisks"/> decided.</summary>

@@ -30,6 +30,14 @@ public sealed partial class KernelRules
     private static IReadOnlyList<StorageClient> Evictable(Case c) => Evictions.Allowed(c.State, c.View, Mail);
 
     [Fact]
+    public void Rule_24_a_stall_postpones_the_eviction_of_a_client_that_a_new_boot_could_be()
+    {
+        var c = LostApplejack(WithClients()).Sees(v => v with { LateAt = v.Now });
+        Assert.Equal([OfOneBoot], Evictable(c));
+        Assert.Equal(2, Evictions.CountAfterStall(c.State, c.View, Mail));
+    }
+
+    [Fact]
     public void Rule_23_a_current_copy_is_promoted_and_the_other_is_outdated_from_then_on()
     {
         var c = LostApplejack(OnDrbd(PeerCopy.Current));

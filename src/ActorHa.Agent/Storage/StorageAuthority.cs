@@ -12,17 +12,29 @@ namespace ActorHa.Agent.Storage;
 public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, Task<AnswerCommand>> decide, Func<Instant> now)
     : IStorageAuthority
 {
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(6);
+
     /// <inheritdoc/>
     public long Index => readModel.Now?.State.Index ?? 0;
 
     /// <inheritdoc/>
     public Policies Policies => readModel.Now?.State.Config.Policies ?? new();
 
-    /// <summary>Nothing is allowed on a view that a stall has left behind.</summary>
-    public IReadOnlyList<StorageClient> Evictable(VmName vm) =>
-        readModel.Now is { ReadOnly: null } known && now() - known.View.Now < View.TooLate
-            ? Evictions.Allowed(known.State, known.View, vm)
-            : [];
+    /// <summary>
+    /// Nothing is allowed on a view that a stall has left behind. The caller's thread then waits for a newer one, because a start without
+    /// the eviction waits far longer.
+    /// </summary>
+    public IReadOnlyList<StorageClient> Evictable(VmName vm)
+    {
+        var began = now();
+        while (readModel.Now is { ReadOnly: null, State: var s, View: var v })
+        {
+            var allowed = now() - v.Now < View.TooLate ? Evictions.Allowed(s, v, vm) : [];
+            if (allowed.Count == Evictions.CountAfterStall(s, v, vm) || now() - began > LongestWait) return allowed;
+            Thread.Sleep(50);
+        }
+        return [];
+    }
 
     /// <inheritdoc/>
     public Task<AnswerCommand> ClaimAsync(VmName vm, DiskFacts facts) => decide(new ClaimDisks(vm, facts, "actorha"));

@@ -19,6 +19,9 @@ public static class Evictions
         return [.. held.Clients.Where(client => isOff || !client.IsOfAnyBoot)];
     }
 
+    /// <summary>The clients that it could evict if it had not just been stalled. They are worth a short wait.</summary>
+    public static int CountAfterStall(ClusterState s, View v, VmName vm) => Allowed(s, v with { LateAt = null }, vm).Count;
+
     /// <summary>How long the storage would hold a VM up that fails over between these hosts; null = not at all.</summary>
     public static StorageDelay? DelayOf(VmState vm, MemberName from, MemberName to) =>
         new[] { vm.Delays.GetValueOrDefault(from), vm.Delays.GetValueOrDefault(to) }.MaxBy(delay => delay?.Length);
