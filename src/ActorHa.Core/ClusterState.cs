@@ -165,6 +165,9 @@ public sealed record ClusterState
     /// <summary>Whether a configured VM may leave its host: it is marked for failover, and has no disk that ties it there.</summary>
     public bool MayMove(VmName vm) => Config.Vms[vm].Failover && Vm(vm).Pin is null;
 
+    /// <summary>Whether a move of the VM was ordered and is not over, or it is being migrated.</summary>
+    internal bool IsMoving(VmName vm) => (IsOwned(vm) && Vm(vm).MoveTo is not null) || OperationOf(vm) is { IsMigration: true };
+
     /// <summary>Whether a VM has used up its restarts on its present host.</summary>
     internal bool HasFailedTooOften(VmName vm) => Vm(vm).Failures > (Config.Vms.GetValueOrDefault(vm)?.MaxRestarts ?? 0);
 

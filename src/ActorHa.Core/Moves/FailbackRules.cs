@@ -18,7 +18,7 @@ internal static class FailbackRules
         foreach (var vm in s.Derived.Relations.FailingBack)
         {
             var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
-            if (s.PhaseOf(vm) != VmPhase.Active || GroupMoves.IsMoving(s, vm)) continue;
+            if (s.PhaseOf(vm) != VmPhase.Active || s.IsMoving(vm)) continue;
             var (host, home) = (state.Owner!.Host, config.Hosts[0]);
             if (host == home)
             {
@@ -105,7 +105,7 @@ internal static class FailbackRules
         foreach (var (host, h) in s.Derived.Configured)
             if (h is { IsClosed: true, Counts: true }) return $"{host} has a fence pending";
         foreach (var (other, state) in s.Derived.Vms)
-            if (GroupMoves.IsMoving(s, other) || state.GroupMoveFrom is not null) return $"{other} is being moved";
+            if (s.IsMoving(other) || state.GroupMoveFrom is not null) return $"{other} is being moved";
         if (!s.Derived.AnyHomeless) return null;
         return Placer.Place(s, Eligibility.UsableHosts(s, v)).FirstOrDefault(p => p.Host is not null) is { } next
             ? $"{next.Vm} starts first"

@@ -62,20 +62,16 @@ internal static class GroupMoves
             if (!s.Owns(v.Self, vm)) continue;
             var from = state.GroupMoveFrom!.Value;
             var stayed = s.Derived.Relations.With(vm).Where(other => HasStayed(s, other, from)).ToList();
-            if (IsMoving(s, vm))
+            if (s.IsMoving(vm))
             {
                 if (stayed.Count > 0 && from == v.Self && Cancel(s, vm, stayed[0]) is { Acts: true } cancelled) return cancelled;
                 continue;
             }
-            if (s.Derived.Relations.With(vm).Any(other => IsMoving(s, other))) continue;
+            if (s.Derived.Relations.With(vm).Any(s.IsMoving)) continue;
             return stayed.Count > 0 && MayReturn(s, v, vm, from) ? Return(s, vm, from, stayed[0]) : End(vm);
         }
         return null;
     }
-
-    /// <summary>Whether a move of the VM was ordered and is not over, or it is being migrated.</summary>
-    public static bool IsMoving(ClusterState s, VmName vm) =>
-        (s.IsOwned(vm) && s.Vm(vm).MoveTo is not null) || s.OperationOf(vm) is { IsMigration: true };
 
     private static bool HasStayed(ClusterState s, VmName vm, MemberName from) =>
         s.Owns(from, vm) && s.Vm(vm) is { MoveTo: null } && new Affinity(s).Destination(vm) == from;

@@ -24,7 +24,7 @@ public static class StartDependencies
     {
         if (s.IsOwned(vm) || !s.Derived.Relations.HasPlacementRules(vm)) return false;
         var related = s.Derived.Relations.With(vm).Concat(s.Derived.Relations.ApartFrom(vm));
-        if (related.Any(other => GroupMoves.IsMoving(s, other))) return false;
+        if (related.Any(s.IsMoving)) return false;
         return new Affinity(s).Bars(vm, host => s.Host(host).IsFit);
     }
 
