@@ -17,8 +17,16 @@ public class ProxmoxHookedSite : ProxmoxSite
     public string StorageConfiguration => Path.Combine(Home, "store", "tree", "storage.cfg");
 
     /// <summary>Tells the storage <c>local</c> where this host's hook is: the target of an offline move looks for it first.</summary>
-    public void DeclareSnippetsOf(string host, string otherStorages = "") =>
-        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {Home}\n\tcontent-dirs snippets={host}\n{otherStorages}");
+    public void DeclareSnippetsOf(string host) =>
+        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {Home}\n\tcontent-dirs snippets={host}\n");
+
+    /// <summary>Puts a copy of the hook into a folder that both hosts see, so that neither reports it as missing.</summary>
+    public void ShareSnippets(string folder)
+    {
+        var snippets = Directory.CreateDirectory(Path.Combine(folder, "snippets")).FullName;
+        File.Copy(Path.Combine(Node(Hosts[0]).Snippets, "actorha-hook"), Path.Combine(snippets, "actorha-hook"), overwrite: true);
+        File.WriteAllText(StorageConfiguration, $"dir: local\n\tpath {folder}\n\ndir: nas\n\tpath {folder}\n\tshared 1\n");
+    }
 
     /// <summary>Sets <c>bwlimit</c> for migrations in KiB/s, or removes it.</summary>
     public void LimitMigrations(int? limit) =>

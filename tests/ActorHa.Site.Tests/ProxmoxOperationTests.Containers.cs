@@ -106,6 +106,7 @@ public sealed partial class ProxmoxOperationTests
     public async Task A_hundred_idle_containers_are_protected_and_their_cost_is_printed()
     {
         await Site.ConfigureAsync($"{await ActorhaAsync(B, "config show")}\ncluster.hosts {{ {A}.memory = 4G, {B}.memory = 4G }}\n");
+        Site.ShareSnippets(Volumes);
         var before = await ProcessorUseAsync();
         for (var id = 400; id < 500; id++) await CreateContainerAsync($"{id}", $"ct{id}", "idle");
         await AwaitAsync("all to be listed", async () =>
@@ -135,7 +136,7 @@ public sealed partial class ProxmoxOperationTests
 
     private async Task CreateContainerAsync(string id, string name, params string[] files)
     {
-        Site.DeclareSnippetsOf(A, $"\ndir: nas\n\tpath {Volumes}\n\tshared 1\n");
+        Site.ShareSnippets(Volumes);
         ContainerPrograms.MakeRoot(Site.Node(A).Snippets, RootOf(id), files);
         await File.WriteAllTextAsync(Site.Node(A).ConfigurationOf(id, A, "lxc"), $"""
             hookscript: local:snippets/actorha-hook

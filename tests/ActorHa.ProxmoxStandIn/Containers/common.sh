@@ -18,7 +18,7 @@ unknown() {
   die "the stand-in does not know pct $*"
 }
 
-conf() { echo "$pve/nodes/${1:-$node}/lxc/$id.conf"; }
+conf() { echo "$pve/nodes/$node/lxc/$id.conf"; }
 need_conf() { [ -e "$(conf)" ] || die "Configuration file 'nodes/$node/lxc/$id.conf' does not exist"; }
 need_quorum() { [[ $(stat -c %A "$pve/nodes/$node") == drw* ]] || die 'cluster not ready - no quorum?'; }
 need_no_lock() { [ -z "$(setting lock)" ] || die "CT is locked ($(setting lock))"; }
