@@ -181,8 +181,8 @@ on_storage() {
   exec "$repository/ops/storage-lab" bench "${others[@]}"
 }
 
-# package_of COMMIT: prints the path of that commit's package, which is built once.
-package_of() {
+# package_at COMMIT: prints the path of that commit's package, which is built once.
+package_at() {
   local tree=$repository/artifacts/package-$1
   if [ ! -e "$tree.deb" ]; then
     mkdir -p "$tree"
