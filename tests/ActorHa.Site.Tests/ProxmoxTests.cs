@@ -69,6 +69,7 @@ public sealed class ProxmoxTests(ProxmoxSite site, ITestOutputHelper output) : S
     {
         await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));
         await Lab.StopAsync("rainbowdash", "agent");
+        await UntilAsync("the agent to end", async () => (await Lab.StatusAsync())["rainbowdash"].Process("agent") is null);
         var migration = await Site.RunAsync("applejack", "qm", "migrate", ProxmoxSite.IdOf("lists"), "rainbowdash", "--online");
         Assert.True(migration.Code == 0, migration.Said);
         var migrated = (await VmProcessesAsync("rainbowdash"))["lists"];
