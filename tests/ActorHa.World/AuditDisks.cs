@@ -83,11 +83,6 @@ public sealed partial class Audit
             case VmReleased r:
                 Witnessed(s, sender, r.Vm);
                 break;
-            // A change that could not be recorded before the release ends with its process (docs/observe.md).
-            case VmGivenBack back:
-                _replacements.RemoveAll(r => r.Vm == back.Vm && s.Vm(r.Vm).Writes?.Has(r.New) != true
-                    && r.Host.Hypervisor.ProcessOf(r.Vm)?.Guest != r.Guest);
-                break;
             case VmAdopted a:
                 TookOver(a.Host, a.Vm, a.Pid);
                 break;
@@ -108,6 +103,8 @@ public sealed partial class Audit
                 foreach (var r in _replacements.Where(r => c.Disks.Has(r.New))) r.IsKnown = true;
                 break;
             case VmDisksUnsettled { Reason: null } u:
+                // The operator was told which disk is newer, and goes back on purpose.
+                _replacements.RemoveAll(r => s.Vm(u.Vm).Unsettled?.Contains($"last wrote to {r.New}", StringComparison.Ordinal) == true);
                 foreach (var r in _replacements.Where(r => r.Vm == u.Vm)) r.WasAnnounced = false;
                 break;
         }

@@ -28,6 +28,19 @@ internal static class RunningDisks
         return state.Phase == VmPhase.Starting && seen.Order != state.Start!.Index ? null : live;
     }
 
+    /// <summary>
+    /// For a VM that is added again: its last process here had changed to another disk, and the VM was released before that was recorded.
+    /// People may have run it elsewhere since, so only they can tell which disk is the newest. Null if there was no such change.
+    /// </summary>
+    public static VmDisksUnsettled? MissedAtRelease(ClusterState s, View v, VmName vm)
+    {
+        if (v.Vms[vm] is not { Condition: not VmCondition.Running, Disks: { } last } || last.Definition == last.BasedOn) return null;
+        if (s.GivenBack.GetValueOrDefault(vm)?.Release is null || s.Vm(vm).Epoch != Epoch.None) return null;
+        if (!s.Config.Vms.TryGetValue(vm, out var config)) return null;
+        var unnamed = v.DisksOf(vm, config with { Definition = last.Definition }).Except(v.DisksOf(vm, config));
+        return unnamed.IsEmpty ? null : new(vm, $"it last wrote to {unnamed} on {v.Self}, which its definition does not name");
+    }
+
     public static VmDisksChanged? Change(ClusterState s, View v, in SeenVm own, LiveDisks live)
     {
         var (vm, state, config) = (own.Vm, own.State, own.Config!);

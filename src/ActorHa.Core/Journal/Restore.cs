@@ -113,7 +113,7 @@ internal static class RestoreRules
     private static Decision? Report(ClusterState s, View v, HostState me, Refusals no)
     {
         var first = me.Reported < s.Restored;
-        var about = s.Vms.Where(vm => first || IsNews(s, v, me, vm.Key)).Select(vm => vm.Key).ToList();
+        var about = s.Derived.Vms.Where(vm => first || IsNews(s, v, me, vm.Key, vm.Value)).Select(vm => vm.Key).ToList();
         if (!first && about.Count == 0) return null;
         foreach (var vm in about)
         {
@@ -140,7 +140,8 @@ internal static class RestoreRules
         }
         var names = runs.Count == 0 ? "nothing" : string.Join(", ", runs);
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
-        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays]);
+        var unsettled = about.Select(vm => RunningDisks.MissedAtRelease(s, v, vm)).OfType<Event>();
+        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays, .. unsettled]);
     }
 
     private static ReportedVm AsItRuns(ClusterState s, MemberName self, VmName vm, VmObservation seen)
@@ -158,10 +159,10 @@ internal static class RestoreRules
         || s.Restored == 0 && (s.Vm(vm).Search is not null || (s.Maintenance is not null && Searches.CanSearch(s)));
 
     /// <summary>Whether a host that has reported in this generation has more to report: the VM is new, or was started by others.</summary>
-    private static bool IsNews(ClusterState s, View v, HostState me, VmName vm)
+    private static bool IsNews(ClusterState s, View v, HostState me, VmName vm, VmState state)
     {
-        if (s.Vm(vm).Added > me.Reported) return true;
-        return v.Vms.TryGetValue(vm, out var seen) && IsToAdopt(s, vm, seen);
+        if (state.Added > me.Reported) return true;
+        return state.Epoch == Epoch.None && v.Vms.TryGetValue(vm, out var seen) && IsToAdopt(s, vm, seen);
     }
 
     /// <summary>Whether this host has checked for the VM since it was configured, and no earlier order can change the result.</summary>
