@@ -6,13 +6,13 @@ namespace ActorHa.Site.Tests;
 // What a witness's files are worth, and the replacement of secrets.
 public sealed partial class SetupTests
 {
-    private const string A = "applejack", B = "rainbowdash", AddressOfA = "192.168.41.11";
+    private const string A = "applejack", B = "rainbowdash", AddressOfA = "192.168.41.11", AddressOfB = "192.168.41.12";
 
     [SiteFact]
     [Trait("Length", "Long")]
     public async Task A_copy_of_the_witness_runs_nothing_on_a_host_and_opens_no_port_after_its_replacement()
     {
-        await ProtectAsync("--dashboard yes");
+        var password = DashboardPassword(await ProtectAsync("--dashboard yes"));
         var (copy, forged) = (Path.Combine(_paths.Shared, "copy"), Path.Combine(_paths.Shared, "forged.conf"));
         await _console.ShellAsync("witness", $"rm -rf {copy}; cp -a /etc/actorha {copy}; sed -i s,/etc/actorha/,, {copy}/actorha.conf");
         const string intruder = """cluster.vms.intruder { driver = qemu, memory = 16M, definition = ["-m", "16", "-S"] }""";
@@ -33,6 +33,7 @@ public sealed partial class SetupTests
         Assert.False(await OpensAsync(copy, "host.crt", 2379));
         int[] ports = [2379, 2380, 7411];
         foreach (var port in ports) Assert.True(await OpensAsync(copy, "member.crt", port), $"port {port}");
+        Assert.Contains("\"refusal\":null", await AskForPasswordAsync("witness", copy));
         await PullAsync(A, B);
         foreach (var host in new[] { A, B }) Assert.DoesNotContain((await _site.StatusAsync(host))!.Vms, vm => vm.Name == "intruder");
 
@@ -46,7 +47,11 @@ public sealed partial class SetupTests
         foreach (var port in ports) Assert.False(await OpensAsync(copy, "member.crt", port), $"port {port}");
         await _site.AwaitAsync(
             "refused heartbeats", async () => (await _site.StatusAsync(A))?.Beats!.Refused.GetValueOrDefault("BadMac") > 0, Generous);
+        Assert.Contains("\"refusal\":null", await AskForPasswordAsync("spare", "/etc/actorha"));
+        foreach (var machine in new[] { "witness", "spare" }) Assert.Contains("knows no member", await AskForPasswordAsync(machine, copy));
+        await DashboardRefusesAsync(copy, password);
         await PullAsync(B, A);
+        await MigrationRefusesAsync(copy);
     }
 
     [SiteFact]
@@ -77,14 +82,17 @@ public sealed partial class SetupTests
             Assert.Equal("new-password", await _console.ShellAsync(member, "cat /etc/actorha/ims.password"));
     }
 
-    private async Task ProtectAsync(string options)
+    /// <summary>Returns what <c>init</c> has printed.</summary>
+    private async Task<string> ProtectAsync(string options)
     {
-        var tokens = Tokens(await _console.RunAsync(A, $"{Init} {options}"));
+        var said = await _console.RunAsync(A, $"{Init} {options}");
+        var tokens = Tokens(said);
         await _console.RunAsync(B, $"join {tokens[0]}");
         await _console.RunAsync("witness", $"join {tokens[1]}");
         await ApplyLabVmsAsync();
         await _console.RunAsync("witness", "protect --yes");
         await _site.AwaitReadyAsync(Say, Generous);
+        return said;
     }
 
     /// <summary>Pulls the power of the host that runs mail, and brings it back.</summary>
@@ -106,10 +114,4 @@ public sealed partial class SetupTests
         $"an alarm on {member}: {text}",
         async () => (await _site.StatusAsync(member))?.Alarms.Any(alarm => alarm.Because.Contains(text, StringComparison.Ordinal)) == true,
         Generous);
-
-    /// <summary>Whether the first host keeps a connection with this certificate open. etcd's peer port also checks the address.</summary>
-    private async Task<bool> OpensAsync(string folder, string certificate, int port, string on = "witness") => (await _console.ExecuteAsync(
-        on,
-        $"timeout 2 openssl s_client -quiet -verify_quiet -connect {AddressOfA}:{port} -cert {folder}/tls/{certificate} "
-        + $"-cert_chain {folder}/tls/member.crt -key {folder}/tls/member.key")).Code == 124;
 }

@@ -46,7 +46,7 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
         await _site.AwaitAsync("doctor to find nothing", async () => (await _console.TryAsync("witness", "doctor")).Code == 0, Generous);
         await _console.ShellAsync("witness", "cd /etc/actorha; test ! -e tls/ca.key; test ! -e ims.password");
         await File.AppendAllTextAsync(_paths.ClusterConf, "\ncluster.policies.witness-fences = no\n");
-        Assert.Contains("actorha_observing 1", await MetricsOfWitnessAsync(said.Split("password is ")[1].Split('.')[0]));
+        Assert.Contains("actorha_observing 1", await MetricsOfWitnessAsync(DashboardPassword(said)));
 
         await ApplyLabVmsAsync();
         Assert.DoesNotContain(
@@ -166,6 +166,8 @@ public sealed partial class SetupTests(ITestOutputHelper output) : IAsyncLifetim
         const string server = "-CAfile /etc/actorha/tls/ca.crt -verify_return_error -verify_ip 192.168.41.13 -connect 192.168.41.13:7443";
         return _console.ShellAsync("applejack", $"printf \"{request}\" | openssl s_client -quiet {server} || true");
     }
+
+    private static string DashboardPassword(string said) => said.Split("password is ")[1].Split('.')[0];
 
     private void Say(string text) => output.WriteLine($"{_clock.Elapsed.TotalSeconds,7:0.0} s  {text}");
 
