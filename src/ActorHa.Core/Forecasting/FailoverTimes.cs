@@ -67,5 +67,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
         return running;
     }
 
-    private static TimeSpan? Median(IEnumerable<TimeSpan> times) => times.Order().ToList() is [_, ..] all ? all[all.Count / 2] : null;
+    /// <summary>The lower of two in the middle, because outliers are slow ones, such as the first start after a boot.</summary>
+    private static TimeSpan? Median(IEnumerable<TimeSpan> times) =>
+        times.Order().ToList() is [_, ..] all ? all[(all.Count - 1) / 2] : null;
 }

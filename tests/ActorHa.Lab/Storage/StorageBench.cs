@@ -11,6 +11,9 @@ internal sealed class StorageBench(StorageLab lab, TextWriter output)
     public async Task RunAsync(int runs)
     {
         List<double[]> rows = [];
+        // Just after a boot, the forecast knows only a start and a check of the fence device that the boot has slowed down.
+        await lab.AwaitProtectionAsync();
+        await PlainStartAsync();
         for (var run = 1; run <= runs; run++)
         {
             await lab.AwaitProtectionAsync();
