@@ -33,7 +33,8 @@ public static class Bench
     {
         var options = BenchOptions.Parse(words);
         var site = new SiteDescription { Name = paths.DerivedName(), Driver = options.Driver, LightWitness = options.LightWitness };
-        site = (options.ThreeHosts ? site.WithThreeHosts() : site) with { Device = options.Device, Services = options.Probes > 0 };
+        if (options.ThreeHosts) site = site.WithThreeHosts();
+        site = site with { Device = options.Device, Services = options.Probes > 0, HostsSign = true };
         if (options.Agent is { } agent)
             site = site with { AgentCommand = $"{(agent.EndsWith(".dll", StringComparison.Ordinal) ? "dotnet " : "")}{agent} {Config}" };
         if (options.What == "first-failover") site = site with { AgentCommand = FirstFailoverBench.Recording(site.AgentCommand) };

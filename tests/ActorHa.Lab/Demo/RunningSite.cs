@@ -17,6 +17,9 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     /// <summary>The member that is asked and given commands: the witness, or the host in its place.</summary>
     public string Third { get; private init; } = "witness";
 
+    /// <summary>The member that applies configurations. A witness may not where the hosts sign.</summary>
+    private string Configurer { get; init; } = "witness";
+
     /// <summary>See <see cref="SiteDescription.Services"/>.</summary>
     public bool HasProbes { get; private init; }
 
@@ -25,15 +28,17 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     {
         var third = site.Members.Any(member => member.Name == SiteDescription.ThirdHost) ? SiteDescription.ThirdHost : "witness";
         var lab = await LabBuilder.UpAsync(site, paths, fresh: true, progress);
-        var running = new RunningSite(lab, paths) { Third = third, HasProbes = site.Services };
-        async Task<bool> IsQuorateAsync() => await running.StatusAsync(third) is { Quorate: true };
+        var configurer = site.HostsSign ? "rainbowdash" : third;
+        var running = new RunningSite(lab, paths) { Third = third, Configurer = configurer, HasProbes = site.Services };
+        async Task<bool> IsQuorateAsync() =>
+            await running.StatusAsync(third) is { Quorate: true } && await running.StatusAsync(configurer) is { Quorate: true };
         await running.AwaitAsync("the agents to be quorate", IsQuorateAsync, patience ?? TimeSpan.FromSeconds(60));
         if (!await running.IsConfiguredAsync())
         {
             var (text, hasPlugs) = (await File.ReadAllTextAsync(paths.ClusterConf), new Devices.LabDevices(site, paths).AreSmartPlugs);
             if (hasPlugs) await running.DrillAsync(site, text, progress);
             var configuration = new ApplyConfigCommand(text, hasPlugs ? 1 : 0, "lab");
-            var answer = await running.PostAsync(third, ApiContract.ConfigApply, configuration);
+            var answer = await running.PostAsync(configurer, ApiContract.ConfigApply, configuration);
             // Who has built the site may have applied one already, at another member and a moment ago.
             var isConfigured = answer.Accepted || await running.IsConfiguredAsync();
             if (!isConfigured) throw new LabException($"the configuration is refused: {answer.Because}");
@@ -49,7 +54,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
         var patience = TimeSpan.FromMinutes(2);
         var empty = new ApplyConfigCommand($"{configuration[..configuration.IndexOf("  vms {", StringComparison.Ordinal)]}}}\n", 0, "lab");
         empty = empty with { Text = empty.Text + new Devices.LabDevices(site, paths).ClusterConf() };
-        if (await PostAsync(Third, ApiContract.ConfigApply, empty) is { Accepted: false } no) throw new LabException(no.Because);
+        if (await PostAsync(Configurer, ApiContract.ConfigApply, empty) is { Accepted: false } no) throw new LabException(no.Because);
         foreach (var host in site.Members.Where(member => member.Slot is not null).Select(member => member.Name))
         {
             var drill = new FenceDrillCommand(host, "lab");
@@ -128,7 +133,7 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
     public async Task ConfigureAsync(string lines)
     {
         var command = new ApplyConfigCommand(await File.ReadAllTextAsync(paths.ClusterConf) + lines, 1, "bench");
-        if (await PostAsync(Third, ApiContract.ConfigApply, command) is { Accepted: false } refusal) throw new LabException(refusal.Because);
+        if (await PostAsync(Configurer, ApiContract.ConfigApply, command) is { Accepted: false } no) throw new LabException(no.Because);
     }
 
     /// <summary>Migrates a VM live, and waits until that is over.</summary>

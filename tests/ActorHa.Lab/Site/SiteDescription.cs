@@ -61,6 +61,9 @@ public sealed record SiteDescription
     /// <summary>The witness keeps no history database, as <c>actorha init</c> sets it up. Members before 0.3.0 refuse that key.</summary>
     public bool LightWitness { get; init; }
 
+    /// <summary>The hosts have the CA's key and sign their entries, as after <c>actorha init</c>. Not with <see cref="Systemd"/>.</summary>
+    public bool HostsSign { get; init; }
+
     /// <summary>The driver of the hosts' fence devices; one of <see cref="Devices.LabDevices.Kinds"/>.</summary>
     public string Device { get; init; } = Devices.LabDevices.Kinds[0];
 

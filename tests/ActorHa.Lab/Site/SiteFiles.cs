@@ -70,6 +70,8 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         File.WriteAllText(Path.Combine(etc, "start-agent"), $"exec {AgentCommand(member)}\n");
         if (site.Services && member.Slot is not null) File.WriteAllText(Path.Combine(etc, "bridge"), "");
         WriteEtcdctl(member, Path.Combine(etc, "etcdctl"));
+        if (site.HostsSign) LabCertificates.Install(site.Etcd.Tls!, member, etc);
+        else if (Directory.Exists($"{etc}/signing")) Directory.Delete($"{etc}/signing", recursive: true);
         if (site.Driver == "libvirt" && member.Slot is not null) new LibvirtFiles(paths).Write(member);
         WriteSecret(Path.Combine(etc, "heartbeat.key"), File.ReadAllText(paths.HeartbeatKey));
         WriteSecret(Path.Combine(etc, "ims.password"), site.Chassis.Password + "\n");
@@ -93,7 +95,7 @@ public sealed class SiteFiles(SiteDescription site, LabPaths paths)
         var etc = paths.Etc(member.Name);
         var peers = site.Members.Where(m => m != member).Select(peer =>
             $"    {peer.Name} {{ heartbeat = \"{peer.Address}:{HeartbeatPort}\", etcd = \"{EtcdEndpoint(site, peer)}\" }}");
-        var tls = site.Etcd.Tls is { } t
+        var tls = (site.HostsSign ? site.Etcd.Tls! with { Ca = "/etc/actorha/tls/ca.crt" } : site.Etcd.Tls) is { } t
             ? $", ca-file = \"{Own(t.Ca, member)}\", certificate-file = \"{Own(t.Certificate, member)}\", key-file = \"{Own(t.Key, member)}\""
             : "";
         var folder = site.Etcd.FolderIsNamed ? $", data-dir = \"{paths.Disk(member.Name)}/etcd\"" : "";

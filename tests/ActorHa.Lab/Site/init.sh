@@ -40,6 +40,9 @@ boot() {
   echo "$LAB_BOOT_ID" >/run/boot_id
   # Whoever asks the kernel for its boot id gets this host's, too.
   mount --bind /run/boot_id /proc/sys/kernel/random/boot_id || die "cannot cover the kernel's boot id"
+  if [ -d "$LAB_HOME/etc/signing" ]; then
+    cp -a /etc /run/lab/etc && cp -a "$LAB_HOME/etc/signing/." /run/lab/etc && mount --bind /run/lab/etc /etc || die "cannot cover /etc"
+  fi
   mount --bind "$LAB_HOME/etc/hosts" /etc/hosts || die "cannot cover /etc/hosts"
   # What the kernel offers for sleeping, where the lab says so (a host that can hibernate, on a machine that cannot).
   [ ! -e "$LAB_HOME/etc/power-state" ] || mount --bind "$LAB_HOME/etc/power-state" /sys/power/state || die "cannot cover /sys/power/state"
