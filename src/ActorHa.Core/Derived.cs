@@ -24,6 +24,7 @@ internal sealed class Derived(ClusterState state)
     private KeyValuePair<VmName, VmState>[]? _failedGuests;
     private KeyValuePair<VmName, VmState>[]? _replicated;
     private KeyValuePair<VmName, VmState>[]? _stopping;
+    private KeyValuePair<VmName, VmState>[]? _unstarted;
     private DiskUsers? _disks;
     private Refusal[]? _failureWarnings;
     private Refusal[]? _affinityWarnings;
@@ -33,6 +34,7 @@ internal sealed class Derived(ClusterState state)
     private Dictionary<MemberName, long>? _freeMemory;
     private OthersOf? _others;
     private SeenBy? _seen;
+    private DescribedBy? _described;
     private PlanFor? _plan;
     private ClusterState? _trial;
 
@@ -102,6 +104,10 @@ internal sealed class Derived(ClusterState state)
     /// <summary>VMs that their owners are stopping.</summary>
     public KeyValuePair<VmName, VmState>[] Stopping => _stopping ??= Array.FindAll(Vms, vm => state.PhaseOf(vm.Key) == VmPhase.Stopping);
 
+    /// <summary>Wanted VMs that have an owner, which has ended or has not begun to start them.</summary>
+    public KeyValuePair<VmName, VmState>[] Unstarted => _unstarted ??= Array.FindAll(Vms, vm =>
+        vm.Value is { Wanted: true, Owner: not null } && state.PhaseOf(vm.Key) is VmPhase.Waiting or VmPhase.Assigned);
+
     /// <summary>Which VMs may be writing to which disk.</summary>
     public DiskUsers Disks(View v) =>
         _disks is { } known && known.Reader == v.DisksOf && ReferenceEquals(known.Described, v.Described) ? known : _disks = new(state, v);
@@ -148,6 +154,10 @@ internal sealed class Derived(ClusterState state)
     /// <summary>Those of them that it owns.</summary>
     public SeenVm[] Own(View v) => SeenOn(v).Own;
 
+    /// <summary>The configured VMs that a member's hypervisors describe, each with its recorded state.</summary>
+    public DescribedVm[] Described(View v) =>
+        (_described is { } known && ReferenceEquals(known.Source, v.Described) ? known : _described = WorkDescribed(v)).Vms;
+
     /// <summary>Where VMs go, see <see cref="Placer"/>.</summary>
     public Plan Plan(IReadOnlySet<MemberName> usable) => (_plan is { } p && p.Usable.SetEquals(usable) ? p
         : _plan = new([.. usable], Placer.Work(state, usable))).Plan;
@@ -156,6 +166,12 @@ internal sealed class Derived(ClusterState state)
 
     // Separate methods, because a lambda's closure is allocated on entering its method, even if the value is already cached.
     private OthersOf WorkOthers(MemberName self) => new(self, Array.FindAll(Configured, h => h.Host != self));
+
+    private DescribedBy WorkDescribed(View v) => new(v.Described, [.. v.Described.Where(vm => state.Config.Vms.ContainsKey(vm.Key))
+        .Select(vm => new DescribedVm(vm.Key, vm.Value, state.Vm(vm.Key), state.Config.Vms[vm.Key])
+        {
+            Identity = VmIdentity.Of(state, vm.Key),
+        })]);
 
     private SeenBy WorkSeen(View v)
     {
@@ -179,6 +195,8 @@ internal sealed class Derived(ClusterState state)
     private sealed record OthersOf(MemberName Self, ConfiguredHost[] Hosts);
 
     private sealed record SeenBy(MemberName Self, ImmutableSortedDictionary<VmName, VmObservation> Vms, SeenVm[] All, SeenVm[] Own);
+
+    private sealed record DescribedBy(object Source, DescribedVm[] Vms);
 
     private sealed record PlanFor(HashSet<MemberName> Usable, Plan Plan);
 }
@@ -226,6 +244,13 @@ internal readonly record struct SeenVm(VmName Vm, VmState State, VmObservation S
     /// <summary>An earlier agent was starting or stopping it, and this one finds no process: nobody saw how that ended.</summary>
     public bool EndedUnwatched(View v) =>
         Seen.Condition != VmCondition.Running && (State.Stop ?? State.Start) is { } last && last.Run != v.Run;
+}
+
+/// <summary>A configured VM as its hypervisor describes it, and as the journal has it.</summary>
+internal readonly record struct DescribedVm(VmName Vm, VmDescription Told, VmState State, VmConfig Config)
+{
+    /// <summary>See <see cref="VmIdentity.Of"/>.</summary>
+    public required string? Identity { get; init; }
 }
 
 /// <summary>Where VMs go, and which make room.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using ActorHa.Ports.Api;
 using ActorHa.ProxmoxStandIn;
 
@@ -117,21 +118,40 @@ public sealed partial class ProxmoxOperationTests
         foreach (var file in Enumerable.Range(400, 100).Select(id => Site.Node(A).ConfigurationOf($"{id}", A, "lxc")))
             if (!(await File.ReadAllTextAsync(file)).Contains("tags:")) await File.AppendAllTextAsync(file, "tags: actorha\n");
         var after = await ProcessorUseAsync();
-        Say($"% of a processor for the agents of {A} and {B}: {before} without containers, {after} with 100 on {A}");
+        // The heartbeats are the same work both times, so they show how much the machine's speed has changed in between.
+        foreach (var (host, (without, with)) in new[] { A, B }.Zip(before.Zip(after)))
+            Say($"% of a processor for the agent of {host}: {without.All:0.00} without containers, {with.All:0.00} with 100 on {A}; its "
+                + $"heartbeats {without.Beats:0.00} and {with.Beats:0.00}; "
+                + $"added at equal speed {with.All - (without.All * with.Beats / without.Beats):0.00}");
         await NothingWasRestartedAsync();
         await RenewAsync();
     }
 
     /// <summary>Over one minute, after another in which the runtime compiles.</summary>
-    private async Task<string> ProcessorUseAsync()
+    private async Task<(double All, double Beats)[]> ProcessorUseAsync()
     {
         var status = await Lab.StatusAsync();
-        double[] Used() => [.. new[] { A, B }.Select(host => Process.GetProcessById(status[host].Process("agent")!.Pid))
-            .Select(agent => agent.TotalProcessorTime.TotalMinutes)];
         await Task.Delay(TimeSpan.FromMinutes(1));
         var first = Used();
         await Task.Delay(TimeSpan.FromMinutes(1));
-        return string.Join(" and ", Used().Zip(first, (now, then) => $"{100 * (now - then):0.00}"));
+        return [.. Used().Zip(first, (now, then) => (100 * (now.All - then.All), 100 * (now.Beats - then.Beats)))];
+
+        (double All, double Beats)[] Used() => [.. new[] { A, B }.Select(host => status[host].Process("agent")!.Pid).Select(pid =>
+            (Process.GetProcessById(pid).TotalProcessorTime.TotalMinutes, Directory.GetDirectories($"/proc/{pid}/task").Sum(BeatMinutes)))];
+    }
+
+    private static double BeatMinutes(string thread)
+    {
+        try
+        {
+            if (File.ReadAllText($"{thread}/comm") is not ("beat\n" or "hear\n")) return 0;
+            return long.Parse(File.ReadAllText($"{thread}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture) / 60e9;
+        }
+        catch (IOException)
+        {
+            // Other threads come and go.
+            return 0;
+        }
     }
 
     private async Task CreateContainerAsync(string id, string name, params string[] files)

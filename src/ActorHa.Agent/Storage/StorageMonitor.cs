@@ -25,6 +25,8 @@ public sealed class StorageMonitor(
 
     private readonly Dictionary<VmName, Look> _looks = [];
     private ImmutableSortedDictionary<VmName, DiskFacts> _facts = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
+    private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
+    private long _rounds;
 
     /// <summary>Looks again and again, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => LookAsync(cancel), cancel, atOnce: false);
@@ -34,22 +36,26 @@ public sealed class StorageMonitor(
     {
         if (readModel.Now is not { State: var s }) return;
         var before = _facts;
-        foreach (var gone in _looks.Keys.Where(vm => !IsOfInterest(s, vm)).ToList())
-            _facts = _looks.Remove(gone) ? _facts.Remove(gone) : _facts;
-        List<Task> open = [];
-        foreach (var (vm, config) in s.Config.Vms.Where(vm => IsOfInterest(s, vm.Key)))
+        if (!ReferenceEquals(s, _subjects.State))
         {
-            long? replication = ReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
-            var subject = new Subject(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication);
-            if (_looks.GetValueOrDefault(vm) is { } last && (!last.Facts.IsCompleted || (last.Subject == subject && !IsOld(vm, last))))
-                continue;
+            _subjects = (s, [.. s.Config.Vms.Where(vm => IsOfInterest(s, vm.Key)).Select(vm => (vm.Key, SubjectOf(s, vm.Key, vm.Value)))]);
+            foreach (var gone in _looks.Keys.Where(vm => !IsOfInterest(s, vm)).ToList())
+                _facts = _looks.Remove(gone) ? _facts.Remove(gone) : _facts;
+        }
+
+        List<Task> open = [];
+        var oldest = _rounds++ % 2 == 0 ? _looks.Values.Where(look => look.Facts.IsCompleted).MinBy(look => look.At) : null;
+        foreach (var (vm, subject) in _subjects.Vms)
+        {
+            var last = _looks.GetValueOrDefault(vm);
+            if (last is not null && (!last.Facts.IsCompleted || (last.Subject == subject && !IsDue(last, oldest)))) continue;
             open.Add((_looks[vm] = new(subject, time.GetTimestamp(), LookAtAsync(vm, subject, cancel))).Facts);
             if (open.Count == MostAtOnce) await AwaitAsync(open, cancel);
         }
         await AwaitAsync(open, cancel);
         // What could not be found out leaves the last findings standing.
-        foreach (var (vm, look) in _looks.Where(look => look.Value.Facts.IsCompletedSuccessfully))
-            if (!ReferenceEquals(_facts.GetValueOrDefault(vm), await look.Facts)) _facts = _facts.SetItem(vm, await look.Facts);
+        foreach (var (vm, look) in _looks)
+            if (look is { Found: null, Facts.IsCompletedSuccessfully: true }) _facts = _facts.SetItem(vm, look.Found = await look.Facts);
         if (_facts != before) tell(new(_facts));
     }
 
@@ -66,10 +72,17 @@ public sealed class StorageMonitor(
         return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
     }
 
-    private bool IsOld(VmName vm, Look last)
+    private static Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)
     {
-        var hasReplicas = last.Subject.Replication is not null || _facts.GetValueOrDefault(vm)?.Replicas.IsEmpty == false;
-        return time.GetElapsedTime(last.At) >= (hasReplicas || last.Facts.Exception is not null ? ReplicasEvery : OthersEvery);
+        long? replication = ReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
+        return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication);
+    }
+
+    /// <summary>Of the VMs without replicas or errors, every second round repeats one look, which limits the cost of many.</summary>
+    private bool IsDue(Look last, Look? oldest)
+    {
+        var isUrgent = last.Subject.Replication is not null || last.Found?.Replicas.IsEmpty == false || last.Facts.Exception is not null;
+        return (isUrgent || ReferenceEquals(last, oldest)) && time.GetElapsedTime(last.At) >= (isUrgent ? ReplicasEvery : OthersEvery);
     }
 
     private async Task AwaitAsync(List<Task> open, CancellationToken cancel)
@@ -82,5 +95,9 @@ public sealed class StorageMonitor(
     /// <summary>When any of this changes, the VM is looked at again at once.</summary>
     private sealed record Subject(VmDefinition Definition, long Since, Policies Policies, long? Replication);
 
-    private sealed record Look(Subject Subject, long At, Task<DiskFacts> Facts);
+    private sealed record Look(Subject Subject, long At, Task<DiskFacts> Facts)
+    {
+        /// <summary>The result, once it has been reported.</summary>
+        public DiskFacts? Found { get; set; }
+    }
 }

@@ -24,11 +24,15 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>They are sent in one message of the management cluster, whose size is limited.</summary>
     private const int MostLacks = 200, LongestLack = 120;
 
+    /// <summary>Limits the cost of many VMs that lack nothing. When one begins to lack something, all are checked.</summary>
+    private const int MostRepeated = 2;
+
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WhileWell = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<VmName, Result> _results = [];
     private volatile IReadOnlyList<AlarmDto> _alarms = [];
+    private (ClusterState? State, (VmName, VmDefinition)[] Vms) _subjects = (null, []);
 
     /// <summary>What this host lacks for a failover.</summary>
     public IReadOnlyList<AlarmDto> Alarms => _alarms;
@@ -44,13 +48,19 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     {
         if (readModel.Now is not { } now) return;
         var s = Trial.Of(now.State);
-        foreach (var gone in _results.Keys.Where(vm => !MayHaveToTake(s, vm)).ToList()) _results.Remove(gone);
-        Publish();
-        foreach (var (vm, config) in s.Config.Vms.Where(vm => MayHaveToTake(s, vm.Key)))
+        if (!ReferenceEquals(s, _subjects.State))
         {
-            var definition = new VmDefinition(config.Driver, config.Definition);
+            _subjects = (s, [.. s.Config.Vms.Where(vm => MayHaveToTake(s, vm.Key))
+                .Select(vm => (vm.Key, new VmDefinition(vm.Value.Driver, vm.Value.Definition)))]);
+            foreach (var gone in _results.Keys.Where(vm => !MayHaveToTake(s, vm)).ToList()) _results.Remove(gone);
+            Publish();
+        }
+
+        var repeated = Repeated();
+        foreach (var (vm, definition) in _subjects.Vms)
+        {
             var before = _results.GetValueOrDefault(vm);
-            if (before is not null && !IsDue(before, definition)) continue;
+            if (before is { Missing: "" } && before.Definition == definition && !repeated.Contains(vm)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
             if (missing.Length == 0) missing = DiskClaims.Lacks(s, now.View, vm) ?? "";
             // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
@@ -67,11 +77,10 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         return s.Vm(vm).Wanted && s.IsOwned(vm) && !s.Owns(self, vm);
     }
 
-    private bool IsDue(Result before, VmDefinition definition)
-    {
-        if (before.Missing.Length > 0 || before.Definition != definition) return true;
-        return time.GetElapsedTime(before.At) >= WhileWell;
-    }
+    private HashSet<VmName> Repeated() => _results.Values.Any(result => result is { Missing.Length: > 0, IsConfirmed: false })
+        ? [.. _results.Keys]
+        : [.. _results.Where(vm => time.GetElapsedTime(vm.Value.At) >= WhileWell).OrderBy(vm => vm.Value.At).Take(MostRepeated)
+            .Select(vm => vm.Key)];
 
     private void Publish()
     {

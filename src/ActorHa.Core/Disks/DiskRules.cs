@@ -35,12 +35,12 @@ internal static class DiskRules
     /// <summary>A disk that only one host has ties its VM to that host.</summary>
     public static Decision? Pin(ClusterState s, View v, Refusals no)
     {
-        foreach (var (vm, told) in v.Described)
+        foreach (var (vm, told, state, config) in s.Derived.Described(v))
         {
-            if (told.LocalDisk is not { } local || !s.Config.Vms.TryGetValue(vm, out var config)) continue;
-            var isTied = local.Length > 0 && config.Failover && s.Vm(vm).Replication is null;
+            if (told.LocalDisk is not { } local) continue;
+            var isTied = local.Length > 0 && config.Failover && state.Replication is null;
             var pin = isTied && told.Home is { } home ? new VmPin(home, local) : null;
-            if (pin == s.Vm(vm).Pin || !DescribeRules.IsMine(s, v, vm)) continue;
+            if (pin == state.Pin || !DescribeRules.IsMine(s, v, vm)) continue;
             var pinned = new VmPinned(vm, pin);
             if (s.AllRead(pinned))
                 return Decision.Record("pin", pin is null ? $"{vm} is no longer tied to one host" : Tied(vm, pin), pinned);
@@ -54,14 +54,12 @@ internal static class DiskRules
     {
         foreach (var alarm in s.Derived.Disks(v).Alarms) no.Add(alarm);
         foreach (var (vm, state) in s.Derived.Vms)
-        {
             if (state is { Pin: { } pin, Wanted: true } && s.Config.Vms.ContainsKey(vm))
                 no.Alarm(AlarmKind.LocalDisk, vm.Value, Tied(vm, pin));
-            // One that was released has its alarm from placement.
-            if (state is not { Wanted: true, Owner: not null } || s.PhaseOf(vm) is not (VmPhase.Waiting or VmPhase.Assigned)) continue;
+        // One that was released has its alarm from placement.
+        foreach (var (vm, state) in s.Derived.Unstarted)
             if ((DiskAccess.WhyUnsettled(vm, state) ?? s.Derived.Disks(v).WhyWait(vm)) is { } why)
                 no.Alarm(AlarmKind.VmDisks, vm.Value, $"{vm} {why}");
-        }
         return null;
     }
 

@@ -18,9 +18,10 @@ internal static class IdentityRules
             no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or remove it from the configuration");
         }
         List<VmIdentified>? identified = null;
-        foreach (var (vm, told) in v.Described)
+        foreach (var described in s.Derived.Described(v))
         {
-            if (Change(s, told) is not { } change || !DescribeRules.IsMine(s, v, vm) || !s.AllRead(change)) continue;
+            var vm = described.Vm;
+            if (Change(described) is not { } change || !DescribeRules.IsMine(s, v, vm) || !s.AllRead(change)) continue;
             if (change is VmDestroyed destroyed) return Decision.Record("identity", $"{vm} was destroyed: {destroyed.Reason}", destroyed);
             if ((identified ??= []).Count < MostPerEntry) identified.Add((VmIdentified)change);
         }
@@ -29,11 +30,10 @@ internal static class IdentityRules
             "identity", string.Join(", ", identified.Select(e => $"{e.Vm} is the guest {e.Identity!.Value}")), identified);
     }
 
-    private static Event? Change(ClusterState s, VmDescription told)
+    private static Event? Change(in DescribedVm described)
     {
-        var (vm, state) = (told.Vm, s.Vm(told.Vm));
-        if (told is { Identity: null, IsMissing: false } || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
-        var known = VmIdentity.Of(s, vm);
+        var ((vm, told, state, config), known) = (described, described.Identity);
+        if (told is { Identity: null, IsMissing: false }) return null;
         if (state.Destroyed is null && known == told.Identity) return null;
         if (told.Identity is { } found && (known is null || known == found))
             return new VmIdentified(vm, new(found, VmIdentity.DigestOf(config)));

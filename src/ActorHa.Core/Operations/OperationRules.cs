@@ -46,11 +46,11 @@ internal static class OperationRules
     /// <summary>A stopped VM that was migrated offline belongs to the host that has its definition now.</summary>
     public static Decision? Relocate(ClusterState s, View v, Refusals no)
     {
-        foreach (var (vm, told) in v.Described)
+        foreach (var (vm, told, state, config) in s.Derived.Described(v))
         {
             if (!told.WasDefinedHere || s.PhaseOf(vm) != VmPhase.Stopped) continue;
-            if (s.Vm(vm) is not { SavedOn: null } state || state.LastHost == v.Self) continue;
-            if (s.Config.Vms.GetValueOrDefault(vm)?.MayRunOn(v.Self) == true && OperationRecords.CanRecord(s))
+            if (state.SavedOn is not null || state.LastHost == v.Self) continue;
+            if (config.MayRunOn(v.Self) && OperationRecords.CanRecord(s))
                 return Decision.Record("relocate", $"{vm} was migrated offline to {v.Self}", new VmRelocated(vm, v.Self));
         }
         return null;

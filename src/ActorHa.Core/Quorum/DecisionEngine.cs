@@ -20,6 +20,7 @@ public sealed partial class DecisionEngine
 
     /// <summary>When the loop last ran; null before the first time.</summary>
     private Instant? _turned;
+    private ImmutableArray<VmDescription> _described = [];
 
     // Quorum probes are sent periodically, to learn whether a majority accepts writes.
     private readonly Majority _majority = new();
@@ -155,6 +156,9 @@ public sealed partial class DecisionEngine
                 break;
             case VmStatusReported v: _view = _view with { Vms = _view.Vms.SetItem(v.Vm, v.Seen) }; break;
             case VmsDescribed d:
+                // What is derived from the descriptions is kept for as long as they are the same object.
+                if (d.Vms.SequenceEqual(_described)) break;
+                _described = d.Vms;
                 // While a VM's driver changes, both hypervisors may describe it.
                 _view = _view with { Described = d.Vms.DistinctBy(vm => vm.Vm).ToImmutableSortedDictionary(vm => vm.Vm, vm => vm) };
                 break;

@@ -85,15 +85,14 @@ internal static class DescribeRules
     /// <summary>Records a change that was made at the hypervisor, or reports a problem with it.</summary>
     public static Decision? Describe(ClusterState s, View v, Refusals no)
     {
-        foreach (var (vm, told) in v.Described)
+        foreach (var (vm, told, state, config) in s.Derived.Described(v))
         {
-            if (!s.Config.Vms.TryGetValue(vm, out var config)) continue;
             if (IsToSay(s, v, config, told))
                 no.Alarm(AlarmKind.HypervisorSays, vm.Value, $"the hypervisor reports a problem with {vm}: {told.Trouble}");
-            var memory = config.MemoryIsTold && told.MemoryMb > 0 ? told.MemoryMb : s.Vm(vm).MemoryMb;
-            if (memory == s.Vm(vm).MemoryMb && told.Home == s.Vm(vm).Home) continue;
+            var memory = config.MemoryIsTold && told.MemoryMb > 0 ? told.MemoryMb : state.MemoryMb;
+            if (memory == state.MemoryMb && told.Home == state.Home) continue;
             if (!IsMine(s, v, vm)) continue;
-            return Decision.Record("describe", Sentence(s.Vm(vm), told, memory), new VmDescribed(vm, memory, told.Home));
+            return Decision.Record("describe", Sentence(state, told, memory), new VmDescribed(vm, memory, told.Home));
         }
         return null;
     }

@@ -26,6 +26,7 @@ internal static class StopReasons
             // Its group may have gone elsewhere while it was being stopped.
             if (state.Stop is not null && new Affinity(s).WhyNotWith(vm, v.Self) is { } rule) return $"it {rule}";
         }
+        if (state.Failures == 0) return null;
         return s.HasFailedTooOften(vm) && s.MayMove(vm) ? $"it failed {state.Failures} times on {v.Self}" : null;
     }
 }

@@ -33,15 +33,16 @@ internal static class StrayRules
         foreach (var found in s.Derived.Seen(v))
         {
             var (vm, state, seen, owned) = found;
+            var hasEnded = state.Stray is { } old && old.Host == v.Self && seen.IsGone;
+            if (!hasEnded && (seen.Condition != VmCondition.Running || MayRun(state, seen, owned))) continue;
             // It is adopted with this host's report.
             if (RestoreRules.IsToAdopt(s, vm, seen)) continue;
             if (RestoreRules.IsPeoplesOwn(s, vm, seen)) continue;
-            if (state.Stray is { } old && old.Host == v.Self && seen.IsGone)
+            if (hasEnded)
             {
                 var gone = state.Operation is { IsEnding: true } ? $"the unused process of {vm}" : $"{vm} without permission";
                 return Decision.Record("stray", $"{gone} is gone from {v.Self}", new VmStrayStopped(vm, v.Self));
             }
-            if (seen.Condition != VmCondition.Running || MayRun(state, seen, owned)) continue;
             if (s.Maintenance is not null)
             {
                 no.Alarm(

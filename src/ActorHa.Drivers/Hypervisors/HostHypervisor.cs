@@ -133,11 +133,11 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     private List<VmProcess> Adopt(Func<IGuestRuntime, List<VmProcess>> scan)
     {
-        List<WatchedVm> before = [.. _watched.Values];
+        var before = _watched.ToArray().ToDictionary();
         var found = _runtimes.SelectMany(scan).ToList();
         // One that is just ending shows no arguments: it is what was known of it, and where it has ended meanwhile, nothing.
         for (var i = found.Count - 1; i >= 0; i--)
-            if (found[i].Epoch is null && before.Find(w => w.Process.Pid == found[i].Pid && found[i].Is(w.Process.Vm)) is { } known)
+            if (found[i].Epoch is null && before.TryGetValue(found[i].Pid, out var known) && found[i].Is(known.Process.Vm))
                 if (known.Ended.IsCompleted) found.RemoveAt(i);
                 else found[i] = known.Process;
         found.ForEach(Adopt);

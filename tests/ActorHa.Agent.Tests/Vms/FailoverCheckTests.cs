@@ -72,6 +72,20 @@ public sealed class FailoverCheckTests
         Assert.Equal("vm13, vm14, vm15, vm16 and 13 more could not fail over to rainbowdash either", _check.Alarms[^1].Because);
     }
 
+    [Fact]
+    public async Task Many_vms_are_checked_in_turn_and_all_at_once_when_one_lacks_something()
+    {
+        var names = Enumerable.Range(100, 100).Select(i => $"vm{i}").ToList();
+        names.ForEach(name => Runs(name, Movable));
+        await ChecksAsync(6);
+        _asked.Clear();
+        await ChecksAsync(50);
+        Assert.Equal(names, _asked.Order());
+        names.ForEach(name => _lacks[name] = "the bridge br7");
+        await ChecksAsync(3);
+        Assert.Equal(100, _check.Lacks?.Count);
+    }
+
     private void Runs(string name, VmConfig config, MemberName? on = null, bool isWanted = true)
     {
         var (vm, host) = (new VmName(name), on ?? Owner);

@@ -58,6 +58,21 @@ public sealed class PrerequisitesTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [NeedsFact("sh")]
+    public void A_configuration_with_the_same_version_is_read_again_only_after_a_restart_of_the_file_system()
+    {
+        Write("/etc/pve/.vmlist", """{"ids": {"101": {"node": "hostb", "type": "qemu", "version": 7}}}""");
+        var guests = new NodeGuests(_files, Self);
+        Assert.Equal(["mail", "mail", "blog"], new[] { Listed("mail", 100), Listed("lists", 100), Listed("blog", 200) });
+
+        string Listed(string name, int started)
+        {
+            Write("/etc/pve/nodes/hostb/qemu-server/101.conf", $"name: {name}\n");
+            Write("/etc/pve/.version", $$"""{ "starttime": {{started}}, "clinfo": {{name.Length}} }""");
+            return Assert.Single(guests.List()).Name;
+        }
+    }
+
+    [NeedsFact("sh")]
     public void A_vm_whose_host_has_everything_lacks_nothing() => Assert.Empty(Missing(
         "scsi0: nas:101/vm-101-disk-0.qcow2,size=20G", "scsi1: file=ceph:vm-101-disk-1", "scsi2: san:vm-101-disk-2", "scsihw: lsi",
         "scsi3: nas:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2", "ide0: nas:iso/a.iso,media=cdrom", "ide1: none,media=cdrom",

@@ -21,6 +21,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     private readonly Dictionary<string, ulong> _numbers = new() { ["/"] = 1 };
     private readonly Dictionary<ulong, string> _paths = new() { [1] = "/" };
     private readonly Lock _naming = new();
+    private readonly long _started = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
     internal Node Child(ulong parent, string name) => Look(Join(PathOf(parent), name));
 
@@ -44,7 +45,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     {
         var path = PathOf(folder);
         var names = Directory.EnumerateFileSystemEntries(OnDisk(path)).Select(f => Path.GetFileName(f));
-        if (path == "/") names = names.Concat([".vmlist", ".members", "local", .. StandInNode.Kinds.Keys]);
+        if (path == "/") names = names.Concat([".vmlist", ".members", ".version", "local", .. StandInNode.Kinds.Keys]);
         return [(".", folder), ("..", folder), .. names.Select(n => (n, NumberOf(Join(path, n))))];
     }
 
@@ -163,6 +164,7 @@ internal sealed class ClusterTree(StandInNode node, Ring ring)
     {
         "/.vmlist" => List(),
         "/.members" => Members(),
+        "/.version" => Encoding.UTF8.GetBytes($"{{\n\"starttime\": {_started},\n\"vmlist\": 1\n}}\n"),
         _ => null,
     };
 

@@ -48,6 +48,13 @@ internal sealed class ClusterFiles(string root, MemberName self)
         }
     }
 
+    /// <summary>
+    /// Changes when pve-cluster restarts, which then counts versions anew, so that an old one may come again. Proxmox clears its own cache
+    /// by it (<c>cfs_update</c> in PVE/Cluster.pm). Read it before the versions.
+    /// </summary>
+    internal string? StartTime() =>
+        Text(".version").Split(',').FirstOrDefault(item => item.Contains("starttime", StringComparison.Ordinal));
+
     /// <summary>A VM's configuration, wherever it stands; null where there is none.</summary>
     /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
     internal VmFile? Find(string id) => Listed().TryGetValue(id, out var guest) ? Find(id, guest.Node) : null;
@@ -151,7 +158,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.
-            Listed();
+            if (!File.Exists(Path.Combine(root, ".vmlist"))) Listed();
             return "";
         }
     }

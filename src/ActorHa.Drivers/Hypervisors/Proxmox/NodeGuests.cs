@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -6,17 +5,14 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <summary>Lists the VMs whose configuration is on this node. One file tells which have changed, and only those are read again.</summary>
 internal sealed class NodeGuests(ClusterFiles files, MemberName self)
 {
-    /// <summary>Versions are counted anew when pve-cluster restarts, so an old one may come again.</summary>
-    internal static readonly TimeSpan ReadAllAfter = TimeSpan.FromMinutes(1);
-
     private Dictionary<string, (string Version, HostGuest? Guest)> _known = [];
-    private long _readAllAt;
+    private string? _startTime;
 
     /// <summary>See <see cref="IGuestInventory.ListGuests"/>.</summary>
     internal IReadOnlyList<HostGuest> List()
     {
         if (!files.IsInstalled) return [];
-        if (Stopwatch.GetElapsedTime(_readAllAt) > ReadAllAfter) (_known, _readAllAt) = ([], Stopwatch.GetTimestamp());
+        if (files.StartTime() is var started && started != _startTime) (_known, _startTime) = ([], started);
         var noted = ManagedTag.Noted(files);
         _known = files.Listed().Where(vm => vm.Value.Node == self).ToDictionary(vm => vm.Key, vm => Current(vm.Key, vm.Value.Version));
         var guests = _known.Values.Select(vm => vm.Guest).OfType<HostGuest>();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 
@@ -32,7 +31,6 @@ internal sealed class VmDescriber
     /// <summary>Guests with nothing to set right, and all that their descriptions were made of. Each file costs a call of FUSE.</summary>
     private readonly Dictionary<string, (object Inputs, VmDescription Description, VmFile File)> _settled = [];
     private object? _surroundings;
-    private long _readAllAt;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -137,17 +135,13 @@ internal sealed class VmDescriber
         // On a host without Proxmox there is nothing to look at, and nothing to say.
         if (managed.Count == 0 && !Directory.Exists(_files.Notes) && !Directory.Exists(_files.TagNotes)) return [];
         var isCurrent = IsCurrent();
-        var listed = _files.Listed();
+        var (started, listed) = (_files.StartTime(), _files.Listed());
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
         // The managed VMs are another object after each entry of the journal.
         var surroundings =
-            (managed, isCurrent, _files.Text("storage.cfg"), _files.Text("replication.cfg"), _files.Text("ha/resources.cfg"));
-        if (!surroundings.Equals(_surroundings) || Stopwatch.GetElapsedTime(_readAllAt) > NodeGuests.ReadAllAfter)
-        {
-            (_surroundings, _readAllAt) = (surroundings, Stopwatch.GetTimestamp());
-            _settled.Clear();
-        }
-
+            (managed, isCurrent, started, _files.Text("storage.cfg"), _files.Text("replication.cfg"), _files.Text("ha/resources.cfg"));
+        if (!surroundings.Equals(_surroundings)) _settled.Clear();
+        _surroundings = surroundings;
         var told = managed.Select(vm => Describe(vm.Key, vm.Value, listed, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
         _boots.GiveBack(id => listed.GetValueOrDefault(id).Node == _self);
