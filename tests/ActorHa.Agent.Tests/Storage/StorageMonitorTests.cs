@@ -1,0 +1,67 @@
+using ActorHa.Agent.Quorum;
+using ActorHa.Agent.Storage;
+using ActorHa.Agent.Tests.Fencing;
+using ActorHa.Core;
+using ActorHa.Ports;
+using ActorHa.TestKit;
+
+namespace ActorHa.Agent.Tests.Storage;
+
+/// <summary>How often a host looks at the disks of many VMs.</summary>
+public sealed class StorageMonitorTests
+{
+    private static readonly MemberName Self = new("applejack");
+    private static readonly string[] Plain = [.. Enumerable.Range(100, 50).Select(i => $"vm{i}")];
+    private readonly FakeTimeProvider _time = new();
+    private readonly ClusterReadModel _readModel = new();
+    private readonly List<string> _asked = [];
+    private readonly StorageMonitor _monitor;
+    private ClusterState _state = PowerOnly.Site(Self, "192.0.2.7");
+    private StorageSaid? _told;
+
+    public StorageMonitorTests() => _monitor = new(Self, new Disks(_asked), _readModel, said => _told = said, _time);
+
+    [Fact]
+    public async Task Plain_disks_take_turns_and_hold_up_neither_replicas_nor_a_changed_vm()
+    {
+        foreach (var vm in Plain.Append("replicated")) Define(vm, "");
+        await RoundsAsync(30);
+        Assert.Equal(51, _told?.Vms.Count);
+        await RoundsAsync(99);
+        Assert.Equal(33, _asked.RemoveAll(vm => vm == "replicated"));
+        Assert.Equal(Plain, _asked.Order());
+        Define("vm149", "another");
+        await RoundsAsync(1);
+        Assert.Contains("vm149", _asked);
+    }
+
+    private void Define(string vm, string definition)
+    {
+        var config = new VmConfig(0, 64, true, [], 3, default, default, "", "") { Definition = definition };
+        _state = _state with { Config = _state.Config with { Vms = _state.Config.Vms.SetItem(new(vm), config) } };
+        _readModel.Show(new Snapshot(_state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+    }
+
+    private async Task RoundsAsync(int rounds)
+    {
+        _asked.Clear();
+        for (var i = 0; i < rounds; i++)
+        {
+            await _monitor.LookAsync(CancellationToken.None);
+            _time.Advance(TimeSpan.FromSeconds(2));
+        }
+    }
+
+    private sealed class Disks(List<string> asked) : IUsesStorage
+    {
+        public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
+        {
+            asked.Add(vm.Value);
+            return Task.FromResult(vm.Value == "replicated" ? new DiskFacts { Replicas = [new("r0")] } : DiskFacts.None);
+        }
+
+        public void Use(IStorageAuthority authority) => throw new NotSupportedException();
+
+        public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) => throw new NotSupportedException();
+    }
+}
