@@ -76,6 +76,14 @@ public sealed class ControlGroup(string path)
     public void Freeze()
     {
         OrderFreeze();
+        // A process never freezes while it waits for a FUSE server in this group that has.
+        for (var tries = 0; tries < 3 && !SpinWait.SpinUntil(() => Frozen, TimeSpan.FromSeconds(1)); tries++)
+        {
+            Thaw();
+            Thread.Sleep(20);
+            OrderFreeze();
+        }
+
         Await(() => Frozen, "freeze");
     }
 
