@@ -127,14 +127,14 @@ public sealed partial class ProxmoxOperationTests
         await RenewAsync();
     }
 
-    /// <summary>Over one minute, after another in which the runtime compiles.</summary>
+    /// <summary>Over two minutes, after one in which the runtime compiles.</summary>
     private async Task<(double All, double Beats)[]> ProcessorUseAsync()
     {
         var status = await Lab.StatusAsync();
         await Task.Delay(TimeSpan.FromMinutes(1));
         var first = Used();
-        await Task.Delay(TimeSpan.FromMinutes(1));
-        return [.. Used().Zip(first, (now, then) => (100 * (now.All - then.All), 100 * (now.Beats - then.Beats)))];
+        await Task.Delay(TimeSpan.FromMinutes(2));
+        return [.. Used().Zip(first, (now, then) => (100 * (now.All - then.All) / 2, 100 * (now.Beats - then.Beats) / 2))];
 
         (double All, double Beats)[] Used() => [.. new[] { A, B }.Select(host => status[host].Process("agent")!.Pid).Select(pid =>
             (Process.GetProcessById(pid).TotalProcessorTime.TotalMinutes, Directory.GetDirectories($"/proc/{pid}/task").Sum(BeatMinutes)))];

@@ -44,7 +44,7 @@ public sealed class StorageMonitor(
         }
 
         List<Task> open = [];
-        var oldest = _rounds++ % 2 == 0 ? _looks.Values.Where(look => look.Facts.IsCompleted).MinBy(look => look.At) : null;
+        var oldest = _rounds++ % 3 == 0 ? _looks.Values.Where(look => look.Facts.IsCompleted).MinBy(look => look.At) : null;
         foreach (var (vm, subject) in _subjects.Vms)
         {
             var last = _looks.GetValueOrDefault(vm);
@@ -78,7 +78,7 @@ public sealed class StorageMonitor(
         return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication);
     }
 
-    /// <summary>Of the VMs without replicas or errors, every second round repeats one look, which limits the cost of many.</summary>
+    /// <summary>Of the VMs without replicas or errors, every third round repeats one look, which limits the cost of many.</summary>
     private bool IsDue(Look last, Look? oldest)
     {
         var isUrgent = last.Subject.Replication is not null || last.Found?.Replicas.IsEmpty == false || last.Facts.Exception is not null;

@@ -24,9 +24,6 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>They are sent in one message of the management cluster, whose size is limited.</summary>
     private const int MostLacks = 200, LongestLack = 120;
 
-    /// <summary>Limits the cost of many VMs that lack nothing. When one begins to lack something, all are checked.</summary>
-    private const int MostRepeated = 2;
-
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WhileWell = TimeSpan.FromSeconds(30);
 
@@ -77,10 +74,14 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         return s.Vm(vm).Wanted && s.IsOwned(vm) && !s.Owns(self, vm);
     }
 
-    private HashSet<VmName> Repeated() => _results.Values.Any(result => result is { Missing.Length: > 0, IsConfirmed: false })
-        ? [.. _results.Keys]
-        : [.. _results.Where(vm => time.GetElapsedTime(vm.Value.At) >= WhileWell).OrderBy(vm => vm.Value.At).Take(MostRepeated)
-            .Select(vm => vm.Key)];
+    /// <summary>Only the oldest check is repeated, which limits the cost of many VMs; all are when one begins to lack something.</summary>
+    private HashSet<VmName> Repeated()
+    {
+        if (_results.Count == 0) return [];
+        if (_results.Values.Any(result => result is { Missing.Length: > 0, IsConfirmed: false })) return [.. _results.Keys];
+        var (vm, oldest) = _results.MinBy(result => result.Value.At);
+        return time.GetElapsedTime(oldest.At) >= WhileWell ? [vm] : [];
+    }
 
     private void Publish()
     {

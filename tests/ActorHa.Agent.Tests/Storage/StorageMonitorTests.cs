@@ -27,8 +27,8 @@ public sealed class StorageMonitorTests
         foreach (var vm in Plain.Append("replicated")) Define(vm, "");
         await RoundsAsync(30);
         Assert.Equal(51, _told?.Vms.Count);
-        await RoundsAsync(99);
-        Assert.Equal(33, _asked.RemoveAll(vm => vm == "replicated"));
+        await RoundsAsync(150);
+        Assert.Equal(50, _asked.RemoveAll(vm => vm == "replicated"));
         Assert.Equal(Plain, _asked.Order());
         Define("vm149", "another");
         await RoundsAsync(1);

@@ -79,7 +79,7 @@ public sealed class FailoverCheckTests
         names.ForEach(name => Runs(name, Movable));
         await ChecksAsync(6);
         _asked.Clear();
-        await ChecksAsync(50);
+        await ChecksAsync(100);
         Assert.Equal(names, _asked.Order());
         names.ForEach(name => _lacks[name] = "the bridge br7");
         await ChecksAsync(3);

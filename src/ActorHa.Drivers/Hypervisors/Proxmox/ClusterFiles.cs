@@ -153,14 +153,18 @@ internal sealed class ClusterFiles(string root, MemberName self)
     {
         try
         {
-            return File.ReadAllText(Path.Combine(root, name));
+            // Most of these files are missing, and an exception is costly. Unlike Exists, this throws for other errors.
+            var file = new FileInfo(Path.Combine(root, name));
+            if ((int)file.Attributes != -1) return File.ReadAllText(file.FullName);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.
-            if (!File.Exists(Path.Combine(root, ".vmlist"))) Listed();
-            return "";
+            // It has just been removed.
         }
+
+        // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.
+        if (!File.Exists(Path.Combine(root, ".vmlist"))) Listed();
+        return "";
     }
 
     /// <summary>Our notes, which all hosts share: one small file for each VM whose <c>onboot</c> we have taken.</summary>
