@@ -56,10 +56,10 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         var repeated = Repeated();
         foreach (var (vm, definition) in _subjects.Vms)
         {
-            var before = _results.GetValueOrDefault(vm);
-            if (before is { Missing: "" } && before.Definition == definition && !repeated.Contains(vm)) continue;
+            var (before, disk) = (_results.GetValueOrDefault(vm), DiskClaims.Lacks(s, now.View, vm));
+            if (before is { Missing: "" } && before.Definition == definition && disk is null && !repeated.Contains(vm)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
-            if (missing.Length == 0) missing = DiskClaims.Lacks(s, now.View, vm) ?? "";
+            if (missing.Length == 0) missing = disk ?? "";
             // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
             _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());
