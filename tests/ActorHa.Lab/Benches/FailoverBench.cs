@@ -55,13 +55,29 @@ public static class FailoverBench
         };
         var r = await Recovery.AwaitAsync(site, reply.AtMs, after, TimeSpan.FromSeconds(60));
         var answers = await Recovery.AnswersAsync(site, reply.AtMs, after, Patience);
+        var sinceBeat = reply.AtMs + r.Started - await LastBeatAsync(site);
         await RestoreAsync(site);
         return
         [
             ("fault made", reply.Milliseconds), ("noticed", r.Noticed), ("committed", r.Committed), ("proven off", r.Proven),
             ("started", r.Started), ("started, all", r.AllStarted), ("guest alive", r.GuestAlive), ("guest answers", answers),
-            ("asked → decided", r.Decided), ("asked → journal", r.Journalled),
+            ("asked → decided", r.Decided), ("asked → journal", r.Journalled), ("beat → started", sinceBeat),
         ];
+    }
+
+    /// <summary>
+    /// When the lost host was last heard, by the lab's clock. The timers count from there, and the fault comes up to a beat later. The
+    /// quickest of several answers is the most exact.
+    /// </summary>
+    private static async Task<double> LastBeatAsync(RunningSite site)
+    {
+        var earliest = double.MaxValue;
+        for (var i = 0; i < 10; i++)
+        {
+            var age = (await site.StatusAsync("rainbowdash"))!.Members.Single(m => m.Name == "applejack").BeatAgeMs;
+            earliest = Math.Min(earliest, Guests.LabClock.Now - (age ?? double.NaN));
+        }
+        return earliest;
     }
 
     /// <summary>Back to the beginning: applejack with all its VMs, its fences forgotten.</summary>
