@@ -7,6 +7,8 @@ public sealed class FailoverCodeTests
 {
     [Theory]
     [InlineData("FencePlugs", "OffAsync")]
+    [InlineData("ModularServerDevice", "SwitchAsync")]
+    [InlineData("SingleFlightWorker`1", "AfterAsync")]
     [InlineData("HostHypervisor", "PrepareAndStartAsync")]
     [InlineData("AsyncStateMachineBox`1", "MoveNext")]
     public void The_code_of_a_failover_is_found_and_prepared(string type, string method) =>

@@ -36,6 +36,7 @@ public static class FailoverCode
         [
             .. Types().SelectMany(WithNested).SelectMany(type => type.GetMethods(Declared)).Where(HasCode),
             .. typeof(HostHypervisor).GetMethods(Declared).Where(m => m.Name.EndsWith("StartAsync", StringComparison.Ordinal)),
+            Driver("Fencing.ModularServer.ModularServerDevice").GetMethod("SwitchAsync", Declared)!,
         ];
         methods.AddRange([.. methods.SelectMany(Continuations)]);
         foreach (var method in methods)
@@ -52,7 +53,7 @@ public static class FailoverCode
         typeof(CommandGateway), typeof(StorageAuthority),
         Rules("FenceRules"), Rules("LostHosts"), Rules("OpenFence"), Rules("SilentHost"), Rules("VmRules"),
         Driver("Storage.HostStorage"), Driver("Hypervisors.Processes.Native"), Driver("Hypervisors.Processes.Spawn"),
-        Driver("Hypervisors.Qemu.CommandLine"),
+        Driver("Hypervisors.Qemu.CommandLine"), Driver("Hypervisors.Processes.SingleFlightWorker`1").MakeGenericType(typeof(object)),
     ];
 
     private static Type Rules(string name) => typeof(Placer).Assembly.GetType($"ActorHa.Core.{name}", throwOnError: true)!;
@@ -69,9 +70,13 @@ public static class FailoverCode
     private static IEnumerable<MethodInfo> Continuations(MethodInfo method)
     {
         if (method.GetCustomAttribute<AsyncStateMachineAttribute>()?.StateMachineType is not { } machine) return [];
+        if (machine.IsGenericTypeDefinition) machine = machine.MakeGenericType(method.DeclaringType!.GenericTypeArguments);
         var box = typeof(AsyncTaskMethodBuilder<>).GetNestedType("AsyncStateMachineBox`1", Declared);
         if (box is null || method.ReturnType.GenericTypeArguments is not [var result]) return machine.GetMethods(Declared);
-        return [.. machine.GetMethods(Declared), .. box.MakeGenericType(result, machine).GetMethods(Declared).Where(HasCode)];
+        box = box.MakeGenericType(result, machine);
+        // It only creates a delegate.
+        RuntimeHelpers.RunClassConstructor(box.TypeHandle);
+        return [.. machine.GetMethods(Declared), .. box.GetMethods(Declared).Where(HasCode)];
     }
 
     private static void Compile(MethodInfo method)
