@@ -46,6 +46,7 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         await SetUpAsync();
         await _console.RunAsync("witness", "status");
         await FailOverAsync();
+        await AssertHistoryIsWrittenAsync("rainbowdash");
 
         await _lab.PowerOnAsync("applejack");
         await _site.AwaitReadyAsync(Say, Generous);
@@ -176,6 +177,14 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
             .Any(vm => vm is { Name: "mail", State: VmState.Active, Host: "rainbowdash" }) == true, Generous);
         var report = await _lab.RefereeAsync();
         Assert.True(report.Clean, report.ToText());
+    }
+
+    /// <summary>Only the package has a trimmed copy of a library that the history database needs.</summary>
+    private async Task AssertHistoryIsWrittenAsync(string host)
+    {
+        const string snapshot = "journalctl -u actorha-agent | grep 'the history database holds the state'";
+        await _site.AwaitAsync("a snapshot", async () => (await _console.ExecuteAsync(host, snapshot)).Code == 0, Generous);
+        Assert.DoesNotContain("history cannot be written", await _console.ShellAsync(host, "journalctl -u actorha-agent"));
     }
 
     private async Task<int[]> VmProcessesAsync()

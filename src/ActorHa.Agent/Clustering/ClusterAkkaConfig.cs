@@ -25,6 +25,7 @@ internal static class ClusterAkkaConfig
     // Each speaks on a connection of its own. Once a peer has called, Akka never reads its own connection to that peer again: a peer that
     // went on speaking there, its call having timed out, would not be heard for as long as both live.
     // No batching: it keeps answers back until a read is complete, and TLS never says so of a greeting that came amid its handshake.
+    // No pooling: the pool's first block has 16 MiB, for a few small messages a second.
     private static readonly Config Tuning = ConfigurationFactory.ParseString("""
         akka {
           loglevel = ERROR
@@ -49,6 +50,7 @@ internal static class ClusterAkkaConfig
             dot-netty.tcp {
               connection-timeout = 3s
               batching.enabled = off
+              enable-pooling = off
               server-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
               client-socket-worker-pool { pool-size-min = 1, pool-size-max = 1 }
             }
@@ -59,6 +61,8 @@ internal static class ClusterAkkaConfig
     /// <summary>The configuration of a life.</summary>
     public static Config Of(ClusterSystemSettings site, Incarnation life)
     {
+        // enable-pooling does not reach accepted connections. They use DotNetty's default, which only this variable changes.
+        Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         var listen = site.Listen;
         string[] roles = [site.IsHost ? "host" : "witness", $"{NameRole}{site.Self}", $"{RunRole}{site.Run}", $"{LifeRole}{life.Number}"];
         var ours = ConfigurationFactory.ParseString($$"""

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Agent.Os;
 
 /// <summary>
-/// Returns the free memory of the C library's heap to the system; the runtime's compiler leaves much of it behind. The variables
-/// <c>MALLOC_*</c> would do the same, but QEMU and fence agents would inherit them.
+/// Returns free memory to the system. The runtime's compiler leaves much of it in the C library's heap; the variables <c>MALLOC_*</c>
+/// would trim that too, but QEMU and fence agents would inherit them.
 /// </summary>
 internal static partial class MemoryTrimmer
 {
@@ -21,7 +21,11 @@ internal static partial class MemoryTrimmer
     public static async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval);
-        while (await timer.WaitForNextTickAsync(stop)) CallGlibc(() => Trim(0));
+        await timer.WaitForNextTickAsync(stop);
+        // Only once, for it pauses the heartbeats like any full collection. An idle agent would keep the garbage of its start for hours.
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        do CallGlibc(() => Trim(0));
+        while (await timer.WaitForNextTickAsync(stop));
     }
 
     private static void CallGlibc(Func<int> call)
