@@ -29,18 +29,6 @@ public sealed class CoreSources
         return new(files.Select(f => KeyValuePair.Create(Path.GetRelativePath(repository, f).Replace('\\', '/'), File.ReadAllText(f))));
     }
 
-    /// <summary>The same with other texts of these files.</summary>
-    public CoreSources With(IEnumerable<KeyValuePair<string, string>> texts)
-    {
-        var all = new Dictionary<string, string>(_texts);
-        foreach (var (file, text) in texts) all[file] = text;
-        return new(all);
-    }
-
-    /// <summary>The member that stands there in a file.</summary>
-    public Member? At(string file, int place) =>
-        _members.Find(m => m.File == file && m.Tokens[0].SpanStart <= place && place < m.Tokens[^1].Span.End);
-
     /// <summary>All members of this name, as they are compared: overloads, parts.</summary>
     public string Text(string member) => string.Join('\n', _members.Where(m => m.IsCalled(member)).Select(m => Squeezed.Of(m.Tokens)));
 

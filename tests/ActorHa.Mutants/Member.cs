@@ -12,9 +12,6 @@ public sealed record Member(string Name, string File, IReadOnlyList<SyntaxToken>
 {
     private readonly Squeezed _text = Squeezed.Of(Tokens);
 
-    /// <summary>Its types.</summary>
-    public string Type => Name[..Name.LastIndexOf('.')];
-
     /// <summary>All members of a file, in their order.</summary>
     public static IEnumerable<Member> Of(string file, string source)
     {
@@ -29,18 +26,6 @@ public sealed record Member(string Name, string File, IReadOnlyList<SyntaxToken>
 
     /// <summary>Where an expression stands in it, each time.</summary>
     public IEnumerable<Place> All(Squeezed expression) => _text.All(expression).Select(at => new Place(this, at.Start, at.End));
-
-    /// <summary>It with something else between these places of its file, as it is compared: alike where the code is.</summary>
-    public string With(int start, int end, string text)
-    {
-        var squeezed = new Squeezed();
-        squeezed.Add(Tokens.TakeWhile(t => t.Span.End <= start));
-        squeezed.Part();
-        squeezed.Add(text, start);
-        squeezed.Part();
-        squeezed.Add(Tokens.SkipWhile(t => t.SpanStart < end));
-        return $"{Name} {squeezed}";
-    }
 
     private static IEnumerable<SyntaxToken> TokensOf(MemberDeclarationSyntax member)
     {

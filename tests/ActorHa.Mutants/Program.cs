@@ -2,11 +2,13 @@ using ActorHa.Mutants;
 
 // Finds the places of mutants in the sources of the core; ops/mutants and ops/stryker run it.
 const string Usage = """
-    usage: ActorHa.Mutants REPOSITORY check               whether each mutant and each explained survivor of Stryker has its place
+    usage: ActorHa.Mutants REPOSITORY check               whether each mutant has its place
            ActorHa.Mutants REPOSITORY write FOLDER NAME…  the mutated files, as FOLDER/NAME; says which file each replaces
            ActorHa.Mutants REPOSITORY rules               a digest for each member of the core that holds a rule of the protocol's model
            ActorHa.Mutants REPOSITORY guard               marks in this copy what Stryker cannot mutate
-           ActorHa.Mutants REPOSITORY report FILE         judges Stryker's report
+           ActorHa.Mutants REPOSITORY folders             the safety folders, which have a Stryker score
+           ActorHa.Mutants REPOSITORY survivors FILE      lists the survivors in Stryker's report
+           ActorHa.Mutants REPOSITORY report|raise FILE FOLDER…   compares that report with the scores; raise records higher ones
     """;
 
 switch (args)
@@ -20,7 +22,14 @@ switch (args)
     case [var copy, "guard"]:
         StrykerGuards.Mark(copy);
         return 0;
-    case [var repository, "report", var report]: return new StrykerReport(repository, report, Console.Out).Judge();
+    case [var repository, "folders"]:
+        foreach (var folder in new StrykerScores(repository).Read().Keys) Console.WriteLine(folder);
+        return 0;
+    case [var repository, "report" or "raise", var report, .. var folders]:
+        return new StrykerReport(repository, report, Console.Out).Judge(folders, raise: args[1] == "raise");
+    case [var repository, "survivors", var report]:
+        foreach (var survivor in new StrykerReport(repository, report, Console.Out).Survivors) Console.WriteLine(survivor);
+        return 0;
     default:
         Console.Error.WriteLine(Usage);
         return 2;
@@ -29,23 +38,12 @@ switch (args)
 static int Check(string repository)
 {
     var sources = CoreSources.Read(repository);
-    var bad = Tell("mutants", Mutant.ReadAll(repository).Select(m => (m.Name, m.Apply(sources).WhyNot)));
-    bad += Tell($"explained survivors in {Survivor.Table}", Survivor.ReadAll(repository).Select(s =>
-    {
-        s.Apply(sources, out var whyNot);
-        return ($"{s}", whyNot);
-    }));
-    return bad == 0 ? 0 : 1;
-}
-
-static int Tell(string what, IEnumerable<(string Name, string WhyNot)> places)
-{
-    var all = places.ToList();
+    var all = Mutant.ReadAll(repository).Select(m => (m.Name, m.Apply(sources).WhyNot)).ToList();
     var lost = all.Where(p => p.WhyNot.Length > 0).ToList();
     foreach (var (name, whyNot) in lost) Console.WriteLine($"{name}: {whyNot}");
-    Console.WriteLine($"{all.Count - lost.Count} of {all.Count} {what} have their place");
+    Console.WriteLine($"{all.Count - lost.Count} of {all.Count} mutants have their place");
     // None at all: they are not read.
-    return all.Count == 0 ? 1 : lost.Count;
+    return all.Count == 0 || lost.Count > 0 ? 1 : 0;
 }
 
 // A line for each: its name and the file that it replaces, or nothing and why it has no place.

@@ -33,7 +33,7 @@ public sealed class Squeezed
     }
 
     /// <summary>Adds code without its comments.</summary>
-    public void Add(IEnumerable<SyntaxToken> code)
+    private void Add(IEnumerable<SyntaxToken> code)
     {
         foreach (var token in code)
         {
@@ -44,13 +44,13 @@ public sealed class Squeezed
     }
 
     /// <summary>Adds text that begins at this place of its file.</summary>
-    public void Add(string text, int from)
+    private void Add(string text, int from)
     {
         for (var i = 0; i < text.Length; i++) Add(text[i], from + i);
     }
 
     /// <summary>Whatever comes next does not touch what was there: a blank, a line break, a comment.</summary>
-    public void Part() => _blank = true;
+    private void Part() => _blank = true;
 
     /// <summary>Where this stands in the file, each time: from its first character to behind its last one.</summary>
     public IEnumerable<(int Start, int End)> All(Squeezed part)

@@ -27,9 +27,6 @@ public sealed class MutantFileTests
         var (mutants, sources) = (Mutant.ReadAll(root), CoreSources.Read(root));
         Assert.True(mutants.Count >= 60);
         Assert.All(mutants, m => Assert.Equal("", m.Apply(sources).WhyNot));
-        var survivors = Survivor.ReadAll(root);
-        Assert.NotEmpty(survivors);
-        Assert.All(survivors, s => Assert.True(s.Apply(sources, out var whyNot) is not null, whyNot));
     }
 
     [Theory]

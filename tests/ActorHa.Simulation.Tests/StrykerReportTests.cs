@@ -1,90 +1,75 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ActorHa.Mutants;
 
 namespace ActorHa.Simulation.Tests;
 
-/// <summary>What Stryker leaves alive must be explained, each by itself, and what a test sees must not be.</summary>
+/// <summary>The score of a safety folder may only rise.</summary>
 public sealed class StrykerReportTests : IDisposable
 {
-    private const string Source = """
-        class Rules
-        {
-            static int Worth(int a) => a > 0 ? 1 : 2;
-            static bool Both(int a, int b)
-            {
-                if (a > 0) return true;
-                return b > 0;
-            }
-        }
-        """;
+    private static readonly string[] Both = [".", "Fencing"];
 
     private readonly string _repository = Directory.CreateTempSubdirectory("actorha-stryker-").FullName;
 
-    public StrykerReportTests()
-    {
-        Put("src/ActorHa.Core/Rules.cs", Source);
-        Put(Survivor.Table, "# None yet\n");
-    }
+    public StrykerReportTests() => Put(StrykerScores.File, "| folder | score |\n| --- | --- |\n| `.` | 50 |\n| `Fencing` | 66 |\n");
+
+    private Dictionary<string, int> Scores => new StrykerScores(_repository).Read();
 
     public void Dispose() => Directory.Delete(_repository, recursive: true);
 
-    [Fact]
-    public void A_survivor_is_asked_about_until_its_line_is_copied_with_a_reason()
-    {
-        var mutant = Made("a > 0 ? 1 : 2", "(true?1 :2)", "Survived", "Conditional (true) mutation");
-        var (code, said) = Judge(mutant);
-        Assert.Equal(1, code);
-        Assert.Contains("## Rules\n- `Worth`: `a > 0 ?` → `true ?`: WHY?", said, StringComparison.Ordinal);
+    [Theory]
+    [InlineData(0, "Killed", "Timeout", "Survived")]
+    [InlineData(0, "Killed", "Killed", "Survived", "CompileError")]
+    [InlineData(1, "Killed", "Survived")]
+    [InlineData(1, "Killed", "Killed", "Survived", "NoCoverage")]
+    public void A_folder_fails_below_its_score(int code, params string[] statuses) =>
+        Assert.Equal(code, Report(("Fencing/Rules.cs", statuses)).Judge(["Fencing"], raise: false));
 
-        Put(Survivor.Table, Regex.Match(said, "## Rules\n.*").Value.Replace("WHY?", "tick", StringComparison.Ordinal));
-        Assert.Equal(0, Judge(mutant).Code);
-        // It is found again in another format.
-        Put("src/ActorHa.Core/Rules.cs", Source.Replace("a > 0 ?", "a\n    >0 // more\n  ?", StringComparison.Ordinal));
-        Assert.Equal(0, Judge(mutant).Code);
+    [Fact]
+    public void A_good_folder_does_not_make_up_for_a_bad_one() =>
+        Assert.Equal(1, Report(("Fencing/Rules.cs", ["Killed", "Killed"]), ("Orders.cs", ["Survived"])).Judge(Both, raise: false));
+
+    [Fact]
+    public void A_higher_score_is_recorded_on_request_and_a_lower_one_never()
+    {
+        var report = Report(("Fencing/Rules.cs", ["Killed"]), ("Orders.cs", ["Survived"]));
+        report.Judge(Both, raise: false);
+        Assert.Equal(66, Scores["Fencing"]);
+        Assert.Equal(1, report.Judge(Both, raise: true));
+        Assert.Equal((50, 100), (Scores["."], Scores["Fencing"]));
     }
 
-    [Fact]
-    public void One_reason_excuses_one_survivor()
+    [Theory]
+    [InlineData("Killed")]
+    [InlineData("Survived")]
+    public void A_part_of_a_folder_is_neither_judged_nor_recorded(string status)
     {
-        Put(Survivor.Table, "## Rules\n- `Both`: `(a > 0` → `(a >= 0`: tick\n");
-        Assert.Equal(0, Judge(Made("a > 0) return", "a >= 0) return", "Survived")).Code);
-        var (code, said) = Judge(Made("a > 0) return", "a >= 0) return", "Survived"), Made("b > 0;", "b >= 0;", "NoCoverage"));
-        Assert.Equal(1, code);
-        Assert.Contains(
-            "- `Both`: `b > 0;` → `b >= 0;`: WHY?",
-            said.Replace("return ", "", StringComparison.Ordinal),
-            StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void What_is_explained_though_a_test_sees_it_is_told()
-    {
-        Put(Survivor.Table, "## Rules\n- `Both`: `(a > 0` → `(a >= 0`: tick\n");
-        var (code, said) = Judge(Made("a > 0) return", "a >= 0) return", "Killed"));
-        Assert.Equal(1, code);
-        Assert.Contains("explained, but a test sees it: Rules.Both", said, StringComparison.Ordinal);
+        Assert.Equal(0, Report(("Fencing/Rules.cs", [status])).Judge([], raise: true));
+        Assert.Equal(66, Scores["Fencing"]);
     }
 
     [Fact]
-    public void A_report_of_nothing_is_no_success() => Assert.Equal(1, Judge().Code);
+    public void Survivors_are_listed_with_their_place() => Assert.Equal(
+        ["Fencing/Rules.cs:2: a >= 0", "Fencing/Rules.cs:3: a >= 0"],
+        Report(("Fencing/Rules.cs", ["Killed", "Survived", "NoCoverage"])).Survivors.Select(s => s.ToString()));
 
-    private (int Code, string Said) Judge(params object[] mutants)
+    [Fact]
+    public void A_folder_without_mutants_fails() => Assert.Equal(1, Report(("Orders.cs", ["Killed"])).Judge(Both, raise: false));
+
+    [Fact]
+    public void A_report_of_nothing_is_no_success() => Assert.Equal(1, Report(("Fencing/Rules.cs", ["Ignored"])).Judge([], raise: false));
+
+    private StrykerReport Report(params (string File, string[] Statuses)[] results)
     {
-        var files = new Dictionary<string, object> { ["/somewhere/src/ActorHa.Core/Rules.cs"] = new { source = Source, mutants } };
-        var report = Put("report.json", JsonSerializer.Serialize(new { files }));
-        using var said = new StringWriter { NewLine = "\n" };
-        return (new StrykerReport(_repository, report, said).Judge(), said.ToString());
+        var files = results.ToDictionary(r => $"/copy/src/ActorHa.Core/{r.File}", r => new { mutants = r.Statuses.Select(Mutant) });
+        return new StrykerReport(_repository, Put("report.json", JsonSerializer.Serialize(new { files })), TextWriter.Null);
     }
 
-    private static object Made(string text, string replacement, string status, string mutatorName = "Equality mutation")
+    private static object Mutant(string status, int index) => new
     {
-        var at = Source.IndexOf(text, StringComparison.Ordinal);
-        var line = Source[..at].Count(c => c == '\n') + 1;
-        var column = at - Source.LastIndexOf('\n', at);
-        var location = new { start = new { line, column }, end = new { line, column = column + text.Length } };
-        return new { mutatorName, replacement, status, location };
-    }
+        replacement = "a\n    >= 0",
+        status,
+        location = new { start = new { line = index + 1 } },
+    };
 
     private string Put(string file, string text)
     {
