@@ -44,7 +44,7 @@ public sealed class LinkMonitorTests
         Assert.Equal((null, false), (Beats(5), _monitor.View.HasLostGuestLink));
 
     [Fact]
-    public void A_heartbeat_that_is_played_again_does_not_keep_a_link_up() =>
+    public void A_heartbeat_that_is_replayed_does_not_keep_a_link_up() =>
         Assert.Equal((Main, false), (Beats(4, Main, Second), _monitor.Heard(Main, _beat, At(5))));
 
     private string? Beats(double seconds, params string[] links)

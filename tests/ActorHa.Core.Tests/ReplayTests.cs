@@ -18,7 +18,7 @@ public sealed class ReplayTests
 
     [Theory]
     [MemberData(nameof(Worlds))]
-    public void Replaying_a_played_world_gives_the_state_that_each_author_had(string story)
+    public void Replaying_a_simulated_cluster_gives_the_state_that_each_author_had(string story)
     {
         var player = new Player();
         player.Play(story);

@@ -129,7 +129,7 @@ public static class DirectedRules
         }, 40, Variant.Plain with { PowerOn = PowerOnPolicy.On }),
         // Who is up first may not take the slower one for lost, nor may agents that have not seen it go down.
         Blackout("a blackout, and one host boots slowly", w => { }),
-        Blackout("a blackout, and agents start anew while one host boots", w =>
+        Blackout("a blackout, and agents restart while one host boots", w =>
         {
             foreach (var m in new[] { B(w), Witness(w) }) m.CrashAgent(TimeSpan.FromSeconds(0.5));
         }),

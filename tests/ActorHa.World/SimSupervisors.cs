@@ -47,7 +47,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
     /// <summary>This life was declared over: every VM process is killed, again with each search.</summary>
     public void KillAll(ImmutableSortedSet<VmName> spared)
     {
-        if (!_killAll) world.Say(member.Name.Value, "its life was declared over: all its VMs are killed");
+        if (!_killAll) world.Say(member.Name.Value, "it is recorded as fenced, and kills all its VMs");
         if (!_killAll) world.Audit.Acts(member, "kills all its VMs");
         (_killAll, _spared) = (true, spared);
         foreach (var box in _boxes.Values) box.Void();

@@ -28,7 +28,7 @@ public class BeatReceiverTests
     }
 
     [Fact]
-    public void A_new_boot_begins_again_and_the_old_one_cannot_be_played_again()
+    public void A_new_boot_begins_again_and_the_old_one_cannot_be_replayed()
     {
         Assert.Equal(BeatRefusal.None, Hear("applejack", 1_000_000, BootA));
         Assert.Equal(BeatRefusal.None, Hear("applejack", 5, BootB, incarnation: 0));
