@@ -182,9 +182,10 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>Only the package has a trimmed copy of a library that the history database needs.</summary>
     private async Task AssertHistoryIsWrittenAsync(string host)
     {
-        const string snapshot = "journalctl -u actorha-agent | grep 'the history database holds the state'";
-        await _site.AwaitAsync("a snapshot", async () => (await _console.ExecuteAsync(host, snapshot)).Code == 0, Generous);
-        Assert.DoesNotContain("history cannot be written", await _console.ShellAsync(host, "journalctl -u actorha-agent"));
+        Task<string> LogAsync() => File.ReadAllTextAsync(Path.Combine(_paths.Logs(host), "agent.log"));
+        const string snapshot = "the history database holds the state";
+        await _site.AwaitAsync("a snapshot", async () => (await LogAsync()).Contains(snapshot, StringComparison.Ordinal), Generous);
+        Assert.DoesNotContain("history cannot be written", await LogAsync());
     }
 
     private async Task<int[]> VmProcessesAsync()
