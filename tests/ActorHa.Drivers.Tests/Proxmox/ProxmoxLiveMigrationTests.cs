@@ -80,7 +80,7 @@ public sealed class ProxmoxLiveMigrationTests
         File.Move($"{cluster.Dir}/qm", options.Qm, overwrite: true);
         await StepAsync(agent, vm, MigrationStep.Send);
         Assert.Contains(
-            $"migrate {vm.Id} hostb --online --migration_type secure{(isNine ? " --with-conntrack-state 1" : "")}",
+            $"migrate {vm.Id} hostb --online{(isNine ? " --with-conntrack-state 1" : "")} --migration_type secure",
             await File.ReadAllLinesAsync($"{cluster.Dir}/calls"));
     }
 
