@@ -207,4 +207,31 @@ public sealed class DiskRuleTests
         c.Settle();
         Has(c.Sees(Mail, VmCondition.Stopping, epoch: 1), "@overlay").Decides().ThenRecords<VmDisksChanged>();
     }
+
+    [Fact]
+    public void A_migration_of_another_vm_does_not_let_an_old_disk_through()
+    {
+        var c = Followed().Migrating(Lists, B);
+        c.Commands(FileWith(c, Defined("libvirt", (Mail, "@overlay"), (Tickets, "@base")))).ThenNothing("--allow-old-disks tickets");
+    }
+
+    [Fact]
+    public void One_of_several_unsettled_disks_is_not_given_to_another_vm()
+    {
+        var c = SiteOf("libvirt", (Mail, "@base@data")).And(new VmDisksUnsettled(Mail, Copying));
+        c.Commands(FileWith(c, Defined("libvirt", (Lists, "@data")) + (b => b.Vms.Remove(Mail)))).ThenNothing("mail may have left");
+    }
+
+    [Fact]
+    public void A_detached_disk_is_not_an_old_one() =>
+        Assert.Empty(Followed("@base@attached").Sees(Mail, seen => seen with { Disks = new(7, "@base@attached", "@base") })
+            .Settle().OfType<VmDisksChanged>().Single().Replaced);
+
+    [Fact]
+    public void A_file_frees_a_vm_from_its_local_disk_only_if_it_changes_the_definition()
+    {
+        var c = Pinned();
+        c.Commands(FileWith(c, Defined("proxmox"))).ThenRecords<ConfigurationApplied>().ThenRecordsNo<VmPinned>();
+        c.Commands(FileWith(c, Defined("proxmox", (Mail, "102")))).ThenRecords<VmPinned>(p => p.Vm == Mail && p.Pin is null);
+    }
 }

@@ -103,4 +103,16 @@ public sealed class GiveBackTests
 
     private static ApplyConfig Release(Case c) =>
         new("text", "without", c.State.Config with { Vms = c.State.Config.Vms.Remove(Wiki) }, null, "ann") { Release = [Wiki] };
+
+    [Theory]
+    [InlineData("@overlay", true)]
+    [InlineData("@base@base", false)]
+    public void A_vm_that_is_added_again_waits_if_its_last_process_wrote_to_a_disk_that_its_definition_lacks(string last, bool waits)
+    {
+        var c = Running();
+        var with = c.State.Config with { Vms = c.State.Config.Vms.SetItem(Wiki, c.State.Config.Vms[Wiki] with { Definition = "@base" }) };
+        c.After(Release(c)).After(new ApplyConfig("text", "again", with, null, "ann")).As(A).Sees(Wiki, VmCondition.Absent);
+        c.Sees(Wiki, seen => seen with { Disks = new(7, "@base", last) }).Settle();
+        Assert.Equal(waits, c.State.Vm(Wiki).Unsettled is not null);
+    }
 }

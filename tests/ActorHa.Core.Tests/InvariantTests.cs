@@ -83,4 +83,13 @@ public sealed class InvariantTests
         Assert.Equal("", Breach(c.State));
         Assert.StartsWith($"I4: {closed + 1} hosts are closed at once", Breach(c.And(Asks(names[closed], W, 30)).State), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Nothing_is_started_or_granted_in_a_stopped_cluster()
+    {
+        var stopped = TheSite().And(new VmOperationBegan(Lists, A, I(1), Backup), new ClusterStopBegan("ann", true, null)).State;
+        Assert.All(
+            new Event[] { new VmStarting(Mail, E(1), I(1), RunOf(A)), new VmStartGranted(Lists, A, Backup) },
+            e => Assert.Contains("the cluster is stopped", Breach(stopped, e), StringComparison.Ordinal));
+    }
 }

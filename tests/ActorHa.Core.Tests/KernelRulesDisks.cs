@@ -86,4 +86,22 @@ public sealed partial class KernelRules
         var c = TwoDisks();
         Assert.Null(c.After(RenamesBack(c)).State.Needs);
     }
+
+    [Fact]
+    public void Rule_21_a_vm_that_is_being_started_holds_the_disks_of_every_file_since()
+    {
+        var c = TwoDisks().And(new VmStarting(Mail, E(1), I(1), RunOf(A)));
+        foreach (var disk in new[] { "@second", "@third" }) c.After(FileWith(c, Defined("qemu", (Mail, disk), (Lists, "@two"))));
+        Assert.Equal<string>(["one", "second"], c.State.Vm(Mail).Writes!.Names);
+    }
+
+    [Fact]
+    public void Rule_21_the_hook_refuses_a_start_on_a_disk_that_another_vm_has()
+    {
+        var c = SiteOf("libvirt", (Mail, "@one"), (Lists, "@two"))
+            .And(new VmWanted(Mail, false, "ann"), new VmReleased(Mail, E(1), false)).As(B);
+        var start = new RequestStart(Mail, new(OperationKind.Start, "ann", "task"));
+        c.Commands(start with { Disks = new(["one"]) }).ThenRecords<VmStartGranted>();
+        c.Commands(start with { Disks = new(["two"]) }).ThenNothing("lists may write to it");
+    }
 }

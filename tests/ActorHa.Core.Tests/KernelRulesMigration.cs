@@ -127,4 +127,21 @@ public sealed partial class KernelRules
         c.Commands(FileWith(c, Defined("qemu", (Mail, "@new")))).ThenNothing("mail is being migrated, and the file changes its definition");
         c.Commands(FileWith(c, Defined("qemu", (Lists, "@new")))).ThenRecords<ConfigurationApplied>();
     }
+
+    [Theory]
+    [InlineData(999, 1000)]
+    [InlineData(1000, 999)]
+    public void Rule_22_a_copy_completes_only_within_a_second_of_both_hosts_last_writes(double source, double target)
+    {
+        var c = Copying(A).Sees(v => v with { WroteAfter = v.WroteAfter.SetItem(A, At(source)).SetItem(B, At(target)) });
+        Assert.Equal(At(1000), c.Orders().Vms[Mail].Migration!.FinishBy);
+    }
+
+    [Fact]
+    public void Rule_22_a_third_host_searches_too_if_the_source_ended_before_it_had_sent_anything()
+    {
+        var c = SiteOf("libvirt").WithThirdHost().Migrating(Mail, B);
+        Assert.Equal([A, B], Searches.AfterMigration(c.State, Mail).Hosts);
+        Assert.Equal(new VmSearchBegan(Mail, false), Searches.AfterMigration(c.And(new VmExited(Mail, E(1), false)).State, Mail));
+    }
 }

@@ -158,4 +158,41 @@ public sealed partial class KernelRules
         Assert.Equal(B, c.State.Vm(Mail).Replication!.Source);
         c.As(A, life: 2).Commands(new RequestStart(Mail, new(OperationKind.Start, "ann", "task"))).ThenNothing("may have newer data");
     }
+
+    [Fact]
+    public void Rule_25_a_start_away_from_the_current_data_breaks_an_invariant()
+    {
+        static string? Breach(ClusterState s, Event e) =>
+            Invariants.Breach(s, new(1, s.Index + 1, "x", B, Noon, "", "", [], "", "", [e]), s.Evolve([e], s.Index + 1));
+        var c = Replicated(ReplicaOf(100));
+        Assert.Null(Breach(c.State, new VmStarting(Mail, E(1), I(1), RunOf(A))));
+        c.And(new VmReleased(Mail, E(1), false), new VmAssigned(Mail, B, I(1), E(9)));
+        Assert.StartsWith("I8", Breach(c.State, new VmStarting(Mail, E(9), I(1), RunOf(B))), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rule_25_the_snapshot_is_the_newest_that_all_disks_have()
+    {
+        ReplicaSnapshot first = new("first", Noon), second = new("second", Noon + Sec(60)), third = new("third", Noon + Sec(120));
+        Assert.Equal(second, ReplicaSnapshot.NewestCommon([[first, second, third], [first, second]]));
+        Assert.Null(ReplicaSnapshot.NewestCommon([[first], [second]]));
+        Assert.Null(ReplicaSnapshot.NewestCommon([]));
+    }
+
+    [Fact]
+    public void Rule_25_the_driver_refuses_a_snapshot_beyond_the_bound_or_none()
+    {
+        var step = new ReplicationStep(ReplicationAction.TakeOver) { NotBefore = Noon };
+        Assert.Null(step.WhyNot(new("run", Noon)));
+        Assert.NotNull(step.WhyNot(new("run", Noon - Sec(1))));
+        Assert.NotNull(step.WhyNot(null));
+    }
+
+    [Fact]
+    public void Rule_25_no_rollback_discards_a_hosts_own_unsent_writes()
+    {
+        var step = new ReplicationStep(ReplicationAction.TakeOver) { RollsBackFrom = Noon };
+        Assert.Null(step.RollbackTarget(new("run", Noon - Sec(1))));
+        Assert.Equal(new("run", Noon), step.RollbackTarget(new("run", Noon)));
+    }
 }

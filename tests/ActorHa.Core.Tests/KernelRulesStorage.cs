@@ -129,4 +129,36 @@ public sealed partial class KernelRules
         Assert.Equal([OfOneBoot], Evictable(c));
         Assert.Equal([OfOneBoot, OfAnyBoot], Evictable(c.Sees(A, Verdict.PoweredOff)));
     }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(false, true, false)]
+    [InlineData(true, false, false)]
+    public void Rule_23_the_target_of_a_migration_needs_every_copy_as_primary_and_in_sync(bool isPrimary, bool isInSync, bool may)
+    {
+        var c = OnDrbd(PeerCopy.Current);
+        ReplicaCopy[] copies = [InSync with { IsPrimary = true }, InSync with { IsPrimary = isPrimary, IsPeerUpToDate = isInSync }];
+        var claim = new ClaimDisks(Mail, new() { AsOf = c.Index, Replicas = [.. copies] }, "actorha");
+        Assert.Equal(may, CommandDecider.Decide(c.State, c.View, claim).IsAlreadySo);
+    }
+
+    [Theory]
+    [InlineData(PeerCopy.Outdated, false, true)]
+    [InlineData(PeerCopy.Unguarded, true, true)]
+    [InlineData(PeerCopy.Unguarded, false, false)]
+    [InlineData(PeerCopy.Current, true, false)]
+    public void Rule_23_a_vm_is_tied_to_the_last_writer_if_the_other_copy_may_be_older(PeerCopy peer, bool isLost, bool isTied)
+    {
+        var s = (isLost ? OnDrbd(peer).Lost(A) : OnDrbd(peer)).State;
+        Assert.Equal(isTied, Replicas.OnlyHost(s, s.Vm(Mail)) == A);
+    }
+
+    [Fact]
+    public void One_disk_that_only_shares_its_name_refuses_a_start_beside_others_that_are_the_same()
+    {
+        DiskIdentity shared = new("/shared", "1", true), local = new("/local", "2", true);
+        var c = LostApplejack(Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [shared, local], DiskSet.Empty))));
+        c.Commands(new ClaimDisks(Mail, new() { AsOf = c.Index, Identities = [shared, local with { Id = "3" }] }, "actorha"))
+            .ThenNothing("another disk of the same name");
+    }
 }

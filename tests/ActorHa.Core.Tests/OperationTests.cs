@@ -164,4 +164,21 @@ public sealed class OperationTests
         c.And(new VmSearched(Mail, A, I(1), 0), new VmSearched(Mail, B, I(1), 0), new VmSearchEnded(Mail))
             .Decides().ThenRecords<VmStarting>();
     }
+
+    [Fact]
+    public void A_migration_to_this_host_is_granted_only_for_a_vm_that_runs_undisturbed_on_another()
+    {
+        var migrate = new RequestStart(Mail, new(OperationKind.Migration, "ann", "task4"));
+        SiteOf("proxmox").Commands(migrate).ThenRecords<VmStartGranted>()
+            .ThenRecords<VmOperationBegan>(began => began.Migration is { IsCommittedByHypervisor: true } m && m.Target == B);
+        Case[] refused =
+        [
+            SiteOf("proxmox").As(A),
+            Stopped(),
+            InBackup().As(B),
+            SiteOf("proxmox").And(new VmStopping(Mail, E(1), RunOf(A), "an operator stops it")),
+            SiteOf("proxmox").And(new VmStarting(Mail, E(1), I(1), RunOf(A))),
+        ];
+        Assert.All(refused, c => c.Commands(migrate).ThenRecordsNo<VmStartGranted>());
+    }
 }

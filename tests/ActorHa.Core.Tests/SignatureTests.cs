@@ -126,4 +126,14 @@ public sealed class SignatureTests
         }
         return (engine, all);
     }
+
+    [Fact]
+    public void A_witness_neither_releases_a_vm_nor_brings_in_a_name()
+    {
+        var s = Case.TheSite().State;
+        Assert.True(WitnessRights.Allow(s, W, [new VmGivenBack(Mail, A)]));
+        Assert.False(WitnessRights.Allow(s, W, [new VmGivenBack(Mail, A) { IsReleased = true }]));
+        Assert.False(WitnessRights.Allow(s, W, [new VmGivenBack(Mail, new("stranger"))]));
+        Assert.False(WitnessRights.Allow(s, W, [new VmGivenBack(new("stranger"), A)]));
+    }
 }

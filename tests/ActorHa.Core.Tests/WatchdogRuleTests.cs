@@ -297,4 +297,12 @@ public sealed class WatchdogRuleTests
         Assert.Equal(WatchdogMode.Release, WatchdogFeed.Empty.Order(c.State, c.View, null).Mode);
         c.And(new MaintenanceEnded("ann")).Decides().ThenRecords<WatchdogArmed>();
     }
+
+    [Theory]
+    [InlineData("iamt_wdt", "", true)]
+    [InlineData("other", "0x8480", true)]
+    [InlineData("iTCO_wdt", "0x8180", false)]
+    [InlineData("iTCO_wdt", "", false)]
+    public void A_timer_that_resets_nothing_is_known_by_its_name_or_its_flags(string identity, string options, bool isAlarmOnly) =>
+        Assert.Equal(isAlarmOnly, WatchdogProtection.IsAlarmOnly(identity, options));
 }

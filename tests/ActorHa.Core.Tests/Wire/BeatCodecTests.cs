@@ -184,4 +184,13 @@ public class BeatCodecTests
             return true;
         }
     }
+
+    [Fact]
+    public void The_other_key_of_a_rotation_is_accepted_and_no_third_one()
+    {
+        byte[] other = [.. Key.Select(b => (byte)(b + 1))], third = [.. Key.Select(b => (byte)(b + 2))];
+        var rotating = new BeatCodec("pony", Key) { OtherKey = other };
+        Assert.True(rotating.TryDecode(Bytes(Of("applejack"), new("pony", other)), out _, out _));
+        Assert.False(rotating.TryDecode(Bytes(Of("applejack"), new("pony", third)), out _, out _));
+    }
 }
