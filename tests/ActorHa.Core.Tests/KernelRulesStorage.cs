@@ -161,4 +161,41 @@ public sealed partial class KernelRules
         c.Commands(new ClaimDisks(Mail, new() { AsOf = c.Index, Identities = [shared, local with { Id = "3" }] }, "actorha"))
             .ThenNothing("another disk of the same name");
     }
+
+    [Fact]
+    public void Rule_23_a_copy_that_an_operator_has_promoted_is_recorded_as_the_writer_only_if_it_is_the_newest()
+    {
+        static bool IsRecorded(PeerCopy peer, ReplicaCopy copy) =>
+            Replicas.News(LostApplejack(OnDrbd(peer)).State, B, copy, long.MaxValue) is not null;
+        Assert.True(IsRecorded(PeerCopy.Current, Alone with { IsPrimary = true }));
+        Assert.False(IsRecorded(PeerCopy.Current, Alone));
+        Assert.False(IsRecorded(PeerCopy.Current, InSync with { IsPrimary = true, IsPeerPrimary = true }));
+        Assert.False(IsRecorded(PeerCopy.Outdated, Alone with { IsPrimary = true }));
+    }
+
+    [Fact]
+    public void Rule_23_only_a_primary_outdates_the_other_copy_and_never_a_newer_one()
+    {
+        static PeerCopy? Recorded(PeerCopy peer, ReplicaCopy copy) => Replicas.News(OnDrbd(peer).State, A, copy, long.MaxValue)?.Peer;
+        Assert.Equal(PeerCopy.Outdated, Recorded(PeerCopy.Current, Alone with { IsPrimary = true }));
+        Assert.Null(Recorded(PeerCopy.Current, Alone));
+        Assert.Null(Recorded(PeerCopy.Newer, Alone with { IsPrimary = true }));
+        Assert.Equal(PeerCopy.Current, Recorded(PeerCopy.Newer, InSync));
+    }
+
+    [Fact]
+    public void Rule_23_an_unguarded_copy_is_used_after_a_move_only_as_primary_and_in_sync()
+    {
+        var s = OnDrbd(PeerCopy.Unguarded).Released(Mail).State;
+        Assert.Null(Replicas.WhyNotUse(s, B, InSync with { IsPrimary = true }));
+        Assert.NotNull(Replicas.WhyNotUse(s, B, InSync));
+        Assert.NotNull(Replicas.WhyNotUse(s, B, Alone with { IsPrimary = true }));
+    }
+
+    [Fact]
+    public void Rule_23_no_operator_outdates_the_copy_of_a_vm_that_has_an_owner()
+    {
+        OnDrbd(PeerCopy.Current).Commands(new UseCopy(Mail, A, "ann")).ThenNothing("first run actorha vm stop mail");
+        LostApplejack(OnDrbd(PeerCopy.Current)).Commands(new UseCopy(Mail, A, "ann")).ThenNothing("mail is on rainbowdash");
+    }
 }
