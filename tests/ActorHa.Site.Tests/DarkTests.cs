@@ -48,8 +48,7 @@ public sealed class DarkTests(ShippedSite site, ITestOutputHelper output) : Site
         await File.WriteAllTextAsync(power, "freeze mem disk\n");
         try
         {
-            await Lab.PowerCycleAsync("applejack");
-            await UntilAsync("its new boot to join", async () => (await EventsAsync("witness")).Any(e => e is { Name: "HostJoined", Host: "applejack" }));
+            await PowerCycleAsync("applejack");
             await UntilAsync("all to run", async () => (await Running.StatusAsync("witness"))!.Vms.All(v => v.State == VmState.Active));
             AlarmDto? alarm = null;
             await UntilAsync("the alarm", async () =>

@@ -11,16 +11,11 @@ public sealed class LongFaultTests(ShippedSite site, ITestOutputHelper output) :
     [SiteFact]
     public async Task Case_05_a_power_cycle_starts_every_VM_again_once()
     {
-        // It is back before the others decide, also where a busy machine takes long to boot it.
-        var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
-        await Site.ConfigureAsync(text + "\ncluster.timers { suspect-after = 15s }\n");
         var boots = (await Lab.StatusAsync())["applejack"].Boots;
-        Say((await Lab.PowerCycleAsync("applejack")).Text);
-        await UntilAsync("its new boot to be admitted", async () => (await EventsAsync("witness")).Any(e => e is { Name: "HostAdmitted", Host: "applejack" }));
+        await PowerCycleAsync("applejack");
         await UntilAsync("all to run", Running.IsReadyAsync);
         foreach (var e in await EventsAsync("witness")) Say($"    #{e.Index} {e.Name} {e.Host}");
         Assert.Equal(boots + 1, (await Lab.StatusAsync())["applejack"].Boots);
-        await Site.ConfigureAsync(text);
         await EndAsync();
     }
 
@@ -106,8 +101,7 @@ public sealed class LongFaultTests(ShippedSite site, ITestOutputHelper output) :
         Assert.Equal(
             Recovery.Vms.SelectMany(_ => new[] { "VmMoveOrdered", "VmHandedOver" }),
             events.Select(e => e.Name).Where(name => name is "VmMoveOrdered" or "VmHandedOver"));
-        Say((await Lab.PowerCycleAsync("applejack")).Text);
-        await UntilAsync("its new boot to be admitted", async () => (await EventsAsync("witness")).Any(e => e is { Name: "HostAdmitted", Host: "applejack" }));
+        await PowerCycleAsync("applejack");
         await Site.CommandAsync(ApiContract.Standby, new StandbyCommand("applejack", false, "test"));
         await HoldsForAsync(TimeSpan.FromSeconds(5), "what has left stays away", async () => (await VmProcessesAsync("rainbowdash")).Keys.SequenceEqual(Recovery.Vms.Order()));
         await EndAsync();

@@ -66,6 +66,20 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
         }
     }
 
+    /// <summary>Cycles a host's power, and waits for its new boot to be admitted. The others wait too, instead of fencing it.</summary>
+    protected async Task PowerCycleAsync(string host)
+    {
+        var text = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
+        await Site.ConfigureAsync(text + "\ncluster.timers { look-after = 14s, suspect-after = 15s }\n");
+        var applied = (await Running.StatusAsync("witness"))!.Index;
+        foreach (var member in new[] { "applejack", "rainbowdash" })
+            await UntilAsync($"{member} to use the long timers", async () => (await Running.StatusAsync(member))?.Index >= applied);
+        Say((await Lab.PowerCycleAsync(host)).Text);
+        await UntilAsync("its new boot to be admitted", async () =>
+            (await EventsAsync("witness")).Any(e => e.Name == "HostAdmitted" && e.Host == host && e.Index > applied));
+        await Site.ConfigureAsync(text);
+    }
+
     private async Task JudgeAsync()
     {
         var report = await Lab.RefereeAsync();
