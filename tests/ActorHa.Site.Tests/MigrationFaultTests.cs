@@ -6,7 +6,8 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>
 /// mail is migrated from applejack to rainbowdash with plain QEMU. The target's agent is frozen just before or just after it commits the
-/// hand-over, and meanwhile a process is killed or a host loses its power. Exactly one copy runs afterwards.
+/// hand-over, and meanwhile a process is killed or a host loses its power. Exactly one copy runs afterwards. The source's QEMU
+/// is not among those processes: its agent has usually ended it by then.
 /// </summary>
 [Trait("Length", "Long")]
 public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
@@ -22,11 +23,9 @@ public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper outpu
     [Trait("Length", "Long")]
     [InlineData("before", "applejack", "power", true)]
     [InlineData("before", "applejack", "agent", true)]
-    [InlineData("before", "applejack", "vm:mail", true)]
     [InlineData("before", "rainbowdash", "agent", true)]
     [InlineData("before", "rainbowdash", "vm:mail", false)]
     [InlineData("after", "applejack", "agent", true)]
-    [InlineData("after", "applejack", "vm:mail", true)]
     [InlineData("after", "rainbowdash", "power", false)]
     [InlineData("after", "rainbowdash", "vm:mail", false)]
     public Task So_do_the_other_faults(string when, string host, string what, bool guestSurvives) =>
