@@ -41,11 +41,11 @@ public sealed partial class ProxmoxOperationTests
         await IsAdoptedAsync();
 
         await DoAsync(A, "vzdump", Mail);
-        Site.Edit("mail", text => text + Hook);
+        Site.Edit("mail", text => Hook + text);
         await DoAsync(A, "api", Ann, "stop", Mail);
         await DoAsync(A, "qmrestore", Site.Node(A).BackupOf(Mail), Mail, "--force", "1", "--start", "1");
         await IsAdoptedAsync();
-        Site.Edit("mail", text => text + Hook);
+        Site.Edit("mail", text => Hook + text);
         await NothingWasRestartedAsync();
         await FinishAsync();
 
