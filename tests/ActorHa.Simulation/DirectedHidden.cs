@@ -274,15 +274,11 @@ public static class DirectedHidden
             In(w, 10, () => A(w).Command(new LeaveHost(Op)));
         }, 30, Fate: Fate.Isolated),
         // It cannot know that an agent alone is away, and the only one that could say so learns of the request at its next read.
-        new("a deaf host asks for one that is out of its reach and without its agent, and the witness learns of it late", w =>
-        {
-            w.Network.Cut(A(w), B(w));
-            (B(w).Deaf, Witness(w).Deaf, Witness(w).WatchSilent) = (true, true, true);
-            In(w, 3, () => { A(w).AgentHeldDown = true; A(w).KillAgent(); });
-            // It has read just before the request, and reads each three seconds.
-            In(w, 14, () => Witness(w).Command(new WantVm(Vm, false, Op)));
-            In(w, 50, () => { A(w).AgentHeldDown = false; A(w).StartAgent(); });
-        }, 60),
+        // The witness reads with each of its periodic writes. One of these two requests comes early enough in that period.
+        .. new[] { 0, 500 }.Select(ms => new Base(
+            $"a deaf host asks for one that is out of its reach and without its agent, and the witness learns of it late (+{ms} ms)",
+            w => In(w, ms / 1000.0, () => AsksWhileDeaf(w)),
+            60)),
         // The reader's clock is fast: as it wakes it decides before its next question to the silent device has failed.
         new("one false off, and its reader sleeps over it and wakes out of reach of the device", w =>
         {
@@ -411,6 +407,14 @@ public static class DirectedHidden
 
     /// <summary>Once, when the member knows that an append of that rule is committed.</summary>
     private static void After(WorldModel w, SimMember by, string rule, Action action) => DirectedWatchdog.Once(w, by, rule, before: false, action);
+
+    private static void AsksWhileDeaf(WorldModel w)
+    {
+        w.Network.Cut(A(w), B(w));
+        (B(w).Deaf, Witness(w).Deaf, Witness(w).WatchSilent) = (true, true, true);
+        In(w, 3, () => { A(w).AgentHeldDown = true; A(w).KillAgent(); });
+        In(w, 50, () => { A(w).AgentHeldDown = false; A(w).StartAgent(); });
+    }
 
     /// <summary>Once, at a step.</summary>
     private static void When(WorldModel w, Func<SimMember, StepKind, bool, bool> at, Action action)

@@ -38,6 +38,12 @@ public static class DirectedOperations
             Once(w, StepKind.Append, "migration-sent", before: false, () => w["applejack"].CrashAgent(TimeSpan.FromMilliseconds(100)));
             Move(w);
         }, 20, With("qemu")),
+        new("the target's confirmation of a complete copy is lost", w =>
+        {
+            Once(w, StepKind.Task, "confirm", before: true, () => w.Cut("applejack", "rainbowdash"));
+            Once(w, StepKind.Task, "confirm", before: false, w.Heal);
+            Move(w);
+        }, 20, With("qemu")),
         new("libvirt loses the target's answer, and the source its power", w =>
         {
             Once(w, StepKind.Task, "confirm", before: true, () => w.Isolate("applejack"));
