@@ -60,7 +60,7 @@ public static class Mutants
             using var hunt = Process.Start(new ProcessStartInfo(Workplace.Dotnet, [Path.Combine(folder, "ActorHa.Simulation.dll"), .. options]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             var said = hunt.StandardOutput.ReadToEndAsync();
             var failed = hunt.StandardError.ReadToEndAsync();
-            if (!hunt.WaitForExit(Patience))
+            if (Hangs(hunt))
             {
                 hunt.Kill();
                 return (true, "", "it hangs");
@@ -76,6 +76,14 @@ public static class Mutants
         {
             Directory.Delete(folder, recursive: true);
         }
+    }
+
+    /// <summary>By processor time: on a busy machine, a mutant that survives would otherwise count as caught.</summary>
+    private static bool Hangs(Process hunt)
+    {
+        while (!hunt.WaitForExit(Patience))
+            if (hunt.TotalProcessorTime > Patience) return true;
+        return false;
     }
 
     private static string Repository()
