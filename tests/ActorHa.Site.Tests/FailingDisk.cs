@@ -6,7 +6,7 @@ namespace ActorHa.Site.Tests;
 
 /// <summary>
 /// Puts a FUSE file system of QEMU's storage daemon between one lab host and an image. It can give that host I/O errors, or queue its
-/// requests as an NFS server does that has gone. Other hosts keep using the image itself.
+/// requests as an NFS server does that has gone. Other hosts are not affected.
 /// </summary>
 internal sealed class FailingDisk : IAsyncDisposable
 {

@@ -79,46 +79,35 @@ public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper outp
     }
 
     [ServiceFact]
-    public async Task A_guest_whose_disk_fails_is_resumed_when_it_returns()
+    public Task A_guest_whose_disk_fails_is_resumed_when_it_returns() => WithFailingDiskAsync(async disk =>
     {
-        await using (var disk = await MountAsync())
-        {
-            var pid = await PidAsync();
-            await disk.FailAsync(true);
-            await UntilAsync("an alarm", () => HasAlarmAsync("storage-lost"));
-            await HoldsForAsync(
-                TimeSpan.FromSeconds(5), "a paused guest", async () => await Site.VmAsync("mail", "applejack") is { Paused: true });
-            var (index, from) = (await IndexAsync(), LabClock.Now);
-            await disk.FailAsync(false);
-            await AnswersAsync("its disk returned", from, index);
-            Assert.Equal(pid, await PidAsync());
-            await Site.MoveAsync("mail", "rainbowdash");
-        }
-        await EndAsync();
-    }
+        var pid = await PidAsync();
+        await disk.FailAsync(true);
+        await UntilAsync("an alarm", () => HasAlarmAsync("storage-lost"));
+        await HoldsForAsync(
+            TimeSpan.FromSeconds(5), "a paused guest", async () => await Site.VmAsync("mail", "applejack") is { Paused: true });
+        var (index, from) = (await IndexAsync(), LabClock.Now);
+        await disk.FailAsync(false);
+        await AnswersAsync("its disk returned", from, index);
+        Assert.Equal(pid, await PidAsync());
+    });
 
     [ServiceFact]
-    public async Task A_VM_leaves_a_host_whose_storage_stalls_only_after_its_queued_writes_have_landed()
+    public Task A_VM_leaves_a_host_whose_storage_stalls_only_after_its_queued_writes_have_landed() => WithFailingDiskAsync(async disk =>
     {
-        var configuration = await File.ReadAllTextAsync(Site.Paths.ClusterConf);
-        await Site.ConfigureAsync($"{configuration}cluster.vms.mail.health.storage-move-after = 5s\n");
-        await using (var disk = await MountAsync())
-        {
-            var index = await IndexAsync();
-            await disk.StallAsync(true);
-            async Task<bool> IsStuckAsync() =>
-                (await Running.StatusAsync("witness"))!.Alarms.Any(a => a.Because.Contains("has flushed", StringComparison.Ordinal));
-            await Running.AwaitAsync("the move to be stuck", IsStuckAsync, Patience);
-            Assert.DoesNotContain("mail", (await VmProcessesAsync("rainbowdash")).Keys);
-            var from = LabClock.Now;
-            await disk.StallAsync(false);
-            await AnswersAsync("its queued writes could land", from, index);
-            Assert.Equal("rainbowdash", (await Site.VmAsync("mail"))!.Host);
-        }
+        await Site.ConfigureAsync($"{await File.ReadAllTextAsync(Site.Paths.ClusterConf)}cluster.vms.mail.health.storage-move-after = 5s\n");
+        var index = await IndexAsync();
+        await disk.StallAsync(true);
+        async Task<bool> IsStuckAsync() =>
+            (await Running.StatusAsync("witness"))!.Alarms.Any(a => a.Because.Contains("has flushed", StringComparison.Ordinal));
+        await Running.AwaitAsync("the move to be stuck", IsStuckAsync, Patience);
+        Assert.DoesNotContain("mail", (await VmProcessesAsync("rainbowdash")).Keys);
+        var from = LabClock.Now;
+        await disk.StallAsync(false);
+        await AnswersAsync("its queued writes could land", from, index);
+        Assert.Equal("rainbowdash", (await Site.VmAsync("mail"))!.Host);
         await NobodyFencedAsync();
-        await Site.ConfigureAsync(configuration);
-        await EndAsync();
-    }
+    });
 
     private async Task RestartedAsync(string fault, string cause, int checks)
     {
@@ -138,18 +127,26 @@ public abstract class GuestHealthTests<TSite>(TSite site, ITestOutputHelper outp
     {
         var took = await Recovery.AnswersAsync(Running, from, index, Patience);
         foreach (var entry in await HistoryAsync()) Say($"    {entry.When:HH:mm:ss.f} {entry.Because}");
-        Say($"{what}: the guest answers again after {took / 1000:0.0} s");
+        Report($"{GetType().Name}, {what}: the guest answers again after {took / 1000:0.0} s");
         Assert.True(await RequestAsync(""));
     }
 
-    /// <summary>The VM is started again, so that it opens its disk through the new mount.</summary>
-    private async Task<FailingDisk> MountAsync()
+    /// <summary>
+    /// The VM is started again, so that it opens its disk through applejack's new mount. The other host needs such a mount too, or its
+    /// local file would count as another disk.
+    /// </summary>
+    private async Task WithFailingDiskAsync(Func<FailingDisk, Task> play)
     {
         await Site.MoveAsync("mail", "rainbowdash");
         await UntilAsync("mail to answer", Running.IsReadyAsync);
-        var disk = await FailingDisk.MountAsync(Lab, "applejack", Path.Combine(Site.Paths.Shared, "mail.img"));
-        await Site.RestoreAsync();
-        return disk;
+        var image = Path.Combine(Site.Paths.Shared, "mail.img");
+        await using (await FailingDisk.MountAsync(Lab, "rainbowdash", image))
+        await using (var disk = await FailingDisk.MountAsync(Lab, "applejack", image))
+        {
+            await Site.RestoreAsync();
+            await play(disk);
+        }
+        await RenewAsync();
     }
 
     private async Task<double> FaultAsync(string fault)

@@ -44,6 +44,13 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
     protected void Say(string text) =>
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(_began).TotalSeconds,7:0.00} s  {text}"));
 
+    /// <summary>A figure, which <c>ops/test</c> prints even if the test passes.</summary>
+    protected void Report(string line)
+    {
+        Say(line);
+        if (Environment.GetEnvironmentVariable("ACTORHA_REPORT") is { } file) File.AppendAllLines(file, [line]);
+    }
+
     /// <summary>Restores the site, and hears the referee's verdict on all that ever ran in it.</summary>
     protected async Task EndAsync()
     {

@@ -173,11 +173,4 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await EndAsync();
         Assert.Equal("", Site.Refused);
     }
-
-    /// <summary>ops/test prints these lines.</summary>
-    private void Report(string line)
-    {
-        Say(line);
-        if (Environment.GetEnvironmentVariable("ACTORHA_REPORT") is { } file) File.AppendAllLines(file, [line]);
-    }
 }
