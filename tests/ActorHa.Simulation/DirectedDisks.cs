@@ -68,6 +68,12 @@ public static class DirectedDisks
             End(A(w));
             In(w, 15, () => B(w).Machine.PowerOff(fence: false));
         }, 25),
+        new("an unmanaged guest has a VM's disk under another name, and the VM ends", w =>
+        {
+            var clone = w.Inventory.Create(B(w), "clone", new(["disk0~2"]))!;
+            In(w, 20, () => End(A(w)));
+            In(w, 25, () => w.Inventory.Stop(clone));
+        }, 30, Variant.Plain with { Storage = StorageKind.Nfs }),
         new("the storage keeps a dead host's locks", w => A(w).Machine.PowerOff(fence: false), 40, Variant.Plain with { Lease = 30 }),
     ];
 

@@ -87,14 +87,18 @@ public sealed partial class Audit
                     Beside(other.Vm == vm, other.Guest, $"{other.Vm} on {host.Name}");
         foreach (var other in world.Inventory.Unmanaged)
             if (other is { IsRunning: true, IsShared: false } && other.Guest.KnownAt < permitted && !IsDeclaredOver(other.Host.Machine))
-                Beside(false, other.Guest, $"the unmanaged guest {other.Name} on {other.Host.Name}");
+                Beside(HasOneOfTheDisks(other.Guest), other.Guest, $"the unmanaged guest {other.Name} on {other.Host.Name}");
         foreach (var outside in world.Outside.Guests)
             if (outside.Guest.KnownAt < permitted)
                 Beside(outside.Vm == vm, outside.Guest, $"{outside.Vm} outside the cluster");
 
-        void Beside(bool isSameVm, SimGuest other, string who)
+        // Under whatever name. The drivers may need a second scan to learn what the disks of an unmanaged guest are.
+        bool HasOneOfTheDisks(SimGuest other) => other.KnownAt + NoticedWithin < permitted
+            && other.Disks!.Names.Select(SimStorage.RealName).Intersect(disks.Names.Select(SimStorage.RealName)).Any();
+
+        void Beside(bool isConflict, SimGuest other, string who)
         {
-            if (isSameVm || other.Disks?.Names.Any(disks.Has) == true)
+            if (isConflict || other.Disks?.Names.Any(disks.Has) == true)
                 Breach("I1", $"{vm} is started on {machine.Name} while {who} writes to its disks");
         }
     }
