@@ -74,6 +74,17 @@ public static class DirectedDisks
             In(w, 20, () => End(A(w)));
             In(w, 25, () => w.Inventory.Stop(clone));
         }, 30, Variant.Plain with { Storage = StorageKind.Nfs }),
+        new("a running VM's disk is given to another in observe mode, which restarts under protection", w =>
+        {
+            var (before, other) = (w.Journal.State.Config, new VmName("vm2"));
+            var exchanged = before.Vms.SetItem(Vm, before.Vms[Vm] with { Definition = "@disk2" })
+                .SetItem(other, before.Vms[other] with { Definition = "@disk0" });
+            Witness(w).Command(new Unprotect(Name));
+            In(w, 5, () => Apply(w, before with { Vms = exchanged }));
+            In(w, 10, () => Witness(w).Command(new Protect(w.Voters, Name)));
+            In(w, 15, () => End(A(w)));
+            In(w, 20, () => Apply(w, before));
+        }, 25),
         new("the storage keeps a dead host's locks", w => A(w).Machine.PowerOff(fence: false), 40, Variant.Plain with { Lease = 30 }),
     ];
 
