@@ -127,8 +127,10 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         try
         {
             var answer = await backend.SendAsync(process, order, socket, percent => _progress[vm] = percent, session.Aborted);
-            // A move worked without these ports before it was live.
-            return answer.HasFailed && session.Tunnel?.Failure is { } unreachable ? Impossible(unreachable) : answer;
+            // A move worked without these ports before it was live. A hypervisor that refuses does not wait for the connection.
+            return answer.Outcome == MigrationOutcome.Failed && session.Tunnel?.Failure is { } unreachable
+                ? Impossible(unreachable)
+                : answer;
         }
         finally
         {
