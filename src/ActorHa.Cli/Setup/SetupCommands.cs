@@ -145,15 +145,16 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
             return code;
         }
 
-        // Said at once: a step that waits for another program may not get to say it.
-        using var interrupted = call.Cancel.Register(() => Fail(0, ["interrupted: run the same command again to continue"]));
+        // Said at once, because a step that waits for another program may not return. One that does return may be faster than the callback.
+        var interrupted = new Lazy<int>(() => Fail(ExitCodes.NoAnswer, ["interrupted: run the same command again to continue"]));
+        using var atOnce = call.Cancel.Register(() => _ = interrupted.Value);
         try
         {
             return await run(call, new Machine(call), parsed);
         }
         catch (Exception) when (call.Cancel.IsCancellationRequested)
         {
-            return ExitCodes.NoAnswer;
+            return interrupted.Value;
         }
         catch (Exception e) when (e is SetupException or IOException or UnauthorizedAccessException)
         {
