@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
@@ -161,7 +162,8 @@ public sealed class EtcdAdmin : IDisposable
             var answer = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancel)) as JsonObject ?? [];
             return response.IsSuccessStatusCode ? answer : throw new SetupException((string?)answer["message"] ?? $"{response.StatusCode}");
         }
-        catch (Exception e) when (e is HttpRequestException or JsonException)
+        // HttpClient does not wrap the error of a connection that is reset as soon as it is made.
+        catch (Exception e) when (e is HttpRequestException or SocketException or JsonException)
         {
             throw new SetupException(e.GetBaseException().Message, e);
         }

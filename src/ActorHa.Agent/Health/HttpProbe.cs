@@ -46,7 +46,7 @@ internal sealed class HttpProbe : IDisposable
         {
             return new(ProbeOutcome.Fails, $"{url.Authority} has not answered the request within {Spans.Of(probe.Timeout)}");
         }
-        catch (HttpRequestException e)
+        catch (Exception e) when (e is HttpRequestException or SocketException)
         {
             return new(ProbeOutcome.Fails, $"{url.Authority}: {e.GetBaseException().Message}");
         }

@@ -108,6 +108,11 @@ internal sealed class JsonEndpoint : IDisposable
                 || (e.HttpRequestError == HttpRequestError.Unknown && e.InnerException is IOException);
             throw new DeviceException(why ?? e.GetBaseException().Message) { IsBrokenAnswer = isBroken };
         }
+        // HttpClient does not wrap the error of a connection that is reset as soon as it is made.
+        catch (SocketException e)
+        {
+            throw new DeviceException(e.Message);
+        }
     }
 
     /// <summary>An error's status counts without its body: iDRAC 8 announces one after a 401, and closes the connection.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -95,7 +96,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
             using var text = new StreamReader(body);
             return await EtcdReading.ParseAsync(text, cancel);
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
             return null;

@@ -83,7 +83,7 @@ internal sealed class EtcdMtuProbe : IDisposable
             cancel.ThrowIfCancellationRequested();
             return true;
         }
-        catch (HttpRequestException e)
+        catch (Exception e) when (e is HttpRequestException or SocketException)
         {
             // A connection that could not be made in time: the handshake of TLS has large packets of its own.
             return e.InnerException is OperationCanceledException or TimeoutException;
