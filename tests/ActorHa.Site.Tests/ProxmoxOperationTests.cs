@@ -117,6 +117,7 @@ public sealed partial class ProxmoxOperationTests(ProxmoxHookedSite site, ITestO
     public async Task Without_its_agent_a_start_is_refused_and_a_stop_is_recorded_later()
     {
         await Lab.StopAsync(A, "agent");
+        await UntilAsync("the agent to end", async () => (await Lab.StatusAsync())[A].Process("agent") is null);
         await DoAsync(A, "api", Ann, "shutdown", Mail);
         var refused = await Site.RunAsync(A, "qm", "start", Mail);
         Assert.Equal(255, refused.Code);

@@ -109,13 +109,16 @@ public sealed class SystemdTests(InstalledSite site, ITestOutputHelper output) :
         await ShellAsync("""
             cd /run/systemd/system
             echo 'readlink /proc/*/exe | grep qemu-system | wc -l >/var/lib/left-for-$1' >/run/count
-            echo 'trap "sh /run/count scope; exit" TERM; while :; do sleep 0.1; done' >/run/guest
+            # systemd also signals the processes that appear while it stops a scope.
+            echo 'end() { trap "" TERM; sh /run/count scope; exit; }' >/run/guest
+            echo 'trap end TERM; touch /run/ready; while :; do sleep 0.1; done' >>/run/guest
             echo [Unit] >virt-guest-shutdown.target
             printf '%s\n' [Service] Type=oneshot RemainAfterExit=yes ExecStart=/bin/true \
               'ExecStop=/bin/sh /run/count daemon' >libvirtd.service
             systemctl daemon-reload
             systemctl start libvirtd
             systemd-run --scope --unit=machine-qemu --property=Before=virt-guest-shutdown.target sh /run/guest </dev/null >/dev/null 2>&1 &
+            until [ -e /run/ready ]; do sleep 0.1; done
             """);
         await RestartAgentAsync();
         await VmsAreActiveAsync();
