@@ -43,6 +43,11 @@ public static class DirectedPower
             In(w, 4, () => B(w).Command(On(w)));
             In(w, 10, () => w.Chassis.Silent = false);
         }),
+        Late("a person ends protection before the power-off takes effect", w =>
+        {
+            w["witness"].Command(On(w) with { On = false, Force = true });
+            AtTheOrder(w, () => B(w).Command(new Unprotect("operator")));
+        }),
     ];
 
     private static Base Late(string name, Action<WorldModel> begin, Variant? site = null) => new(

@@ -138,6 +138,7 @@ public sealed partial class Audit(WorldModel world)
         if (world.Member(target.Name).Watchdog.Resets == 0) HitsWithoutReset++;
         world.Say("chassis", $"{target.Name} is powered off by a command of {by.Name}");
         var h = world.Journal.State.Host(target.Name);
+        if (h.IsClosed) Acts(by, $"cuts the power of {target.Name} for a pending fence");
         // What was sent in a line that is lost strikes whom it strikes: no host is admitted before that is over (rule 19).
         if (h.Boot == target.Boot && h.Request?.Incarnation != h.Joined && h.IsLiving && (h.Admitted == h.Joined || world.Journal.State.Restored == 0 && target.Processes.Exists(p => !p.ByHand && !p.ByRight)))
             Breach("I3", $"{target.Name} was powered off by {by.Name} without an open request");
