@@ -4,7 +4,7 @@ using ActorHa.World;
 
 namespace ActorHa.Simulation;
 
-/// <summary>Stories of a chassis that cuts the power seconds after its answer, while somebody wants that power back.</summary>
+/// <summary>Stories of a chassis that cuts the power seconds after its answer, while somebody wants that power back or ends protection.</summary>
 public static class DirectedPower
 {
     private static readonly Variant OnByPolicy = Variant.Plain with { PowerOn = PowerOnPolicy.On };
