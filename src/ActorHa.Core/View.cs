@@ -166,8 +166,8 @@ public sealed record View
     public Instant? HearsSince { get; init; }
 
     /// <summary>
-    /// The end of the last period of at least <see cref="Timers.SuspectAfter"/> in which this member heard nobody; null = never. Others may
-    /// have been cut off too.
+    /// When this member last got a heartbeat or its quorum back, after it had heard nobody for at least <see cref="Timers.SuspectAfter"/>;
+    /// null = never. Others may have been cut off too.
     /// </summary>
     public Instant? CutOffUntil { get; init; }
 

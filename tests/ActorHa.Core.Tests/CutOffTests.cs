@@ -47,4 +47,44 @@ public sealed class CutOffTests
         bench.Hear(new PeerSaid(A, Hears(Verdict.Alive, bench.Now)), 3).Hear(new PeerSaid(B, Hears(Verdict.Silent, bench.Now)), 3);
         Assert.Equal(until, Says(Verdict.Alive, 3).Mind.View.CutOffUntil);
     }
+
+    [Fact]
+    public void Quorum_that_returns_before_the_first_heartbeat_starts_the_wait()
+    {
+        var bench = HearsNobody().Passes(30);
+        Assert.False(bench.Mind.View.Quorate);
+        Assert.Null(bench.Mind.View.CutOffUntil);
+        Assert.Equal(bench.Quorate().Now, bench.Mind.View.CutOffUntil);
+        // The heartbeat starts it again.
+        Assert.Equal(bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 1).Now, bench.Mind.View.CutOffUntil);
+    }
+
+    [Fact]
+    public void A_deaf_member_whose_quorum_comes_and_goes_waits_only_once_until_it_has_heard_somebody()
+    {
+        var bench = HearsNobody();
+        var first = bench.Passes(30).Quorate().Now;
+        Assert.False(bench.Passes(30).Mind.View.Quorate);
+        Assert.Equal(first, bench.Quorate().Mind.View.CutOffUntil);
+        Assert.Equal(HearsNobody(bench).Passes(30).Quorate().Now, bench.Mind.View.CutOffUntil);
+    }
+
+    [Fact]
+    public void A_member_that_keeps_its_quorum_or_hears_somebody_was_not_cut_off()
+    {
+        var deaf = HearsNobody();
+        for (var second = 0; second < 30; second++) deaf.Quorate().Passes(1);
+        Assert.Null(deaf.Mind.View.CutOffUntil);
+        var hears = HearsNobody();
+        hears.Hear(new PeerSaid(B, Hears(Verdict.Alive, hears.Now))).Passes(30);
+        Assert.False(hears.Mind.View.Quorate);
+        Assert.Null(hears.Quorate().Mind.View.CutOffUntil);
+    }
+
+    /// <summary>The only member that it hears falls silent.</summary>
+    private static MindBench HearsNobody(MindBench? bench = null)
+    {
+        bench ??= MindBench.AtRest();
+        return bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 0.1).Hear(new PeerSaid(B, Hears(Verdict.Looking, bench.Now)), 1);
+    }
 }

@@ -30,9 +30,12 @@ public sealed class SeedTests
         Assert.Null(Run.Play(plan with { Faults = [.. plan.Faults.Where(fault => fault.Kind != "agent restarted in order")] }).Breach);
     }
 
-    /// <summary>Jitter, loss, starvation, and a switch that restarts: without <c>CutOffUntil</c> every sixth of them switches a healthy host off.</summary>
+    /// <summary>
+    /// Jitter, loss, starvation, and a switch that restarts: without <c>CutOffUntil</c> every sixth of them switches a healthy host off.
+    /// In seed 983, quorum returns before the first heartbeat.
+    /// </summary>
     [Fact]
-    public void What_healthy_hosts_must_bear_switches_nobody_off() => Assert.All(Enumerable.Range(1, 60), seed =>
+    public void What_healthy_hosts_must_bear_switches_nobody_off() => Assert.All(Enumerable.Range(1, 60).Append(983), seed =>
     {
         var run = Run.Play(Plan.OfNoise(seed));
         Assert.Null(run.Breach);

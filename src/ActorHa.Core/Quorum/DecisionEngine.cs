@@ -119,6 +119,8 @@ public sealed partial class DecisionEngine
         var timers = _state.Config.Timers;
         var quorate = _majority.IsQuorate(now, timers);
         if (quorate && !_view.Quorate && MustListen(now)) _view = _view with { DeafEntries = _view.OwnEntries };
+        // Quorum can return before the first heartbeat. That counts once: a deaf member whose quorum comes and goes would wait for ever.
+        if (quorate && !_view.Quorate && !(_view.CutOffUntil > _hearsNobodySince)) Reconnected(now);
         var missing = _majority.IsThere(now, timers) ? (Instant?)null : NotQuorateSince(now);
         _view = _view with { Now = now, Wall = wall, Quorate = quorate, NotQuorateSince = missing };
         Beat(now, todo);
@@ -211,8 +213,14 @@ public sealed partial class DecisionEngine
             (hears, _newestHeard) = (true, Math.Max(_newestHeard, peer.JournalPosition));
         }
         if (!hears && _view.HearsSince is not null) _hearsNobodySince = now;
-        var wasCutOff = hears && _view.HearsSince is null && now - _hearsNobodySince >= _state.Config.Timers.SuspectAfter;
-        _view = _view with { Peers = peers, HearsSince = hears ? _view.HearsSince ?? now : null, CutOffUntil = wasCutOff ? now : _view.CutOffUntil };
+        if (hears) Reconnected(now);
+        _view = _view with { Peers = peers, HearsSince = hears ? _view.HearsSince ?? now : null };
+    }
+
+    /// <summary>There is a sign that the network works. If nobody has been heard for long enough, this member was cut off until now.</summary>
+    private void Reconnected(Instant now)
+    {
+        if (_view.HearsSince is null && now - _hearsNobodySince >= _state.Config.Timers.SuspectAfter) _view = _view with { CutOffUntil = now };
     }
 
     /// <summary>Quorum probes and periodic reads continue whatever else happens, because a watch may stay silent forever.</summary>
