@@ -22,7 +22,8 @@ public static class HookModule
         {
             Wanted = () => Drivers().Select(driver =>
                 new HookSettings(driver, folders.List, folders.Permits, agent.Settings.ApiSocket, HookSettings.InstalledCommand())),
-            ListVersion = () => Hosts().Any() ? agent.ReadModel.Now!.State.ConfigNumber : 0,
+            // The gate and the read model change before the list does, and a look at that moment would install nothing.
+            ListVersion = () => list.ConfigNumber,
         };
         list.IsDue = hook => HasVms(hook.Driver) && installer.IsDue(hook);
         agent.OnTurn += _ => list.Turned();

@@ -127,6 +127,23 @@ public sealed class ManagedListWriterTests : IDisposable
     }
 
     [Fact]
+    public async Task The_list_has_a_configuration_s_number_only_once_it_has_its_vms()
+    {
+        var state = State(Vm("mail", "proxmox", "101"));
+        Learn(state with { Observation = new Observation(1) });
+        await Eventually.True(() => keeper.IsFresh, "the empty list is fresh");
+        // The decision loop shows its state before its turn ends.
+        readModel.Show(new Snapshot(state, new JournalHead(1, 2, "b"), 2, View(quorate: true), [], null));
+        Assert.Equal(0, keeper.ConfigNumber);
+
+        keeper.Turned();
+        await Eventually.True(() => keeper.ConfigNumber == 1, "it has the number");
+        Assert.Equal("mail\n\napplejack\n", TextOf("hook/proxmox/101"));
+        Learn(state, quorate: false);
+        Assert.Equal(0, keeper.ConfigNumber);
+    }
+
+    [Fact]
     public async Task A_disk_that_takes_nothing_is_said_and_tried_again()
     {
         // Also root cannot make a folder there.
