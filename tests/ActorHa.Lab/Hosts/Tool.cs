@@ -7,7 +7,8 @@ namespace ActorHa.Lab;
 /// <summary>Runs the small programs of the system: ip, nft.</summary>
 internal static class Tool
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    /// <summary>Longer than <c>actorha protect</c> waits for reports and hooks, so that it can say itself what it missed.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     /// <summary>Runs a program to its end.</summary>
     /// <param name="input">What it reads; null = nothing.</param>
@@ -27,8 +28,9 @@ internal static class Tool
             process.Kill();
             throw new LabException($"{string.Join(' ', words)} did not end within {Patience.TotalSeconds:0} s");
         }
-        if (process.ExitCode != 0) throw new LabException($"{string.Join(' ', words)}: {errors.Result.Trim()}");
-        return output.Result;
+        if (process.ExitCode == 0) return output.Result;
+        var why = errors.Result.Trim() is { Length: > 0 } said ? said : $"exit code {process.ExitCode} {output.Result}".Trim();
+        throw new LabException($"{string.Join(' ', words)}: {why}");
     }
 
     private static Process Start(IReadOnlyList<string> words)
