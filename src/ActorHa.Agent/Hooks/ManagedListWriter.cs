@@ -55,7 +55,7 @@ public sealed class ManagedListWriter(
         && ReferenceEquals(kept.Config, seen.Config)
         && kept.IsObserving == seen.IsObserving;
 
-    /// <summary>The configuration whose VMs are in the list; 0 while the list is not fresh, and in observe mode, where it is empty.</summary>
+    /// <summary>The configuration whose VMs are in the list; 0 while it is not fresh, and in observe mode, where it is empty.</summary>
     public long ConfigNumber => IsFresh && _kept is { IsObserving: false } kept ? kept.ConfigNumber : 0;
 
     /// <summary>Says <see cref="HookDto.Due"/>.</summary>

@@ -217,10 +217,11 @@ public sealed partial class DecisionEngine
         _view = _view with { Peers = peers, HearsSince = hears ? _view.HearsSince ?? now : null };
     }
 
-    /// <summary>There is a sign that the network works. If nobody has been heard for long enough, this member was cut off until now.</summary>
+    /// <summary>The network works. If nobody has been heard for long enough, this member was cut off until now.</summary>
     private void Reconnected(Instant now)
     {
-        if (_view.HearsSince is null && now - _hearsNobodySince >= _state.Config.Timers.SuspectAfter) _view = _view with { CutOffUntil = now };
+        if (_view.HearsSince is null && now - _hearsNobodySince >= _state.Config.Timers.SuspectAfter)
+            _view = _view with { CutOffUntil = now };
     }
 
     /// <summary>Quorum probes and periodic reads continue whatever else happens, because a watch may stay silent forever.</summary>
