@@ -85,6 +85,7 @@ public sealed class CutOffTests
     private static MindBench HearsNobody(MindBench? bench = null)
     {
         bench ??= MindBench.AtRest();
-        return bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 0.1).Hear(new PeerSaid(B, Hears(Verdict.Looking, bench.Now)), 1);
+        bench.Hear(new PeerSaid(B, Hears(Verdict.Alive, bench.Now)), 0.1);
+        return bench.Hear(new PeerSaid(B, Hears(Verdict.Looking, bench.Now)), 1);
     }
 }

@@ -129,7 +129,8 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     {
         var plan = Plain(seed, size ?? SizeOf(seed));
         var random = new Random(seed ^ 0x5eed);
-        var faults = Enumerable.Range(0, 4).Select(_ => Catalogue.Draw(random, 150, k => k.Name is "links jitter" or "agent starved" or "watch silent")).ToList();
+        var faults = Enumerable.Range(0, 4)
+            .Select(_ => Catalogue.Draw(random, 150, k => k.Name is "links jitter" or "agent starved" or "watch silent")).ToList();
         // Every port is down for at least 5 s. Two members that are back sooner take the third port for a pulled cable (decision 0037).
         var restart = NetworkFaults.DrawRestart(random, 100);
         faults.Add(restart with { For = Math.Max(15, restart.For) });
