@@ -15,8 +15,10 @@ internal static class Daemons
     /// <exception cref="IOException">It is gone.</exception>
     public static bool IsOnTheWay(string table, int pid, IReadOnlyList<string> arguments)
     {
-        if (IsAboutToRunScript(table, pid, arguments)) return true;
-        if (!arguments.Contains("-daemonize")) return false;
+        var isDaemon = arguments.Contains("-daemonize");
+        var mayFork = isDaemon || arguments.Any(a => a.StartsWith("tap,", StringComparison.Ordinal));
+        if (mayFork && IsAboutToRunScript(table, pid, arguments)) return true;
+        if (!isDaemon) return false;
         var session = int.Parse(Stat(table, pid)[3], CultureInfo.InvariantCulture);
         if (session == pid) return true;
         try
@@ -29,11 +31,12 @@ internal static class Daemons
         }
     }
 
-    /// <summary>QEMU forks to run a tap device's script. Until that is executed, the child has its parent's arguments.</summary>
+    /// <summary>
+    /// QEMU forks to run a tap device's script, or the command that saves or loads its memory for the Proxmox stand-in. Until that is
+    /// executed, the child has its parent's arguments.
+    /// </summary>
     private static bool IsAboutToRunScript(string table, int pid, IReadOnlyList<string> arguments) =>
-        !arguments.Contains("-daemonize")
-        && arguments.Any(a => a.StartsWith("tap,", StringComparison.Ordinal))
-        && File.ReadAllText($"{table}/{Stat(table, pid)[1]}/cmdline").TrimEnd('\0') == string.Join('\0', arguments).TrimEnd('\0');
+        File.ReadAllText($"{table}/{Stat(table, pid)[1]}/cmdline").TrimEnd('\0') == string.Join('\0', arguments).TrimEnd('\0');
 
     /// <summary>State, parent, group, session, …: what stands behind the name, which may hold anything.</summary>
     private static string[] Stat(string table, int pid)
