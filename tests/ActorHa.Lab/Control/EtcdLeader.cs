@@ -9,14 +9,32 @@ namespace ActorHa.Lab;
 /// </summary>
 internal sealed class EtcdLeader(SiteDescription site, EtcdHealth health)
 {
+    private const int MostTries = 5;
+
     /// <summary>Lets a member lead, if it does not yet.</summary>
     /// <exception cref="LabException">It could not be done.</exception>
     public async Task<string> MoveToAsync(string name)
     {
         var member = site.Member(name);
-        var all = await AskAllAsync();
-        // A connection to a host that has lost its power since is given up at the first try: no word came of its end.
-        for (var tries = 0; tries < 2 && !all.ContainsKey(member.Name); tries++) all = await AskAllAsync();
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                return await MoveOnceAsync(member);
+            }
+            catch (Exception e) when (e is LabException or HttpRequestException or OperationCanceledException)
+            {
+                // A connection to a host that has since lost its power fails once. And etcd never answers a transfer that the witness
+                // has undone before etcd saw its result.
+                if (tries == MostTries) throw new LabException($"{name} could not be made etcd's leader: {e.Message}");
+                await Task.Delay(500);
+            }
+        }
+    }
+
+    private async Task<string> MoveOnceAsync(MemberDescription member)
+    {
+        var (name, all) = (member.Name, await AskAllAsync());
         if (!all.TryGetValue(member.Name, out var target)) throw new LabException($"{name}: its etcd does not answer");
         if (target.Id == target.Leader) return $"{name} leads etcd already";
         var leader = all.FirstOrDefault(s => s.Value.Id == target.Leader).Key ?? throw new LabException("no member says that it leads etcd");
