@@ -39,9 +39,12 @@ public sealed class NotificationTests(ShippedSite site, ITestOutputHelper output
         Say((await Lab.KillAsync("applejack", "vm:mail")).Text);
         var queued = await AwaitAsync("refused", n => (string?)n["kind"] == "recovery");
         Assert.Matches("recovered: mail runs on applejack again; it had failed on applejack$", (string)queued["title"]!);
+        // The others get their copies with their next reports.
+        await AwaitAsync("refused", n => (string?)n["id"] == (string?)queued["id"], times: 2);
         Say((await Lab.PowerOffAsync((string)queued["member"]!)).Text);
         File.Delete(Path.Combine(Folder, "away"));
-        await AwaitAsync("accepted", n => (string?)n["id"] == (string?)queued["id"]);
+        // A member that was too slow for that creates the notification again, with a new id.
+        await AwaitAsync("accepted", n => (string?)n["title"] == (string?)queued["title"]);
         await RenewAsync();
     }
 
@@ -57,13 +60,14 @@ public sealed class NotificationTests(ShippedSite site, ITestOutputHelper output
             (await Running.SiteAsync("witness"))?.Members.All(m => m.WhyNot.Length == 0) == true);
     }
 
-    private async Task<JsonNode> AwaitAsync(string file, Func<JsonNode, bool> isIt)
+    private async Task<JsonNode> AwaitAsync(string file, Func<JsonNode, bool> isIt, int times = 1)
     {
         var path = Path.Combine(Folder, file);
         // The last line may not be complete yet.
         async Task<IEnumerable<JsonNode>> ReadAsync() =>
             File.Exists(path) ? (await File.ReadAllTextAsync(path)).Split('\n').SkipLast(1).Select(line => JsonNode.Parse(line)!) : [];
-        await Running.AwaitAsync($"the notification to be {file}", async () => (await ReadAsync()).Any(isIt), TimeSpan.FromMinutes(3));
+        await Running.AwaitAsync(
+            $"the notification to be {file}", async () => (await ReadAsync()).Count(isIt) >= times, TimeSpan.FromMinutes(3));
         var all = (await ReadAsync()).ToList();
         foreach (var notice in all) Say($"{file}: {notice["title"]} (from {notice["member"]})");
         return all.First(isIt);
