@@ -57,12 +57,34 @@ internal sealed class StorageTrials(StorageLab lab)
         var (to, hasLvm) = (StorageLab.Other(from), lab.Vms.Contains("lvm"));
         if (hasLvm) await lab.OnAsync(to, "lvchange -ay vms/lvm");
         if (hasLvm) await lab.OnAsync(from, "lvextend -qq -L 8M vms/lvm");
-        foreach (var vm in lab.Vms) await lab.ActorHaAsync($"vm move --wait {(vm == "lvm" ? "--offline " : "")}{vm} {to}");
+        foreach (var vm in lab.Vms) await MoveVmAsync(vm, to);
         await lab.AwaitProtectionAsync();
         if (hasLvm)
             Expect(await lab.OnAsync(to, "blockdev --getsize64 /dev/vms/lvm") == $"{8 << 20}\n", $"{to} has not seen the volume grow");
         // The next start there must activate it again.
         if (hasLvm) await lab.OnAsync(from, "lvchange -an vms/lvm");
+    }
+
+    /// <summary>
+    /// A migration is aborted if its target needs more than three seconds for the last bytes, as an emulated host can on a busy machine.
+    /// The guest must then go on without a lost write, and the move is ordered again.
+    /// </summary>
+    private async Task MoveVmAsync(string vm, string to)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await lab.ActorHaAsync($"vm move --wait {(vm == "lvm" ? "--offline " : "")}{vm} {to}");
+                return;
+            }
+            catch (LabException e) when (attempt < 3 && e.Message.Contains("has not received all of it", StringComparison.Ordinal))
+            {
+                lab.Say($"{to} was too slow for the migration of {vm}");
+                await lab.AwaitWritesAsync();
+                await lab.JudgeAsync();
+            }
+        }
     }
 
     private async Task FreezeAsync(string host)
