@@ -19,7 +19,7 @@ END
 await() {
   local began=$SECONDS
   until "${@:2}" &>/dev/null; do
-    [ $((SECONDS - began)) -lt 300 ] || { on witness 'actorha history; actorha status' || true; fail "waited in vain for $1"; }
+    [ $((SECONDS - began)) -lt 300 ] || fail "waited in vain for $1"
     sleep 0.1
   done
 }

@@ -46,9 +46,7 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
     public async Task AwaitAsync(string what, Func<Task<bool>> condition, double everySeconds = 2)
     {
         for (var began = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(TimeSpan.FromSeconds(everySeconds)))
-            if (Stopwatch.GetElapsedTime(began) > Timeout)
-                throw new LabException(
-                    $"timed out while waiting for {what}:\n{(await TryAsync("sh", "witness", "actorha status; actorha history")).Text}");
+            if (Stopwatch.GetElapsedTime(began) > Timeout) throw new LabException($"timed out while waiting for {what}");
     }
 
     /// <summary>Waits until each guest has completed a write that it began after this call.</summary>
