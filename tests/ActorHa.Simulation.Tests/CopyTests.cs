@@ -4,6 +4,7 @@ namespace ActorHa.Simulation.Tests;
 public sealed class CopyTests
 {
     [Fact]
+    [Trait("Length", "Long")]
     public void Agents_begin_from_their_copies_and_never_from_wrong_ones()
     {
         var runs = Enumerable.Range(1, 120).Select(Plan.Of).Where(p => p.Variant.Copies is not null).Select(p => Run.Play(p)).ToList();

@@ -7,6 +7,7 @@ namespace ActorHa.Simulation.Tests;
 public sealed class ForecastTests
 {
     [Fact]
+    [Trait("Length", "Long")]
     public void Forecast_and_outcome_agree_in_200_runs()
     {
         var forecasts = Enumerable.Range(1, 200).Select(seed => Play(seed, SiteSize.Two)).ToList();
@@ -24,6 +25,7 @@ public sealed class ForecastTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(6)]
+    [Trait("Length", "Long")]
     public void Forecast_and_outcome_agree_on_a_larger_site(int hosts)
     {
         var forecasts = Enumerable.Range(1, 40).Select(seed => Play(seed, SiteSize.Of(hosts)!)).ToList();

@@ -71,6 +71,7 @@ public sealed class SeedTests
     [InlineData("pairs", "--pairs", "--sample", "3")]
     [InlineData("pairs", "--triples", "2")]
     [InlineData("story", "--seed", "7", "--story")]
+    [Trait("Length", "Long")]
     public void Each_table_is_told_to_machines_as_well(string part, params string[] arguments)
     {
         var told = JsonNode.Parse(Say([.. arguments, "--json"]))!.AsObject();

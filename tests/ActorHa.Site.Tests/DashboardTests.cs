@@ -25,6 +25,7 @@ public sealed class DashboardSite : SiteUnderTest
 public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output) : SiteTests<DashboardSite>(site, output)
 {
     [SiteFact("chromium")]
+    [Trait("Length", "Long")]
     public async Task The_pages_follow_a_failover_that_ends_as_the_forecast_said()
     {
         using var forwarder = new DashboardForwarder(Site.Description);

@@ -23,6 +23,7 @@ public sealed partial class ProxmoxOperationTests
     }
 
     [SiteFact(ProxmoxSite.Programs)]
+    [Trait("Length", "Long")]
     public async Task A_cancelled_move_leaves_the_guest_running_and_one_that_cannot_be_live_is_offline()
     {
         var before = await RunsAsync("mail", A);

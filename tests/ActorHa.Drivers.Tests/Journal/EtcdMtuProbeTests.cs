@@ -10,6 +10,7 @@ public sealed class EtcdMtuProbeTests
     [NeedsTheory("etcd openssl")]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Length", "Long")]
     public async Task A_path_that_drops_large_packets_is_told_from_a_dead_or_frozen_member(bool tls)
     {
         await using var cluster = await EtcdCluster.StartAsync(tls);

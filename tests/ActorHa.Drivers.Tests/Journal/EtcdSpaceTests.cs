@@ -63,6 +63,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
 
     /// <summary>Else they are read once a minute: both waits together are shorter.</summary>
     [NeedsFact("etcd etcdctl")]
+    [Trait("Length", "Long")]
     public async Task Another_members_size_is_followed_while_it_fills_up_and_while_room_is_made()
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");

@@ -87,6 +87,7 @@ public sealed class FenceAgentMetadataTests
         Assert.Throws<FormatException>(() => FenceAgentMetadata.Parse($"<resource-agent name='x'><longdesc>{new string('x', FenceAgentMetadata.MostBytes)}</longdesc></resource-agent>"));
 
     [NeedsFact("fence_ipmilan unshare timeout", root: true), Trait("Needs", "root")]
+    [Trait("Length", "Long")]
     public async Task Every_agent_of_the_table_that_is_installed_tells_what_it_is()
     {
         var read = new List<string>();
