@@ -3,6 +3,11 @@
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 artifacts=$repository/artifacts/bin
 
+# Settings of the .NET runtime; numbers are hexadecimal. By default it profiles and recompiles each method after 30 calls, which can take
+# half the processor time of a process that runs for a minute.
+for_short_runs=(DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=800)
+for_compiler=("${for_short_runs[@]}" DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=4000000)
+
 # fail SENTENCE: one line that says what to do, then the end.
 fail() {
   printf '%s: %s\n' "$(basename "$0")" "$*" >&2
