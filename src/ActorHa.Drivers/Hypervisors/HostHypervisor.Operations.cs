@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
@@ -10,6 +11,12 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
 {
     /// <summary>A search waits no longer for what a hypervisor is doing. It takes milliseconds, unless something hangs.</summary>
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>
+    /// For this long after the VMs are first known, searches do wait. The first one decides whether a VM that ended while no agent was
+    /// running has crashed, or was stopped or migrated, and an agent that has just started is slow.
+    /// </summary>
+    private static readonly TimeSpan FirstSearches = TimeSpan.FromSeconds(10);
 
     private static readonly VmActivity Busy = new() { IsBusy = true };
 
@@ -85,19 +92,21 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync())
             .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
             .ToList();
-        return await WithinAsync(ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Busy)));
+        var left = FirstSearches - Stopwatch.GetElapsedTime(_managedSince);
+        var timeout = left > ActivityTimeout ? left : ActivityTimeout;
+        return await WithinAsync(timeout, ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Busy)));
     }
 
     private static Task<bool?> IsInertAsync(WatchedVm vm) =>
         vm.Backend is { Migration: not null } backend
-            ? WithinAsync<bool?>(async () => await backend.IsInertAsync(vm), null)
+            ? WithinAsync<bool?>(ActivityTimeout, async () => await backend.IsInertAsync(vm), null)
             : Task.FromResult<bool?>(false);
 
-    private static async Task<T> WithinAsync<T>(Func<Task<T>> ask, T unknown)
+    private static async Task<T> WithinAsync<T>(TimeSpan timeout, Func<Task<T>> ask, T unknown)
     {
         try
         {
-            return await Task.Run(ask).WaitAsync(ActivityTimeout);
+            return await Task.Run(ask).WaitAsync(timeout);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {

@@ -35,6 +35,27 @@ public sealed class ProxmoxOperationTests
         Assert.Null((await EndAsync(agent)).EndedBy);
     }
 
+    [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_new_agent_on_a_slow_host_waits_to_learn_who_stopped_a_vm_but_later_searches_do_not_wait()
+    {
+        await using var cluster = new StandInCluster(true, Node);
+        var vm = cluster.Add(Node, Hooked);
+        cluster.OwnHook(Node, vm);
+        await StartAsync(cluster.Agent(Node, [vm]), vm, 7);
+        cluster.Do(Node, "api", "ann@pve", "stop", vm.Id);
+        cluster.IsShuttingDown = () =>
+        {
+            Thread.Sleep(TimeSpan.FromSeconds(1));
+            return false;
+        };
+
+        var agent = cluster.Agent(Node, [vm]);
+        Assert.Equal("ann@pve", (await ActivityAsync(agent, vm.Vm)).EndedBy?.User);
+        // A supervisor ignores a search that began before it did, so the second may be the first that counts.
+        Assert.Equal("ann@pve", (await ActivityAsync(agent, vm.Vm)).EndedBy?.User);
+        await ActivityAsync(agent, vm.Vm, activity => activity is { IsBusy: true, EndedBy: null });
+    }
+
     [NeedsTheory(StandInCluster.Programs, root: true)]
     [InlineData(true)]
     [InlineData(false)]

@@ -41,6 +41,9 @@ internal sealed class StandInCluster : IAsyncDisposable
 
     public IReadOnlyList<string> Names { get; }
 
+    /// <summary>Answers the agents in place of <c>systemctl is-system-running</c>.</summary>
+    public Func<bool> IsShuttingDown { get; set; } = () => false;
+
     /// <summary>What the agents have said beside their answers.</summary>
     public string Said
     {
@@ -98,6 +101,7 @@ internal sealed class StandInCluster : IAsyncDisposable
         {
             Qemu = new QemuOptions { Host = MemberOf(name), RuntimeDirectory = Path.Combine(Dir, name, "vms"), UseScopes = false },
             Proxmox = OptionsOf(name) with { Patience = TimeSpan.FromSeconds(patience), WritePatience = TimeSpan.FromSeconds(patience) },
+            IsShuttingDown = () => IsShuttingDown(),
             Say = what =>
             {
                 lock (_said) _said.Add(what);
