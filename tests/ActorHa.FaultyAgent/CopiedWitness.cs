@@ -27,17 +27,34 @@ public static class CopiedWitness
 
         var register = await new EtcdSiteRegister(etcd, settings.Cluster).ReadAsync(Timeout, default);
         using var trust = ClusterTrust.Load(tls);
-        var remote = $"akka {{ actor.provider = remote, remote.dot-netty.tcp {{ hostname = {ownAddress}, port = 0, enable-ssl = true }} }}";
+        // Passive connections and batching are off as in ClusterAkkaConfig, because both can lose an answer.
+        var remote = $$"""
+            akka.actor.provider = remote
+            akka.remote.use-passive-connections = off
+            akka.remote.dot-netty.tcp { hostname = {{ownAddress}}, port = 0, enable-ssl = true, batching.enabled = off }
+            """;
         using var actors = ActorSystem.Create("copy", BootstrapSetup.Create().WithConfig(remote)
             .And(ClusterSerializer.SetupOf([.. new CommandForwarder(new(), null!, null!, null!).Messages]))
             .And(new DotNettySslSetup(trust.Own, false, true, (shown, _, _, _, _) => shown is not null)));
         var orders = actors.ActorSelection($"akka.ssl.tcp://site-{register!.Line}@{peer.Heartbeat}/user/orders");
-        // The first ticket may be old by the time that the connections stand.
-        await orders.Ask<Turn>(new TicketRequested(), Timeout);
+        await ConnectAsync(orders);
         var json = JsonSerializer.Serialize(new ApplyConfigCommand(read.Text, 2, "thief"), ApiContract.Json);
         var turn = await orders.Ask<Turn>(new TicketRequested(), Timeout);
         Console.WriteLine(await orders.Ask<CommandDecided>(new CommandForwarded(turn.Ticket, ApiContract.ConfigApply, json), Timeout));
         return 0;
+    }
+
+    /// <summary>The host answers on a connection of its own, and drops the answer if that takes more than 3 s to open.</summary>
+    private static async Task ConnectAsync(ActorSelection orders, int attempts = 3)
+    {
+        try
+        {
+            await orders.Ask<Turn>(new TicketRequested(), Timeout);
+        }
+        catch (AskTimeoutException) when (attempts > 1)
+        {
+            await ConnectAsync(orders, attempts - 1);
+        }
     }
 
     /// <summary>The entry is right in all but its signature.</summary>
