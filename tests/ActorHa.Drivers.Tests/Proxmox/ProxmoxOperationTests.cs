@@ -45,6 +45,7 @@ public sealed class ProxmoxOperationTests
         cluster.Do(Node, "api", "ann@pve", "stop", vm.Id);
         cluster.IsShuttingDown = () =>
         {
+            // The injected fault: systemctl blocks for longer than the 500 ms that a search usually waits.
             Thread.Sleep(TimeSpan.FromSeconds(1));
             return false;
         };
