@@ -89,11 +89,13 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     {
         List<VmName> vms = [.. _managed.Where(vm => vm.Value.Driver == backend.Driver).Select(vm => vm.Key)];
         if (vms.Count == 0) return [];
-        async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync())
-            .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
-            .ToList();
         var left = FirstSearches - Stopwatch.GetElapsedTime(_managedSince);
         var timeout = left > ActivityTimeout ? left : ActivityTimeout;
+        // A backend may need two reads in a row, and must answer in time even if both hang.
+        var readTimeout = timeout * 0.4;
+        async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync(readTimeout))
+            .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
+            .ToList();
         return await WithinAsync(timeout, ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Busy)));
     }
 

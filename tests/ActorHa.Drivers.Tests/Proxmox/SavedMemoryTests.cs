@@ -31,6 +31,20 @@ public sealed class SavedMemoryTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
+    public async Task A_new_agent_waits_for_a_slow_configuration_to_learn_of_a_hibernation()
+    {
+        await using var cluster = new StandInCluster();
+        Hibernate(cluster);
+        var agent = cluster.Agent("hosta", [_vm]);
+
+        var stall = cluster.StallFilesAsync("hosta", TimeSpan.FromSeconds(1));
+        var first = await ActivityAsync(agent, _vm.Vm);
+        await stall;
+
+        Assert.Equal(OperationKind.Hibernate, first.EndedBy?.Kind);
+    }
+
+    [NeedsFact(StandInCluster.Programs, root: true)]
     public async Task Memory_that_a_start_may_have_used_before_its_host_died_is_discarded()
     {
         await using var cluster = new StandInCluster();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
+using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Tests.Qemu;
@@ -139,6 +140,15 @@ internal sealed class StandInCluster : IAsyncDisposable
     {
         _nodes[name].Kill(entireProcessTree: true);
         _nodes[name].WaitForExit();
+    }
+
+    /// <summary>The node's cluster file system does not answer for this long.</summary>
+    public async Task StallFilesAsync(string name, TimeSpan duration)
+    {
+        const int sigCont = 18, sigStop = 19;
+        Assert.Equal(0, Native.Kill(_nodes[name].Id, sigStop));
+        await Task.Delay(duration);
+        Assert.Equal(0, Native.Kill(_nodes[name].Id, sigCont));
     }
 
     /// <summary>It boots; what its last life had in memory is gone.</summary>

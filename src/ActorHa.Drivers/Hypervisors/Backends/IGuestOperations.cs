@@ -19,9 +19,10 @@ internal interface IGuestOperations
 
     /// <summary>
     /// The tasks that are working on its VMs: <see cref="VmActivity.Task"/>, <see cref="VmActivity.IsBusy"/> and
-    /// <see cref="VmActivity.EndedBy"/>. Asked before each search, which waits for it briefly; a failure makes all its VMs count as busy.
+    /// <see cref="VmActivity.EndedBy"/>. Asked before each search; a failure or a late answer makes all its VMs count as busy.
     /// </summary>
-    Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync() =>
+    /// <param name="readTimeout">The longest wait for each file or daemon that may hang, before answering without it.</param>
+    Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout) =>
         Task.FromResult<IReadOnlyDictionary<VmName, VmActivity>>(ImmutableDictionary<VmName, VmActivity>.Empty);
 
     /// <summary>See <see cref="VmActivity.IsInert"/>. Asked with each search. It must never be true of a guest that is running.</summary>

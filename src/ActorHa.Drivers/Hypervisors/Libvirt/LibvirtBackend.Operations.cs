@@ -25,7 +25,7 @@ internal sealed partial class LibvirtBackend
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync()
+    public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout)
     {
         // First: a start that is over by now has left its status file.
         var starting = await _granted.OpenAsync(StartQuestion);

@@ -11,28 +11,25 @@ internal abstract partial class ProxmoxBackend
     /// <summary>For a task that nobody saw.</summary>
     protected const string UnknownUser = "a Proxmox user";
 
-    /// <summary>The configuration only adds to what the tasks say, so a file system that hangs is not waited for.</summary>
-    protected static readonly TimeSpan ConfigTimeout = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Since when a reboot has been requested, with no task at work on it.</summary>
     private readonly ConcurrentDictionary<string, long> _rebootSince = new();
 
-    public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync()
+    public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout)
     {
         var managed = _numbers.Managed;
         // First: qm cleanup removes the request before it starts the VM, and is listed by then.
         var reboots = managed.Keys.Where(HasRebootRequest).ToHashSet();
         var work = await WorkAsync(CancellationToken.None);
         var all = await Task.WhenAll(managed.Select(async vm =>
-            KeyValuePair.Create(vm.Value, await ActivityAsync(vm.Key, work, reboots.Contains(vm.Key)))));
+            KeyValuePair.Create(vm.Value, await ActivityAsync(vm.Key, work, reboots.Contains(vm.Key), readTimeout))));
         return all.ToDictionary();
     }
 
-    private async Task<VmActivity> ActivityAsync(string id, List<PveTask> work, bool hasRebootRequest)
+    private async Task<VmActivity> ActivityAsync(string id, List<PveTask> work, bool hasRebootRequest, TimeSpan readTimeout)
     {
         var workers = work.FindAll(w => w.IsAbout(id, null));
         // The task may have just created another guest under this number.
-        if (workers.Count > 0) await TryReadAsync(id, ConfigTimeout, CancellationToken.None);
+        if (workers.Count > 0) await TryReadAsync(id, readTimeout, CancellationToken.None);
         if (_numbers.IsOther(id) && !RunsByOurStart(id)) return VmActivity.None;
         var tasks = OperationsOf(id, workers);
         var activity = new VmActivity
@@ -42,11 +39,11 @@ internal abstract partial class ProxmoxBackend
             IsBusy = IsRebootDue(id, hasRebootRequest && workers.Count == 0) || workers.Count > 0,
             EndedBy = StoppedBy(id, work),
         };
-        return await CompleteAsync(id, activity, work);
+        return await CompleteAsync(id, activity, work, readTimeout);
     }
 
     /// <summary>Adds what Proxmox's tasks do not show.</summary>
-    protected abstract Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work);
+    protected abstract Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout);
 
     /// <summary>Whether Proxmox is to start the guest again by itself.</summary>
     protected abstract bool HasRebootRequest(string id);

@@ -16,6 +16,9 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
     private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
 
+    /// <summary>The configuration only adds to what the tasks say, so a file system that hangs is not waited for.</summary>
+    private static readonly TimeSpan ConfigTimeout = TimeSpan.FromMilliseconds(200);
+
     /// <summary>The hibernation that was seen last. The hook is not called for one.</summary>
     private readonly ConcurrentDictionary<string, HypervisorTask> _hibernations = new();
 
@@ -104,7 +107,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         {
             var work = await WorkAsync(CancellationToken.None);
             var hibernation = NoteHibernation(id, work);
-            var by = StoppedBy(id, work) ?? await HibernatedByAsync(id, work);
+            var by = StoppedBy(id, work) ?? await HibernatedByAsync(id, work, ConfigTimeout);
             // A hibernation changes its lock only after QEMU has quit. One whose QEMU has crashed never does.
             if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > Told - ConfigTimeout) return by;
         }
@@ -155,11 +158,11 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     protected override Task<string?> WhyLeftAsync(string id, VmFile? file, CancellationToken cancel) =>
         Task.FromResult(HelpersOf(id) is [_, ..] helpers ? $"its helpers are still there: pid {string.Join(", ", helpers)}" : null);
 
-    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work)
+    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
     {
         if (NoteHibernation(id, work) is null && IsRunning(id)) _hibernations.TryRemove(id, out _);
         if (activity.EndedBy is not null || (IsRunning(id) && !_hibernations.ContainsKey(id))) return activity;
-        return activity with { EndedBy = await HibernatedByAsync(id, work) };
+        return activity with { EndedBy = await HibernatedByAsync(id, work, readTimeout) };
     }
 
     private HypervisorTask? NoteHibernation(string id, List<PveTask> work) =>
@@ -167,9 +170,9 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
             ? _hibernations[id] = hibernation
             : null;
 
-    private async Task<HypervisorTask?> HibernatedByAsync(string id, List<PveTask> work)
+    private async Task<HypervisorTask?> HibernatedByAsync(string id, List<PveTask> work, TimeSpan readTimeout)
     {
-        var file = await TryReadAsync(id, ConfigTimeout, CancellationToken.None);
+        var file = await TryReadAsync(id, readTimeout, CancellationToken.None);
         if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
         var hasQuit = file.Lock == "suspending" && work.Exists(w => w.CallOn(id) is ["cleanup", _, "1", "0"]);
         // Memory that a start has touched says nothing about the end of the process that this start created.

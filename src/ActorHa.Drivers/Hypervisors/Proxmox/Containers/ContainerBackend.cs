@@ -171,7 +171,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         if (File.Exists($"{_options.LxcPath}/{id}/reboot")) File.Delete($"{_options.LxcPath}/{id}/reboot");
     }
 
-    protected override Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work) =>
+    protected override Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout) =>
         Task.FromResult(activity with { IsBusy = activity.IsBusy || IsChanging(id) });
 
     protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
