@@ -213,13 +213,26 @@ public sealed class LibvirtOperationTests(LibvirtHookedSite site, ITestOutputHel
     {
         await HookAsync();
         var before = await IndexAsync();
-        // The guest's own ACPI power-off: QEMU's q35 has its control register at port 0x604.
-        foreach (var vm in new[] { "mail", "lists" }) await VirshAsync(Here, $"qemu-monitor-command {vm} --hmp o /h 0x604 0x2000");
+        foreach (var vm in new[] { "mail", "lists" }) await PowerOffFromInsideAsync(vm);
         await RecordedAsync(before, "the guest of mail has powered itself off");
         await StoppedAsync("lists");
         await RunsAsync("mail", Here);
         await VirshAsync(Here, "start lists");
         await RunsAsync("lists", Here);
         await EndWithoutFailureAsync();
+    }
+
+    /// <summary>The guest's own ACPI power-off: QEMU's q35 has its control register at port 0x604.</summary>
+    private async Task PowerOffFromInsideAsync(string vm)
+    {
+        try
+        {
+            await VirshAsync(Here, $"qemu-monitor-command {vm} --hmp o /h 0x604 0x2000");
+        }
+        catch (LabException e)
+        {
+            // QEMU may exit before libvirt has read its answer. The caller checks that the guest has powered off.
+            Say(e.Message);
+        }
     }
 }
