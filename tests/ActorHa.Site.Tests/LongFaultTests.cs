@@ -33,7 +33,7 @@ public sealed class LongFaultTests(ShippedSite site, ITestOutputHelper output) :
     [SiteFact]
     public async Task Case_11_after_a_blackout_the_host_that_is_up_first_waits_for_the_slower_one()
     {
-        foreach (var host in new[] { "applejack", "rainbowdash" }) Say((await Lab.PowerOffAsync(host)).Text);
+        await BlackoutAsync("applejack", "rainbowdash");
         await UntilAsync("the witness to be without a majority", async () => (await Running.StatusAsync("witness"))?.Quorate == false);
         // It has power, and its firmware takes its time: nothing of it runs yet.
         await Lab.PowerOnAsync("applejack");

@@ -23,7 +23,7 @@ public sealed class NotificationTests(ShippedSite site, ITestOutputHelper output
     public async Task The_vms_that_restart_after_a_blackout_are_reported()
     {
         await ConfigureAsync();
-        foreach (var member in Members) Say((await Lab.PowerOffAsync(member)).Text);
+        await BlackoutAsync(Members);
         foreach (var member in Members) Say((await Lab.PowerOnAsync(member)).Text);
         var notice = await AwaitAsync("accepted", n => (string?)n["kind"] == "recovery");
         Assert.Matches("recovered: .*; applejack rebooted unexpectedly$", (string)notice["title"]!);

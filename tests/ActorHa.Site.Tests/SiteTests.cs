@@ -41,6 +41,13 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
         return Task.CompletedTask;
     }
 
+    /// <summary>These members lose power together. They are frozen first, because a failover can fit between two power cuts.</summary>
+    protected async Task BlackoutAsync(params string[] members)
+    {
+        foreach (var member in members) await Lab.FreezeAsync(member);
+        foreach (var member in members) Say((await Lab.PowerOffAsync(member)).Text);
+    }
+
     protected void Say(string text) =>
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(_began).TotalSeconds,7:0.00} s  {text}"));
 
