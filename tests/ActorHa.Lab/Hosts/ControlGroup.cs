@@ -63,7 +63,7 @@ public sealed class ControlGroup(string path)
         {
             return [.. File.ReadLines(ProcsFile).Select(l => int.Parse(l, CultureInfo.InvariantCulture)), .. Children().SelectMany(c => c.Processes())];
         }
-        catch (DirectoryNotFoundException)
+        catch (IOException e) when (IsRemoved(e))
         {
             return [];
         }
@@ -135,11 +135,14 @@ public sealed class ControlGroup(string path)
         {
             return File.ReadLines(Control("cgroup.events")).Any(l => l == key + " 1");
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (IOException e) when (IsRemoved(e))
         {
             return false;
         }
     }
+
+    /// <summary>The kernel removes a group's files before its directory, and one that is open then fails with ENODEV (19).</summary>
+    private static bool IsRemoved(IOException e) => e is FileNotFoundException or DirectoryNotFoundException or { HResult: 19 };
 
     private string Control(string file) => System.IO.Path.Combine(path, file);
 
