@@ -13,7 +13,7 @@ public sealed class Stories
 
     public static TheoryData<string> All => [.. Files];
 
-    /// <summary>Set ACTORHA_REWRITE to the folder of this project to write what is said now into the stories.</summary>
+    /// <summary><c>ops/simulate --rewrite</c> writes the present output into the scenario files.</summary>
     [Theory]
     [MemberData(nameof(All))]
     public void A_story_is_told_as_it_is_written(string file)
@@ -21,11 +21,6 @@ public sealed class Stories
         var written = File.ReadAllText(Path.Combine(Root, file)).ReplaceLineEndings("\n");
         Assert.Contains(written.Split('\n'), l => l.StartsWith("expect ", StringComparison.Ordinal));
         var told = new Player().Play(written);
-        if (Environment.GetEnvironmentVariable("ACTORHA_REWRITE") is { Length: > 0 } folder)
-        {
-            File.WriteAllText(Path.Combine(folder, "stories", file), told);
-            return;
-        }
         Assert.Equal(written, told);
     }
 

@@ -16,7 +16,7 @@ public static class Mutants
     /// <summary>Plays all, or those named; prints the table.</summary>
     public static int Play(Options options)
     {
-        var repository = options.Text("repository") ?? Repository();
+        var repository = options.Repository;
         var folder = Path.Combine(repository, "tests", "mutants");
         var names = options.All("mutants");
         foreach (var name in names.Where(n => !File.Exists(Path.Combine(folder, n + ".mutant")))) throw new ArgumentException($"there is no mutant {name} in tests/mutants");
@@ -84,12 +84,5 @@ public static class Mutants
         while (!hunt.WaitForExit(Patience))
             if (hunt.TotalProcessorTime > Patience) return true;
         return false;
-    }
-
-    private static string Repository()
-    {
-        for (var d = new DirectoryInfo(AppContext.BaseDirectory); d is not null; d = d.Parent)
-            if (File.Exists(Path.Combine(d.FullName, "ActorHa.sln"))) return d.FullName;
-        throw new ArgumentException("--mutants needs the sources: --repository FOLDER");
     }
 }

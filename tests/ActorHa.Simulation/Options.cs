@@ -9,6 +9,7 @@ public sealed class Options
     public const string Usage = """
         usage: ops/simulate (or: dotnet run -c Release --project tests/ActorHa.Simulation --) WHAT [--jobs N] [--json]
           --story NAME                    print a scenario of tests/ActorHa.Scenarios, or of a file
+          --rewrite                       write the present output into all scenarios, and print each distinct change once
           --seeds N [--from S] [--noise]  run N seeds; with --noise only jitter, loss, starvation and a restarted switch, which may fence nobody
           --seed N [--story]              repeat one seed exactly, and print it as a scenario
           --for 1h [--from S]             run seeds for a time (s, m, h)
@@ -30,7 +31,7 @@ public sealed class Options
     private static readonly string[] Known =
     [
         "story", "seeds", "from", "noise", "seed", "for", "pairs", "pair", "sample", "triples", "mutants", "hunt", "directed", "world",
-        "fault", "vms", "hosts", "jobs", "json", "repository",
+        "fault", "vms", "hosts", "jobs", "json", "repository", "rewrite",
     ];
 
     /// <summary>Reads it.</summary>
@@ -47,6 +48,19 @@ public sealed class Options
             }
             else if (values is null) throw new ArgumentException($"\"{arg}\" comes before any option");
             else values.Add(arg);
+        }
+    }
+
+    /// <summary>The folder with the sources: the one that <c>--repository</c> names, or the one that this program was built in.</summary>
+    /// <exception cref="ArgumentException">There is none.</exception>
+    public string Repository
+    {
+        get
+        {
+            if (Text("repository") is { } named) return named;
+            for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
+                if (File.Exists(Path.Combine(folder.FullName, "ActorHa.sln"))) return folder.FullName;
+            throw new ArgumentException("this needs the sources: --repository FOLDER");
         }
     }
 

@@ -15,6 +15,7 @@ public sealed class Player
 
     private WorldModel _world = new(seed: 1);
     private int _told;
+    private bool _showsBoot;
 
     /// <summary>The world that the story is played in.</summary>
     public WorldModel World => _world;
@@ -71,7 +72,8 @@ public sealed class Player
         switch (w[0])
         {
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
-            case "boot": _world.Boot(Config(w)); break;
+            case "show-boot": _showsBoot = true; break;
+            case "boot": Boot(w); break;
             case "start-journal": _world.Boot(Config(w), 1); break;
             case "run": _world.Run(w.Number(1)); break;
             case "power" when w.Is(2, "off", "on"): w.Member.Machine.PowerOff(fence: false); break;
@@ -167,6 +169,13 @@ public sealed class Player
             case "expect": Expect(w); break;
             default: throw w.Unknown();
         }
+    }
+
+    /// <summary>The boot is nearly the same in every scenario, so only a scenario that is about it prints it.</summary>
+    private void Boot(ScenarioLine w)
+    {
+        _world.Boot(Config(w));
+        if (!_showsBoot) _told = _world.Story.Count;
     }
 
     private SiteSize SizeOf(ScenarioLine w)
