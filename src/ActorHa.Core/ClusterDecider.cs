@@ -93,6 +93,7 @@ public static class ClusterDecider
         (SilenceRules.Record, Modes.All),
         (MemberRules.Tolerance, Modes.All),
         (LinkRules.Warn, Modes.All),
+        (WaitingVms.Warn, Modes.Normal | Modes.Maintenance),
         (VmRules.WarnOfStuck, Modes.Normal | Modes.Stopped),
         (FailureWarnings.Say, Modes.Protected),
         (AffinityWarnings.Say, Modes.Protected),

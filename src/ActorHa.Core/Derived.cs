@@ -11,7 +11,7 @@ internal sealed class Derived(ClusterState state)
 {
     private string? _hash;
     private KeyValuePair<MemberName, HostState>[]? _hosts;
-    private Refusal[]? _waiting;
+    private Refusal[]? _blockedStarts;
     private bool? _anyHomeless;
     private bool? _anyOtherStarters;
     private KeyValuePair<VmName, VmState>[]? _vms;
@@ -131,12 +131,8 @@ internal sealed class Derived(ClusterState state)
     /// <summary>VMs whose wait for others has timed out.</summary>
     public VmName[] OutOfOrder => _outOfOrder ??= [.. Vms.Where(vm => vm.Value.IsOutOfOrder).Select(vm => vm.Key)];
 
-    /// <summary>VMs that run nowhere for a recorded reason: without a host, blocked in their start, or without their newest data.</summary>
-    public Refusal[] Waiting =>
-        _waiting ??= [.. state.Vms.Where(vm => vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false })
-            .Where(vm => vm.Value.Owner is null || state.PhaseOf(vm.Key) == VmPhase.Starting
-                || (!state.IsOwned(vm.Key) && (vm.Value.Replication?.Source ?? Replicas.OnlyHost(state, vm.Value)) is not null))
-            .Select(vm => Placer.Tell(vm.Key, vm.Value.Waiting!))];
+    /// <summary>See <see cref="WaitingVms.BlockedStarts"/>.</summary>
+    public Refusal[] BlockedStarts => _blockedStarts ??= [.. WaitingVms.BlockedStarts(state)];
 
     /// <summary>Whether <see cref="Placer.Place"/> has any VM to place, wherever it may go.</summary>
     public bool AnyHomeless => _anyHomeless ??= state.Config.Vms.Keys.Any(vm => Placer.IsHomeless(state, vm));

@@ -33,6 +33,15 @@ public sealed class LayeringTests
     public void An_input_that_only_answers_the_rules_runs_none_of_them(string type) => Assert.DoesNotContain(Reached(type), Decides);
 
     [Fact]
+    public void Every_method_that_permits_a_start_asks_eligibility()
+    {
+        var writers = Logic.Values.SelectMany(MethodsOf).Where(method => Uses(method, nameof(VmStarting), ".ctor")).ToList();
+
+        Assert.Contains(writers, method => method.DeclaringType.Name == nameof(Takeover));
+        Assert.All(writers, method => Assert.True(Uses(method, nameof(Eligibility), nameof(Eligibility.OfStart)), method.FullName));
+    }
+
+    [Fact]
     public void Only_the_capabilities_name_a_hypervisors_driver()
     {
         var naming = Core.Types.Where(type => Operands(type).Any(operand => operand is "qemu" or "libvirt" or "proxmox"));
@@ -59,6 +68,14 @@ public sealed class LayeringTests
         .Where(method => method.HasBody)
         .SelectMany(method => method.Body.Instructions.Select(instruction => instruction.Operand))
         .Concat(type.NestedTypes.SelectMany(Operands));
+
+    private static IEnumerable<MethodDefinition> MethodsOf(TypeDefinition type) =>
+        type.Methods.Where(method => method.HasBody).Concat(type.NestedTypes.SelectMany(MethodsOf));
+
+    private static bool Uses(MethodDefinition method, string type, string member) => method.Body.Instructions
+        .Select(instruction => instruction.Operand)
+        .OfType<MethodReference>()
+        .Any(called => called.DeclaringType.Name == type && called.Name == member);
 
     private static TypeReference? Outermost(TypeReference? type) => type?.DeclaringType is { } outer ? Outermost(outer) : type;
 

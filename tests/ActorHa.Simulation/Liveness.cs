@@ -296,7 +296,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // Its only complete copy is on a lost host.
             if (Lost.Length > 0 && !HasUsableCopy(_core, vm)) continue;
             if (v.Pin is { } pin && IsLost(pin.Host)) continue;
-            var allowed = HostCapacity.Allowed(s, config, v).Where(h => running.Any(m => m.Name == h)).ToList();
+            var allowed = HostCapacity.Allowed(s, vm).Where(h => running.Any(m => m.Name == h)).ToList();
             if (v.Replication is not null && allowed.Count == 0 && config.MayRunOn(_core.Name)) return $"{vm} waits for its data";
             // Not marked for failover: it waits for its home, or for the host that took it when a restored journal was told where it runs.
             if (!config.Failover && (allowed.Count == 0 || (s.IsOwned(vm) && !running.Any(m => m.Name == v.Owner!.Host)))) continue;

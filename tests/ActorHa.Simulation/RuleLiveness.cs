@@ -13,7 +13,7 @@ internal static class RuleLiveness
         var group = VmRelations.Of(s.Config.Vms).Group(vm).Where(other => s.Owns(from, other)).ToList();
         var free = s.Config.Hosts[host].MemoryMb - HostCapacity.MemoryUsed(s, host);
         return group.TrueForAll(
-            each => s.Config.Vms[each].Failover && HostCapacity.Allowed(s, s.Config.Vms[each], s.Vm(each)).Contains(host))
+            each => s.Config.Vms[each].Failover && HostCapacity.Allowed(s, each).Contains(host))
             && group.Sum(each => s.Config.Vms[each].MemoryMb) <= free
             && StrictRules.Allow(s, group, host);
     }

@@ -12,13 +12,13 @@ public static class StrictRules
         if (vms.SelectMany(rules.ApartFrom).Any(other => s.Owns(host, other))) return false;
         var group = vms.SelectMany(rules.With).Except(vms).ToList();
         if (group.Exists(s.IsOwned)) return group.Exists(other => s.Owns(host, other));
-        return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, s.Config.Vms[other], s.Vm(other)).Contains(host));
+        return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, other).Contains(host));
     }
 
     /// <summary>Whether the VM has no host because they keep it from every admitted host that it could use.</summary>
     public static bool KeepDown(ClusterState s, VmName vm)
     {
-        var hosts = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).Where(host => s.Host(host).IsFit).ToList();
+        var hosts = HostCapacity.Allowed(s, vm).Where(host => s.Host(host).IsFit).ToList();
         return !s.IsOwned(vm) && hosts.Count > 0 && !hosts.Exists(host => Allow(s, [vm], host));
     }
 }

@@ -11,8 +11,8 @@ internal static class DiskAccess
         var (s, v, vm, host) = q;
         return kind switch
         {
-            LocalDisk when q.VmState.Pin is { } pin && v is null => q.Say($"cannot leave {pin.Host}: {pin.Reason}"),
-            LocalDisk when q.VmState.Pin is { } pin && pin.Host != host => q.Say($"has a disk that only {pin.Host} has"),
+            LocalDisk when q.VmState.Pin is { } pin && pin.Host != host =>
+                q.Say(v is null ? $"cannot leave {pin.Host}: {pin.Reason}" : $"has a disk that only {pin.Host} has"),
             OldCopy when Replicas.OnlyHost(s, q.VmState) is { } newest && newest != host => q.Say($"has its newest data only on {newest}"),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
@@ -31,8 +31,16 @@ internal static class DiskAccess
         };
     }
 
+    /// <summary>Whether a host has no obstacle of <see cref="Purpose.Candidate"/>. Other obstacles depend on this answer.</summary>
+    public static bool HasData(ClusterState s, VmName vm, MemberName host)
+    {
+        foreach (var kind in Purpose.Candidate.Obstacles)
+            if (Check(kind, new Question(s, null, vm, host)) is not null) return false;
+        return true;
+    }
+
     /// <summary>Why a replicated VM cannot start on a host yet; null if its current data is there, and stays there.</summary>
-    public static string? WhyDataElsewhere(ClusterState s, VmState state, MemberName host) => state.Replication switch
+    private static string? WhyDataElsewhere(ClusterState s, VmState state, MemberName host) => state.Replication switch
     {
         null => null,
         { Takeover.Host: var other } => $"waits while {other} prepares its replica",

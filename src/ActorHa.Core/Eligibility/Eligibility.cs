@@ -29,6 +29,14 @@ internal static class Eligibility
     /// <summary>Whether VMs may be moved to this host.</summary>
     public static bool IsOpen(ClusterState s, MemberName host) => OfHost(Purpose.ChosenTarget, s, null, host) is null;
 
+    /// <summary>Placement tries hosts with a lower number first. A guest on a host in standby can at least be reached.</summary>
+    public static int Reluctance(ClusterState s, MemberName host) => OfHost(Purpose.FirstChoice, s, null, host)?.Kind switch
+    {
+        null => 0,
+        ObstacleKind.Standby => 1,
+        _ => 2,
+    };
+
     /// <summary>The hosts that may get VMs, as this member sees them.</summary>
     public static HashSet<MemberName> UsableHosts(ClusterState s, View v)
     {

@@ -23,7 +23,7 @@ internal static class HostEligibility
             FencePending when s.Host(host).IsClosed => $"{host} has a fence pending",
             Standby when s.Host(host).Standby is { } person =>
                 $"{host} is in standby, set by {person}: end it first (actorha standby off {host})",
-            Standby when s.Host(host).Isolation is not null => $"{host} has lost its guests' link",
+            Isolated when s.Host(host).Isolation is not null => $"{host} has lost its guests' link",
             Leaving when s.Host(host).Leaving => $"{host} is being shut down",
             AgentStopping when v!.Stopping => $"the agent of {host} is stopping",
             Unhealthy when !v!.Well => $"{host} is unhealthy: {v.WhyUnwell}",

@@ -18,6 +18,7 @@ internal enum ObstacleKind
     NotAdmitted,
     FencePending,
     Standby,
+    Isolated,
     Leaving,
     AgentStopping,
     Unhealthy,

@@ -15,6 +15,12 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose Failover = new(
         Subject.None, [NotJoined, AgentStopping, Unhealthy, ObstacleKind.Maintenance, NotAdmitted, ClusterStopped, Leaving, AwaitedReport]);
 
+    /// <summary>A host has a VM's data, or can get it, so placement may consider it for that VM.</summary>
+    public static readonly Purpose Candidate = new(Subject.None, [LocalDisk, OldCopy, NoReplica]);
+
+    /// <summary>Placement chooses this host gladly. Otherwise it is the last resort, and more so for the obstacle that comes first.</summary>
+    public static readonly Purpose FirstChoice = new(Subject.None, [Isolated, Standby]);
+
     /// <summary>A VM without an owner gets one, whichever host that is.</summary>
     public static readonly Purpose Assignment = new(
         Subject.None, [Unlooked, Search, Operation, Reported, Outside, Destroyed, UnsettledDisks, Renamed, MemoryUnknown, Frozen]);
@@ -71,10 +77,11 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
         Subject.Name, [NotConfigured, ObstacleKind.Maintenance, NotOwned, NoFailover, LocalDisk, StartedByHand, Migration]);
 
     /// <summary>A move to this host is ordered, or stays in force.</summary>
-    public static readonly Purpose Target = new(Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Leaving, OldCopy, NoReplica]);
+    public static readonly Purpose Target = new(
+        Subject.Name, [NotAHost, NotAllowed, NotAdmitted, Standby, Isolated, Leaving, OldCopy, NoReplica]);
 
     /// <summary>ActorHa chooses this host as the target of a move: for standby, failback, an evacuation or a failed guest.</summary>
-    public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Leaving]);
+    public static readonly Purpose ChosenTarget = new(Subject.None, [NotAHost, NotAdmitted, Standby, Isolated, Leaving]);
 
     /// <summary>A VM moves to this host with its group.</summary>
     public static readonly Purpose MoveAlong = new(

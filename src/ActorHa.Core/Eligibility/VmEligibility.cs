@@ -5,8 +5,7 @@ namespace ActorHa.Core;
 /// <summary>The obstacles that concern a VM, or something else that may be running it or working on it.</summary>
 internal static class VmEligibility
 {
-    /// <summary>How the reason ends for a VM that waits because the journal was restored.</summary>
-    public const string AfterRestore = "have been started there before the journal was put back";
+    private const string AfterRestore = "have been started there before the journal was put back";
 
     /// <summary>ActorHa tries a live move that has failed again after this.</summary>
     private static readonly TimeSpan RetryMoveAfter = TimeSpan.FromMinutes(1);
@@ -53,7 +52,7 @@ internal static class VmEligibility
                 q.Say($"has left {host} because its guest failed there"),
             MemoryUnknown when q.Config is { MemoryIsTold: true, MemoryMb: 0 } =>
                 q.Say("waits until its memory is known: its hypervisor's configuration could not be read yet"),
-            Frozen when FreezePolicy.IsFrozen(s, q.Config, state) => q.Say(FreezePolicy.Reason(s, state)),
+            Frozen when FreezePolicy.IsFrozen(s, vm) => q.Say(FreezePolicy.Reason(s, state)),
             StartOrder => q.Say(StartDependencies.WhyWait(s, vm)),
             // A VM that may move is tried elsewhere. Any other is retried here indefinitely, with growing pauses.
             FailedTooOften when s.HasFailedTooOften(vm) && s.MayMove(vm) => q.Say("failed too often here"),

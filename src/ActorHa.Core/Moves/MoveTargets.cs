@@ -72,7 +72,7 @@ public static class MoveTargets
     private static IEnumerable<MemberName> Others(ClusterState s, VmName vm)
     {
         var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
-        return Spreading.Rank(s, config, HostCapacity.Allowed(s, config, state))
+        return Spreading.Rank(s, config, HostCapacity.Allowed(s, vm))
             .Where(host => host != state.Owner?.Host && Eligibility.IsOpen(s, host));
     }
 

@@ -81,7 +81,7 @@ internal sealed class Affinity(ClusterState s)
     /// <summary>Whether the VM has hosts among these, and strict rules keep it from all of them.</summary>
     public bool Bars(VmName vm, Func<MemberName, bool> usable)
     {
-        var hosts = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).Where(usable).ToList();
+        var hosts = HostCapacity.Allowed(s, vm).Where(usable).ToList();
         return hosts.Count > 0 && !hosts.Exists(host => Allows(vm, host));
     }
 
@@ -177,10 +177,10 @@ internal sealed class Affinity(ClusterState s)
         return s.Owns(host, vm) ? "is on" : "is moving to";
     }
 
-    private bool MayRunOn(VmName vm, MemberName host) => HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).Contains(host);
+    private bool MayRunOn(VmName vm, MemberName host) => HostCapacity.Allowed(s, vm).Contains(host);
 
     private bool HaveCommonHost(VmName vm, VmName other) =>
-        HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).Any(host => MayRunOn(other, host));
+        HostCapacity.Allowed(s, vm).Any(host => MayRunOn(other, host));
 
     /// <summary>0: the whole group can run on the host. 1: it can once preemptible VMs have stopped. 2: only a part of it can.</summary>
     private int Shortage(List<VmName> group, MemberName host, long free)
@@ -202,5 +202,5 @@ internal sealed class Affinity(ClusterState s)
     /// <summary>How many of these VMs still need a host, and have none but this one.</summary>
     private int TakesLastHost(IEnumerable<VmName> others, MemberName host, Func<MemberName, bool> usable) => others.Count(other =>
         IsToPlace(other)
-        && HostCapacity.Allowed(s, s.Config.Vms[other], s.Vm(other)).Where(h => usable(h) && Allows(other, h)).SequenceEqual([host]));
+        && HostCapacity.Allowed(s, other).Where(h => usable(h) && Allows(other, h)).SequenceEqual([host]));
 }

@@ -4,9 +4,11 @@ namespace ActorHa.Core;
 internal static class FreezePolicy
 {
     /// <summary>Whether a VM without an owner waits for the host that was shut down with it, by policy alone.</summary>
-    public static bool IsFrozen(ClusterState s, VmConfig vm, VmState state) =>
-        state is { LastHost: { } last, MoveTo: null } && vm.Failover && IsFrozenFor(s, last)
-        && HostCapacity.Allowed(s, vm, state).Contains(last);
+    public static bool IsFrozen(ClusterState s, VmName vm) =>
+        s.Vm(vm) is { LastHost: { } last, MoveTo: null }
+        && s.Config.Vms[vm].Failover
+        && IsFrozenFor(s, last)
+        && HostCapacity.Allowed(s, vm).Contains(last);
 
     /// <summary>What such a VM waits for.</summary>
     public static string Reason(ClusterState s, VmState state)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
 /// <summary>Which hosts a VM may have, and how much memory they have left.</summary>
@@ -12,14 +14,18 @@ public static class HostCapacity
     public static bool HasRoom(ClusterState s, MemberName host, VmConfig vm) =>
         s.Derived.FreeMemory[host] >= vm.MemoryMb;
 
-    /// <summary>Hosts a VM may run on, best first.</summary>
-    public static IEnumerable<MemberName> Allowed(ClusterState s, VmConfig vm, VmState state)
+    /// <summary>The hosts that a configured VM may run on and that have its data, best first.</summary>
+    public static IEnumerable<MemberName> Allowed(ClusterState s, VmName vm) => Listed(s, vm).Where(host => DiskAccess.HasData(s, vm, host));
+
+    /// <summary>The hosts that a configured VM may run on, whichever of them has its data.</summary>
+    private static ImmutableArray<MemberName> Listed(ClusterState s, VmName vm)
     {
+        var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
+        // The host with the VM's local disk counts even if the VM's list does not name it.
         if (state.Pin is { } pin) return [pin.Host];
-        var all = vm.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : vm.Hosts;
-        // Not marked for failover: it waits for its home, the first host of its list, or the host that owned it last.
-        if (!vm.Failover) all = [vm.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
-        if (state.Replication is { } r) return all.Where(host => ReplicaHosts.WhyNot(s, vm, r, host) is null);
-        return Replicas.OnlyHost(s, state) is { } newest ? all.Where(host => host == newest) : all;
+        var all = config.Hosts.IsEmpty ? [.. s.Config.Hosts.Keys] : config.Hosts;
+        if (config.Failover) return all;
+        // A VM without failover waits for its home: the first host of its list, or else the host that owned it last.
+        return [config.Hosts.IsEmpty && state.LastHost is { } last ? last : all[0]];
     }
 }

@@ -9,10 +9,6 @@ namespace ActorHa.Core;
 /// </summary>
 public static class Placer
 {
-    // The beginnings of recorded reasons that are recognised again later.
-    private const string FailedTooOften = "failed too often on ";
-    private const string NoMemory = "waits for memory: needs ";
-
     /// <summary>Places all VMs that are wanted and have no owner.</summary>
     /// <param name="s">Committed state.</param>
     /// <param name="usable">Hosts that may get VMs now (eligible, heard, not being shut down).</param>
@@ -40,7 +36,7 @@ public static class Placer
             {
                 // It is leaving a host that is being shut down, so its memory is reserved against less important VMs.
                 var leaves = state.Wanted && !s.HasStray(name) && s.Host(state.Owner!.Host).Leaving && s.MayMove(name);
-                if (leaves && Choose(s, name, vm, state, usable, free, affinity, out _) is { } kept)
+                if (leaves && Choose(s, name, usable, free, affinity).Host is { } kept)
                 {
                     free[kept] -= vm.MemoryMb;
                     affinity.Hold(name, kept);
@@ -48,26 +44,26 @@ public static class Placer
                 if (state.Wanted && !s.IsOwned(name)) KeepRoom(name, vm, state);
                 continue;
             }
-            var to = Choose(s, name, vm, state, usable, free, affinity, out var reason);
-            if (to is { } host)
+            var choice = Choose(s, name, usable, free, affinity);
+            if (choice.Host is { } host)
             {
                 free[host] -= vm.MemoryMb;
                 affinity.Plan(name, host);
             }
             // Nothing is stopped for a VM that would not start in its room.
-            else if (WhyWait(s, name) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
+            else if (ObstacleOf(s, name) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
             {
                 var lacks = free[made.Host] < vm.MemoryMb ? "memory" : "a host";
                 // The memory is not free yet. Nobody else gets it before it is, nor the part of the rest that this VM needs.
                 free[made.Host] = Math.Min(free[made.Host], free[made.Host] + made.Stopped.Sum(v => s.Config.Vms[v].MemoryMb) - vm.MemoryMb);
                 foreach (var stopped in made.Stopped) displaced[stopped] = name;
                 var make = made.Stopped.Length == 1 ? "makes" : "make";
-                reason = $"waits for {lacks}: {string.Join(", ", made.Stopped)} {make} room on {made.Host}";
+                choice = new(name, null, $"waits for {lacks}: {string.Join(", ", made.Stopped)} {make} room on {made.Host}");
                 affinity.Hold(name, made.Host);
             }
-            else if (!KeepRoom(name, vm, state) && reason.StartsWith(NoMemory, StringComparison.Ordinal))
-                reason += KeptFor(s, vm, state, keptFor);
-            placed.Add(new Placed(name, to, reason));
+            else if (!KeepRoom(name, vm, state) && choice.Kind == WaitKind.Memory)
+                choice = choice with { Reason = choice.Reason + KeptFor(s, name, keptFor) };
+            placed.Add(choice);
         }
         return new(placed.ToImmutable(), displaced.ToImmutable());
 
@@ -76,8 +72,8 @@ public static class Placer
         {
             if (state.WaitsForAPerson) return false;
             // A migration has reserved its memory already.
-            if (FreezePolicy.IsFrozen(s, vm, state) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
-            foreach (var host in HostCapacity.Allowed(s, vm, state)
+            if (FreezePolicy.IsFrozen(s, name) || s.OperationOf(name)?.Migration is { } m && usable.Contains(m.Target)) return false;
+            foreach (var host in HostCapacity.Allowed(s, name)
                 .Where(h => usable.Contains(h) && free[h] >= vm.MemoryMb && affinity.Allows(name, h)))
             {
                 free[host] -= vm.MemoryMb;
@@ -90,9 +86,9 @@ public static class Placer
         }
     }
 
-    private static string KeptFor(ClusterState s, VmConfig vm, VmState state, List<(MemberName Host, VmName Vm)> kept)
+    private static string KeptFor(ClusterState s, VmName name, List<(MemberName Host, VmName Vm)> kept)
     {
-        var others = string.Join(", ", kept.Where(room => HostCapacity.Allowed(s, vm, state).Contains(room.Host)).Select(room => room.Vm));
+        var others = string.Join(", ", kept.Where(room => HostCapacity.Allowed(s, name).Contains(room.Host)).Select(room => room.Vm));
         return others.Length == 0 ? "" : $"; room is kept for {others} (actorha vm stop frees it)";
     }
 
@@ -108,47 +104,48 @@ public static class Placer
     /// <param name="host">The host.</param>
     public static bool IsHeld(ClusterState s, VmName vm, MemberName host)
     {
-        var (config, state) = (s.Config.Vms[vm], s.Vm(vm));
+        var state = s.Vm(vm);
         var another = (state.Stray?.Host == host && s.HasStray(vm)) || (state.Wanted && Presence.IsReported(s, vm, host));
         if (state.Epoch == Epoch.None) another |= Array.Exists(s.Derived.Leaving, left => s.Owns(host, left));
         if (s.MayMove(vm) && ReplicaHosts.WaitsFor(s, vm, host)) return true;
-        return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !HostCapacity.Allowed(s, config, state).Contains(host);
+        return s.MayMove(vm) ? another || s.Owns(host, vm) : another && !HostCapacity.Allowed(s, vm).Contains(host);
     }
 
-    private static string? WhyWait(ClusterState s, VmName vm) => Eligibility.Of(Purpose.Assignment, s, null, vm)?.Text;
+    private static Obstacle? ObstacleOf(ClusterState s, VmName vm) => Eligibility.Of(Purpose.Assignment, s, null, vm);
 
-    private static MemberName? Choose(
-        ClusterState s,
-        VmName name,
-        VmConfig vm,
-        VmState state,
-        IReadOnlySet<MemberName> usable,
-        Dictionary<MemberName, long> free,
-        Affinity affinity,
-        out string reason)
+    private static Placed Choose(
+        ClusterState s, VmName name, IReadOnlySet<MemberName> usable, Dictionary<MemberName, long> free, Affinity affinity)
     {
-        reason = WhyWait(s, name) ?? "";
-        if (reason.Length > 0) return null;
-        var spread = Spreading.Rank(s, vm, HostCapacity.Allowed(s, vm, state).Where(s.Config.Hosts.ContainsKey), h => free[h]);
+        if (ObstacleOf(s, name) is { } obstacle)
+        {
+            var isForRestore = obstacle.Kind == ObstacleKind.Unlooked && s.Restored > 0;
+            return new(name, null, obstacle.Text) { Kind = isForRestore ? WaitKind.RestoredJournal : WaitKind.Other };
+        }
+
+        var (vm, state) = (s.Config.Vms[name], s.Vm(name));
+        var spread = Spreading.Rank(s, vm, HostCapacity.Allowed(s, name).Where(s.Config.Hosts.ContainsKey), h => free[h]);
         var allowed = affinity.Rank(name, ReplicaHosts.Rank(s, state.Replication, spread), usable.Contains, h => free[h]).ToList();
         var rule = allowed.Where(usable.Contains).Select(h => affinity.WhyNot(name, h)).FirstOrDefault(why => why is not null);
         if (rule is not null) allowed.RemoveAll(h => usable.Contains(h) && !affinity.Allows(name, h));
         var wanted = state.MoveTo ?? state.SavedOn ?? state.Health?.Restart?.Host;
         if (wanted is { } target && allowed.Remove(target)) allowed.Insert(0, target);
+
         // Standby bars a host only while another can take the VM: the last one left takes all.
-        var here = allowed.Where(usable.Contains).OrderBy(h => s.Host(h).IsAvoided).ToList();
+        var here = allowed.Where(usable.Contains).OrderBy(h => Eligibility.Reluctance(s, h)).ToList();
         var willing = here.Where(h => !state.GaveUpOn.Contains(h)).ToList();
         var fitting = willing.Where(h => free[h] >= vm.MemoryMb).ToList();
-        if (fitting.Count > 0) return fitting[0];
+        if (fitting.Count > 0) return new(name, fitting[0], "");
+
         // It ran well until it lost its host: an older failure on the last host that is left is no reason to wait.
         var hasJustFailed = state.Owner is null && state.LastHost is { } last && state.GaveUpOn.Contains(last);
-        if (!hasJustFailed && here.FindIndex(h => free[h] >= vm.MemoryMb) is >= 0 and var left) return here[left];
-        if (here.Count == 0) reason = rule is null ? WhyNoHost(s, name, allowed) : "waits for a host";
-        else if (willing.Count == 0)
-            reason = $"{FailedTooOften}{string.Join(", ", here)}: it is tried again in ever longer pauses (actorha vm start tries at once)";
-        else reason = WhyNoRoom(vm, free, willing, here.Except(willing));
-        if (rule is not null) reason += here.Count == 0 ? $": it {rule}" : $"; it {rule}";
-        return null;
+        if (!hasJustFailed && here.FindIndex(h => free[h] >= vm.MemoryMb) is >= 0 and var left) return new(name, here[left], "");
+
+        if (here.Count == 0) return new(name, null, rule is null ? WhyNoHost(s, name, allowed) : $"waits for a host: it {rule}");
+        var andRule = rule is null ? "" : $"; it {rule}";
+        if (willing.Count > 0)
+            return new(name, null, WhyNoRoom(vm, free, willing, here.Except(willing)) + andRule) { Kind = WaitKind.Memory };
+        var failed = $"failed too often on {string.Join(", ", here)}: it is tried again in ever longer pauses";
+        return new(name, null, $"{failed} (actorha vm start tries at once){andRule}") { Kind = WaitKind.FailedEverywhere };
     }
 
     private static string WhyNoHost(ClusterState s, VmName name, List<MemberName> allowed)
@@ -168,21 +165,7 @@ public static class Placer
     {
         var room = string.Join(", ", willing.Select(h => $"{h} has {Math.Max(0, free[h])}"));
         var failed = string.Join(", ", gaveUp);
-        var reason = $"{NoMemory}{vm.MemoryMb} MiB, {room}";
+        var reason = $"waits for memory: needs {vm.MemoryMb} MiB, {room}";
         return failed.Length == 0 ? reason : $"{reason}; it failed too often on {failed} (actorha vm start tries again)";
     }
-
-    /// <summary>
-    /// The alarm for a VM that runs nowhere. The journal stores only the reason's text, so the kind of alarm is derived from that.
-    /// </summary>
-    internal static Refusal Tell(VmName vm, string reason)
-    {
-        var page = AlarmKind.VmWaits;
-        if (reason.StartsWith(FailedTooOften, StringComparison.Ordinal)) page = AlarmKind.VmFailed;
-        if (reason.EndsWith(VmEligibility.AfterRestore, StringComparison.Ordinal)) page = AlarmKind.JournalPutBack;
-        return new(vm.Value, $"{vm} {reason}", page);
-    }
 }
-
-/// <summary>A VM and its host, or the reason why there is none.</summary>
-public sealed record Placed(VmName Vm, MemberName? Host, string Reason);

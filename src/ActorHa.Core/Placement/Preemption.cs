@@ -15,7 +15,7 @@ internal static class Preemption
         Affinity affinity)
     {
         var (vm, state) = (s.Config.Vms[name], s.Vm(name));
-        foreach (var host in HostCapacity.Allowed(s, vm, state).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h)))
+        foreach (var host in HostCapacity.Allowed(s, name).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h)))
         {
             var inTheWay = affinity.InTheWay(name, host).ToList();
             if (free[host] >= vm.MemoryMb && inTheWay.Count == 0) continue;

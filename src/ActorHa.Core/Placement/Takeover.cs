@@ -14,8 +14,8 @@ internal static class Takeover
         if (Placer.Place(s, usable).Any(placed => Searches.IsBriefAfterLoss(s, v, placed.Vm))) return Taking.Nothing;
         if (Placer.Place(s, usable).Any(placed => ReplicaHosts.AreReporting(s, v, placed.Vm))) return Taking.Nothing;
         var isArmed = HostEligibility.WhyUnarmed(s, v) is null;
-        var (events, words) = (ImmutableArray.CreateBuilder<Event>(), new List<string>());
-        var (epoch, starts) = (s.LastEpoch, StartRules.StartsUnderWay(s, v));
+        var (events, words) = (new List<Event>(), new List<string>());
+        var epoch = s.LastEpoch;
         foreach (var placed in Placer.Place(s, usable))
         {
             var (vm, host, reason) = placed;
@@ -35,17 +35,31 @@ internal static class Takeover
             epoch = epoch.Next();
             events.Add(new VmAssigned(vm, v.Self, s.Host(v.Self).Joined, epoch));
             words.Add($"{vm} → {v.Self} ({epoch})");
-            // It starts at once only where nothing of it is here, and not too many start together.
-            if (v.Vms.GetValueOrDefault(vm) is not { } seen || !seen.IsGone) continue;
-            if (starts >= s.Config.Policies.StartsAtOnce) continue;
-            // This entry may give a host to a VM that it starts after, and that a strict rule has kept down.
-            if (s.Derived.Relations.After(vm).Any(other => s.Vm(other).Wanted && !s.IsOwned(other))) continue;
-            if (StartDependencies.WhyWait(s, vm) is not null) continue;
-            if (DiskAccess.WhyDataElsewhere(s, s.Vm(vm), v.Self) is not null) continue;
-            events.Add(new VmStarting(vm, epoch, s.Host(v.Self).Joined, v.Run));
+        }
+        return new([.. WithStarts(s, v, events)], string.Join(", ", words));
+    }
+
+    /// <summary>
+    /// The events, with a start behind each assignment that may have one. The question is asked of the state after all assignments, because
+    /// a VM may have to wait for another one that gets its host in the same entry.
+    /// </summary>
+    private static List<Event> WithStarts(ClusterState s, View v, List<Event> events)
+    {
+        if (!events.Exists(e => e is VmAssigned)) return events;
+        var after = s.Evolve(events, s.Index + 1);
+        var starts = StartRules.StartsUnderWay(s, v);
+        List<Event> all = [];
+        foreach (var e in events)
+        {
+            all.Add(e);
+            if (e is not VmAssigned { Vm: var vm } assigned) continue;
+            if (v.Vms.GetValueOrDefault(vm) is not { IsGone: true } seen) continue;
+            var own = new SeenVm(vm, after.Vm(vm), seen, Owned: true) { Config = s.Config.Vms[vm] };
+            if (Eligibility.OfStart(after, v, own, starts) is not null) continue;
+            all.Add(new VmStarting(vm, assigned.Epoch, assigned.Incarnation, v.Run));
             starts++;
         }
-        return new(events.ToImmutable(), string.Join(", ", words));
+        return all;
     }
 
     /// <summary>Whether this host would take any VM now, if its watchdog were armed.</summary>
@@ -74,7 +88,7 @@ internal static class Takeover
     {
         if (s.Vm(vm).Replication is not null) return false;
         if (Spreading.Applies(s, s.Config.Vms[vm]) || s.Derived.Relations.HasPlacementRules(vm)) return AwaitsAllHosts(s, v, vm);
-        var first = HostCapacity.Allowed(s, s.Config.Vms[vm], s.Vm(vm)).FirstOrDefault();
+        var first = HostCapacity.Allowed(s, vm).FirstOrDefault();
         return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, IsAvoided: false }
             && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
             && HostCapacity.HasRoom(s, first, s.Config.Vms[vm])

@@ -15,7 +15,7 @@ internal static class FailureWarnings
     {
         var failed = s.Vms.Where(vm => !vm.Value.GaveUpOn.IsEmpty && s.Config.Vms.ContainsKey(vm.Key)).ToList();
         foreach (var (vm, state) in failed)
-            if (NobodyLeft(s, s.Config.Vms[vm], state) is { } owner)
+            if (NobodyLeft(s, vm, state) is { } owner)
                 yield return new(
                     vm.Value,
                     $"{vm} runs on {owner}, and has no host left to fail over to: "
@@ -34,10 +34,10 @@ internal static class FailureWarnings
     }
 
     /// <summary>Its owner, if it has failed too often on all other allowed hosts.</summary>
-    private static MemberName? NobodyLeft(ClusterState s, VmConfig config, VmState state)
+    private static MemberName? NobodyLeft(ClusterState s, VmName vm, VmState state)
     {
-        if (!config.Failover || !state.Active || state.Owner?.Host is not { } owner) return null;
-        var others = HostCapacity.Allowed(s, config, state).Where(h => h != owner).ToList();
+        if (!s.Config.Vms[vm].Failover || !state.Active || state.Owner?.Host is not { } owner) return null;
+        var others = HostCapacity.Allowed(s, vm).Where(h => h != owner).ToList();
         return others.Count > 0 && others.TrueForAll(state.GaveUpOn.Contains) ? owner : null;
     }
 }

@@ -13,8 +13,8 @@ internal static class FreezeRules
         var usable = Eligibility.UsableHosts(s, v);
         // The first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
-        var due = s.Config.Vms.Where(vm => Placer.IsHomeless(s, vm.Key) && FreezePolicy.IsFrozen(s, vm.Value, s.Vm(vm.Key)))
-            .Select(vm => vm.Key).Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();
+        var due = s.Config.Vms.Keys.Where(vm => Placer.IsHomeless(s, vm) && FreezePolicy.IsFrozen(s, vm))
+            .Where(vm => v.SinceLearned(s.Vm(vm).Since) > most).ToList();
         return due.Count == 0 ? null : Decision.Record(
             "thaw",
             $"{string.Join(", ", due)} waited for {Spans.Of(most)}, and the host is not back: failing over",

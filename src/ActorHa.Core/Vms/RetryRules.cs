@@ -24,7 +24,7 @@ internal static class RetryRules
             if (state.GaveUpOn.IsEmpty || !Placer.IsHomeless(s, vm)) continue;
             if (v.Lacks.Missing.GetValueOrDefault(vm) is { Length: > 0 } missing) no.Say(vm.Value, $"{vm} lacks on {v.Self}: {missing}");
             // A host with room on which it has not failed yet is left to placement.
-            var others = HostCapacity.Allowed(s, config, state).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
+            var others = HostCapacity.Allowed(s, vm).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
             others = others.Where(h => new Affinity(s).Allows(vm, h));
             if (others.Any(h => HostCapacity.HasRoom(s, h, config))) continue;
             var again = new VmTriedAgain(vm, state.Tries + 1);

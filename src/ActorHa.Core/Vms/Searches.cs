@@ -99,7 +99,7 @@ public static class Searches
         // A migration that cannot end would keep every other operation from the VM.
         if (s.PhaseOf(vm) == VmPhase.Active && state.Operation is not { IsEnding: true }) return false;
         if (!search.Awaits(host) && !copies.Contains(host)) return false;
-        return HostCapacity.Allowed(s, s.Config.Vms[vm], state).Any(other => other != host);
+        return HostCapacity.Allowed(s, vm).Any(other => other != host);
     }
 
     /// <summary>What the open search for a VM waits for, as text; null if none is open.</summary>

@@ -76,7 +76,6 @@ internal static class VmRules
                 $"the journal was restored from a backup: no VM starts until {awaited} has reported its VMs or is proven off");
         if (HostEligibility.WhyUnarmed(s, v) is { } unarmed && WatchdogRules.Needed(s, v))
             no.Say(v.Self.Value, $"{v.Self} takes and starts no VM yet: {unarmed}");
-        foreach (var waits in s.Derived.Waiting) no.Add(waits);
         if (!Takeover.MayTake(s, v)) return null;
         foreach (var placed in Placer.Place(s, Eligibility.UsableHosts(s, v)))
             if (placed.Host == v.Self && HostReports.UpAndUnlooked(s, v, placed.Vm) is { } host)

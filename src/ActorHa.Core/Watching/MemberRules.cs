@@ -161,9 +161,6 @@ internal static class MemberRules
                 host.Value,
                 $"{host} is off: {Reduced(s) ?? "no fault tolerance left, no failover is possible after one more failure"}");
         }
-        // Hosts report waiting VMs when they place them.
-        if (v.IsHost) return null;
-        foreach (var waits in s.Derived.Waiting) no.Add(waits);
         return null;
     }
 

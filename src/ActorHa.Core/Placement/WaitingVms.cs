@@ -1,0 +1,49 @@
+namespace ActorHa.Core;
+
+/// <summary>Raises an alarm for every VM that should run and waits, with the reason that holds now.</summary>
+internal static class WaitingVms
+{
+    /// <summary>The rule. Every member evaluates it, and it records nothing.</summary>
+    public static Decision? Warn(ClusterState s, View v, Refusals no)
+    {
+        foreach (var blocked in s.Derived.BlockedStarts) no.Add(blocked);
+        if (!s.Derived.AnyHomeless) return null;
+
+        var usable = Eligibility.UsableHosts(s, v);
+        foreach (var placed in Placer.Place(s, usable))
+            if (IsWaiting(s.Vm(placed.Vm), usable)) no.Add(AlarmFor(s, v, placed));
+        return null;
+    }
+
+    /// <summary>The alarms for VMs that have a host, where their start is blocked.</summary>
+    public static IEnumerable<Refusal> BlockedStarts(ClusterState s) =>
+        from vm in s.Vms
+        where vm.Value is { Waiting: not null, Wanted: true, WaitsForAPerson: false }
+        where s.PhaseOf(vm.Key) == VmPhase.Starting
+        select new Refusal(vm.Key.Value, $"{vm.Key} {vm.Value.Waiting}", AlarmKind.VmWaits);
+
+    /// <summary>
+    /// A VM is without a host for a moment in every failover and every move. It counts as waiting once a host has recorded that, or if no
+    /// host is left that could record it.
+    /// </summary>
+    private static bool IsWaiting(VmState vm, HashSet<MemberName> usable)
+    {
+        if (vm.WaitsForAPerson) return false;
+        var hasRun = vm.Epoch != Epoch.None;
+        return vm.Waiting is not null || (hasRun && usable.Count == 0);
+    }
+
+    private static Refusal AlarmFor(ClusterState s, View v, Placed placed)
+    {
+        var vm = placed.Vm;
+        if (DiskAccess.WhyNotFree(s, v, vm, []) is { } inUse) return new(vm.Value, $"{vm} {inUse}", AlarmKind.VmWaits);
+        if (placed.Host is { } host) return new(vm.Value, $"{vm} waits for {host} to take it", AlarmKind.VmWaits);
+        var kind = placed.Kind switch
+        {
+            WaitKind.FailedEverywhere => AlarmKind.VmFailed,
+            WaitKind.RestoredJournal => AlarmKind.JournalPutBack,
+            _ => AlarmKind.VmWaits,
+        };
+        return new(vm.Value, $"{vm} {placed.Reason}", kind);
+    }
+}
