@@ -32,8 +32,8 @@ public static class ExitCodes
              status: a host is not alive, not admitted or not protected
              status: a VM that should be running is lost, waiting or failed
              status: one of these alarms is active: cluster-stopped, degraded, etcd-silent, failover-would-fail,
-               guest-failed, guest-stands-still, guest-unchecked, large-packets, local-disk, no-host-left, no-tolerance,
-               not-signed, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside, vm-search
+               guest-failed, guest-stands-still, guest-unchecked, guest-unreachable, large-packets, local-disk, no-host-left,
+               no-tolerance, not-signed, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside, vm-search
              forecast: a VM would stay down, or the cluster is in observe mode
              cluster stop: a VM has not stopped
              protection: a host is not protected

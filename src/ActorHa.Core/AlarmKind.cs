@@ -191,6 +191,9 @@ public enum AlarmKind
     /// <summary>An entry or an order lacks a host's signature, or a host cannot sign.</summary>
     NotSigned,
 
+    /// <summary>Guests run on a host that has lost their network link.</summary>
+    GuestUnreachable,
+
     /// <summary>An alarm that has no runbook of its own.</summary>
     Other,
 }
@@ -211,5 +214,6 @@ public static class AlarmKinds
         is AlarmKind.GuestStandsStill or AlarmKind.GuestFailed or AlarmKind.GuestUnchecked or AlarmKind.StorageLost
         or AlarmKind.FailoverWouldFail or AlarmKind.LocalDisk or AlarmKind.VmDisks or AlarmKind.VmSearch or AlarmKind.NoHostLeft
         or AlarmKind.ClusterStopped or AlarmKind.VmOutside or AlarmKind.VmDestroyed or AlarmKind.Replication or AlarmKind.NotSigned
-        or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded;
+        or AlarmKind.NoTolerance or AlarmKind.LargePackets or AlarmKind.EtcdSilent or AlarmKind.ReadOnly or AlarmKind.Degraded
+        or AlarmKind.GuestUnreachable;
 }

@@ -117,7 +117,11 @@ public sealed record ClusterState
     public ClusterState With(VmName vm, Func<VmState, VmState> change) => this with { Vms = Vms.SetItem(vm, change(Vm(vm))) };
 
     /// <summary>Whether that boot of the host has ended. By rule 5, a proof applies to one boot.</summary>
-    public bool IsOver(MemberName host, Incarnation life) => life <= Host(host).Over || life < Host(host).Joined;
+    public bool IsOver(MemberName host, Incarnation life)
+    {
+        var h = Host(host);
+        return life <= h.Over || life < h.Joined || life <= h.Forgotten;
+    }
 
     /// <summary>Whether the VM has an owner whose boot has not ended. It may then not be assigned to another host.</summary>
     public bool IsOwned(VmName vm) => Vm(vm).Owner is { } o && !IsOver(o.Host, o.Incarnation);

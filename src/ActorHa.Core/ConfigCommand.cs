@@ -35,12 +35,13 @@ internal static class ConfigCommand
         var guests = string.Concat(removed.Select(host => HostInventory.Note(s, host)));
         var released = string.Concat(c.Release.Distinct().Select(vm => GiveBackRules.Note(s, vm)));
         var removals = removed.SelectMany(host => Membership.Removal(s, host));
+        var returning = c.Config.Hosts.Keys.Except(s.Config.Hosts.Keys).SelectMany(host => Membership.Forgetting(s, host));
         return Decision.Record(
             "config apply",
             $"{c.Operator} applied configuration {number}{released}{disks.Notes}{mode}{guests}",
             [
-                .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes, .. removals,
-                .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
+                .. returning, .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes,
+                .. removals, .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
             ]);
     }
 }

@@ -49,6 +49,9 @@ internal sealed class Derived(ClusterState state)
     /// <summary>The same for <see cref="View.Storage"/>.</summary>
     public ImmutableSortedDictionary<VmName, DiskFacts>? RecordedFacts { get; set; }
 
+    /// <summary>The newest answer of <see cref="Rescue.Of"/> for this state.</summary>
+    public RescueAnswer? LastRescue { get; set; }
+
     /// <summary>See <see cref="JournalCodec.Hash(ClusterState)"/>.</summary>
     public string Hash => _hash ??= JournalCodec.WorkHash(state);
 
@@ -250,7 +253,11 @@ internal readonly record struct DescribedVm(VmName Vm, VmDescription Told, VmSta
 }
 
 /// <summary>Where VMs go, and which make room.</summary>
-internal sealed record Plan(ImmutableArray<Placed> Placed, ImmutableSortedDictionary<VmName, VmName> Displaced);
+internal sealed record Plan(ImmutableArray<Placed> Placed, ImmutableSortedDictionary<VmName, VmName> Displaced)
+{
+    /// <summary>The hosts that the VMs of isolated hosts are to move to. Their memory is reserved.</summary>
+    public ImmutableSortedDictionary<VmName, MemberName> Leaving { get; init; } = ImmutableSortedDictionary<VmName, MemberName>.Empty;
+}
 
 /// <summary>Lookups that avoid an interface call.</summary>
 internal static class Lookup

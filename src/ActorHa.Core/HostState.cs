@@ -126,6 +126,13 @@ public sealed record HostState
     [Since("0.4.0")]
     public bool WasNotJoined { get; init; }
 
+    /// <summary>Its newest boot before it was removed from the cluster. That boot and all earlier ones are over.</summary>
+    [Since("0.5.0")]
+    public Incarnation Forgotten { get; init; }
+
+    /// <summary>The highest number that a boot of this name has ever had.</summary>
+    internal Incarnation HighestBoot => Joined > Forgotten ? Joined : Forgotten;
+
     /// <summary>False for a host that is known to be only configured so far.</summary>
     internal bool Counts => !WasNotJoined || Joined > Incarnation.None;
 
@@ -154,7 +161,7 @@ public sealed record HostState
 /// <param name="Number">Its epoch; readings, proofs and orders repeat it.</param>
 /// <param name="Incarnation">The boot that it is about; a newer join resolves it.</param>
 /// <param name="Asker">The member that made the request.</param>
-/// <param name="Operator">The operator who ordered it, if any. The host cannot refute such a request.</param>
+/// <param name="Operator">The operator who ordered it, if any. See also <see cref="Reason"/>.</param>
 /// <param name="Index">Entry of the request.</param>
 /// <param name="Executor">The only member that may send power-off commands, since the newest <c>FenceSwitching</c>.</param>
 /// <param name="ExecutorRun">Its agent process.</param>
@@ -193,12 +200,20 @@ public sealed record FenceRequest(
     [Since("0.4.0")]
     public Proof? Reported { get; init; }
 
+    /// <summary>The reason, if <see cref="Operator"/> does not imply it. A silent host's request is thus readable by every version.</summary>
+    [Since("0.5.0")]
+    public FenceReason? RecordedReason { get; init; }
+
+    /// <summary>Why the fence was requested. The host contests only a request for <see cref="FenceReason.SilentHost"/>.</summary>
+    [JsonIgnore]
+    public FenceReason Reason => RecordedReason ?? FenceReasons.Implied(Operator);
+
     /// <summary>The request's phase.</summary>
     /// <param name="host">What is known of the host that it is about.</param>
     public FencePhase Phase(HostState host)
     {
-        // An operator's request cannot be disputed. A new FenceSwitching ends an earlier dispute.
-        if (Operator is null && host.Spoke > Index && host.Spoke > SwitchIndex)
+        // A new FenceSwitching ends an earlier dispute.
+        if (Reason == FenceReason.SilentHost && host.Spoke > Index && host.Spoke > SwitchIndex)
             return host.Spoke > Challenged ? FencePhase.Disputed : FencePhase.ChallengedAnew;
         if (Half is not null) return FencePhase.HalfProven;
         return EverSwitched ? FencePhase.Switching : FencePhase.Challenged;
@@ -215,7 +230,7 @@ public sealed record PowerOnOrder(MemberName Executor, AgentRun Run, string Oper
 
 /// <summary>A host that ActorHa has powered off.</summary>
 /// <param name="Level">The fencing level that proved it off, which is also used to power it on.</param>
-/// <param name="ByOperator">An operator or a drill ordered it, so the policy leaves it off.</param>
+/// <param name="ByOperator">An operator ordered it, or had shut the host down, so the policy leaves it off.</param>
 /// <param name="Tries">The number of failed power-on orders.</param>
 /// <param name="TriedIndex">Entry of the newest of them, or of the proof.</param>
 public sealed record SwitchedOff(int Level, bool ByOperator, int Tries, long TriedIndex);

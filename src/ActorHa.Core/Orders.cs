@@ -134,8 +134,8 @@ public sealed record Orders(
         request.Incarnation,
         request.Level,
         SwitchOn: false,
-        // An operator's power-off is executed despite any sign of life.
-        StandDown: request.Operator is null,
+        // Any other fence is meant for a host that is alive.
+        StandDown: request.Reason == FenceReason.SilentHost,
         Listen: v.DeafEntries.Contains(request.SwitchIndex));
 
     private static FenceOrder On(long index, HostState h) =>

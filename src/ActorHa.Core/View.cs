@@ -84,6 +84,12 @@ public sealed record View
     /// <summary>What VMs that failed here lack.</summary>
     public VmLacks Lacks { get; init; } = VmLacks.Unlooked;
 
+    /// <summary>What this host lacks for the VMs of other hosts. A failover is tried all the same, but no policy fences for such a VM.</summary>
+    public VmLacks FailoverLacks { get; init; } = VmLacks.Unlooked;
+
+    /// <summary>The VMs of isolated hosts that another host could run, and since when.</summary>
+    public ImmutableSortedDictionary<VmName, Instant> Stranded { get; init; } = ImmutableSortedDictionary<VmName, Instant>.Empty;
+
     /// <summary>What this host has last found out about the VMs' disks.</summary>
     public ImmutableSortedDictionary<VmName, DiskFacts> Storage { get; init; } = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
 
@@ -202,6 +208,7 @@ public sealed record View
             Protections = MayFence(after) ? Protections : Protections.Clear(),
             RecoveredAt = HostRecovery.Learn(RecoveredAt, before, after, now),
             ClearHosts = ClearHosts.Learn(before, after),
+            Stranded = StrandedVms.Learn(this, before, after, now),
             LeavingSince = after.Host(Self).Leaving ? LeavingSince ?? now : null,
         };
     }

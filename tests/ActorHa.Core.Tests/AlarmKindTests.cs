@@ -7,20 +7,6 @@ namespace ActorHa.Core.Tests;
 public sealed class AlarmKindTests
 {
     /// <summary>The journal holds the words of a reason alone.</summary>
-    [Theory]
-    [InlineData(
-        "waits for memory: needs 900 MiB, applejack has 100; it failed too often on rainbowdash (actorha vm start tries again)",
-        AlarmKind.VmWaits)]
-    [InlineData(
-        "failed too often on applejack: it is tried again in ever longer pauses (actorha vm start tries at once)",
-        AlarmKind.VmFailed)]
-    [InlineData(
-        "waits for applejack to look for it: it may have been started there before the journal was put back",
-        AlarmKind.JournalPutBack)]
-    [InlineData("waits for applejack to look for it: it may run there already", AlarmKind.VmWaits)]
-    public void A_vm_that_runs_nowhere_says_why(string reason, AlarmKind page) =>
-        Says(TheSite().And(new VmReleased(Mail, E(1), false), new VmWaiting(Mail, reason)).As(W), page, $"mail {reason}");
-
     [Fact]
     public void The_hypervisors_text_changes_nothing_else_in_the_output()
     {

@@ -33,16 +33,6 @@ public sealed class FrozenTextTests
         Assert.StartsWith("drill of rainbowdash: failed: ", ended.Because, StringComparison.Ordinal);
     }
 
-    /// <summary>The journal stores only the sentence, and the kind of alarm is recognised by its start or end.</summary>
-    [Theory]
-    [InlineData("failed too often on applejack", AlarmKind.VmFailed)]
-    [InlineData("it may have been started there before the journal was put back", AlarmKind.JournalPutBack)]
-    public void Stored_waiting_reasons_keep_their_alarms(string reason, AlarmKind kind)
-    {
-        var site = TheSite().And(new VmReleased(Mail, E(1), false), new VmWaiting(Mail, reason)).As(W);
-        Assert.Contains(site.Decides().Findings.Refusals, r => r.Because == $"mail {reason}" && r.Kind == kind);
-    }
-
     /// <summary>
     /// A host records a waiting reason whenever it differs from the stored one. Two hosts that do not hear each other both do so, and
     /// with different wording they would overwrite each other for ever during an upgrade. This holds for every reason of

@@ -47,11 +47,39 @@ public sealed class LinkMonitorTests
     public void A_heartbeat_that_is_replayed_does_not_keep_a_link_up() =>
         Assert.Equal((Main, false), (Beats(4, Main, Second), _monitor.Heard(Main, _beat, At(5))));
 
+    [Fact]
+    public void A_cable_that_only_receives_is_a_lost_link()
+    {
+        Beats(4, Main, Second);
+        Assert.False(_monitor.View.HasLostGuestLink);
+
+        _beat.Health = BeatHealth.MainUnheard;
+        Beats(0.1, Main, Second);
+
+        Assert.True(_monitor.View.HasLostGuestLink);
+    }
+
+    [Fact]
+    public void A_peer_that_is_only_on_a_failed_link_gets_a_grace_period_from_its_return()
+    {
+        bool IsInGrace(MemberName peer) => _monitor.View.MayHaveBeenCutOffWith(peer, At(4), At(_beat.Sequence / 10.0), Sec(45));
+        Beats(4, Main, Second);
+
+        Beats(100, Second);
+        Assert.Equal((true, false), (IsInGrace(W), IsInGrace(A)));
+        Beats(44, Main, Second);
+        Assert.True(IsInGrace(W));
+        Beats(2, Main, Second);
+        Assert.False(IsInGrace(W));
+    }
+
     private string? Beats(double seconds, params string[] links)
     {
         for (var i = 0; i < Math.Round(seconds * 10); i++)
         {
             var now = At(++_beat.Sequence / 10.0);
+            _beat.ClearSightings();
+            _beat.TryAddSighting(new(WireName.Of(B), 0, I(1), _beat.Sequence, AgeMs: 50));
             foreach (var link in links) _monitor.Heard(link, _beat, now);
             _monitor.Look(now);
         }

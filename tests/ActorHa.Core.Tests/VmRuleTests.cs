@@ -144,7 +144,7 @@ public sealed class VmRuleTests
 
     [Fact]
     public void A_move_whose_target_is_gone_is_dropped() =>
-        TheSite().And(new VmMoveOrdered(Mail, B, "operator")).And(Asks(B, A)).As(A).Decides().ThenRecords<VmMoveDropped>();
+        TheSite().And(new VmMoveOrdered(Mail, B, "operator")).And(Asks(B, W)).As(A).Decides().ThenRecords<VmMoveDropped>();
 
     [Fact]
     public void A_host_that_shuts_down_releases_its_vms_and_takes_none()

@@ -12,6 +12,12 @@ public enum Aftermath
     /// <summary>A member forecasts the loss of a host, and that host loses its power.</summary>
     Forecast,
 
+    /// <summary>The same on a site with a lasting damage, such as a broken link or a dead etcd member.</summary>
+    ForecastWithDamage,
+
+    /// <summary>A host loses its guests' link. Its VMs must end up where a failover would have put them.</summary>
+    Isolation,
+
     /// <summary>A host dies with its BMC, and nobody confirms that. The other hosts must still move VMs, and fence a further one.</summary>
     UnprovableFence,
 }
@@ -24,6 +30,9 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
 
     /// <summary>Seconds for a failover: a watchdog's proof, a file server's lease of 90 s, the start order, and retries.</summary>
     private const int FailoverWithin = 240;
+
+    /// <summary>The same after a damage, which may first have a host fenced or emptied.</summary>
+    private const int SettleAfterDamage = 75;
 
     private const int MoveWithin = 60;
 
@@ -38,13 +47,13 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     /// <summary>An order from the safety phase has come late: it may undo what was promised.</summary>
     private bool IsDisturbed => world.Audit.Orders + world.Audit.Late != _orders;
 
-    /// <summary>Half of the sites that are healed entirely get one.</summary>
+    /// <summary>Each site that is healed entirely gets one.</summary>
     public static Aftermath Draw(Plan plan, Random own)
     {
         if (plan.Fate != Fate.Healed) return Aftermath.None;
         var isFenced = plan.Variant is { Protected: Protected.Yes, Watchdogs: null, Size.Count: > 2 };
         if (isFenced && own.Next(3) > 0) return Aftermath.UnprovableFence;
-        return own.Next(2) == 0 ? Aftermath.Forecast : Aftermath.None;
+        return own.Next(3) == 0 ? Aftermath.Forecast : Aftermath.ForecastWithDamage;
     }
 
     /// <summary>The forecast as a member's <c>actorha forecast</c> gives it.</summary>
@@ -56,6 +65,8 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         {
             Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk"
                 : world.Member(at).Mind is { } mind ? DiskClaims.Lacks(mind.State, mind.View, vm) : null,
+            SilentVoters = SilentVotersOf(world, member),
+            SilentVotersOf = other => Reports(world, world.Member(other), member) ? SilentVotersOf(world, world.Member(other)) : null,
             Snapshot = (at, vm) => world.Member(at).Mind?.View.Storage.GetValueOrDefault(vm)?.Replication?.Snapshot,
             // As the other hosts report it: none checks its own fence device.
             FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
@@ -69,14 +80,38 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (plan.Aftermath == Aftermath.None) return;
         world.Run(Settle);
         if (!liveness.IsWell) return;
-        if (plan.Aftermath == Aftermath.Forecast) KeepsTheForecast();
+        if (plan.Aftermath == Aftermath.Isolation) new IsolationAftermath(world, plan.LastFault!, liveness).Play();
+        else if (plan.Aftermath != Aftermath.UnprovableFence) KeepsTheForecast();
         else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
+    }
+
+    private static bool Reports(WorldModel world, SimMember member, SimMember to) =>
+        member is { Mind: not null, Machine.Runs: true } && world.Network.Linked(member, to);
+
+    private static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
+    {
+        bool Responds(SimMember voter) => voter is { EtcdUp: true, Machine.Runs: true } && world.Network.Linked(member, voter);
+        return [.. world.Members.Where(voter => voter.IsVoter && !Responds(voter)).Select(voter => voter.Name)];
+    }
+
+    /// <summary>Does one or two lasting damages that lose no VM by themselves, and lets every member notice them.</summary>
+    private void Damage()
+    {
+        List<string> kinds =
+            ["link cut", "link cut", "link cut one way", "main link unplugged", "chassis unreachable", "etcd member down", "agent down"];
+        for (var left = 1 + _dice.Next(2); left > 0; left--)
+            Catalogue.Of(Pick(kinds)).Start(world, new Fault(0, "", _dice.Next(world.Size), 0, _dice.Next(1 << 20)));
+        world.Run(SettleAfterDamage);
     }
 
     private void KeepsTheForecast()
     {
-        var victim = Pick(Hosts);
-        var forecast = ForecastOf(world, Pick([.. Hosts, world.Admin]), victim.Name);
+        if (plan.Aftermath == Aftermath.ForecastWithDamage) Damage();
+        var askable = Hosts.Append(world.Admin).Where(member => member.Mind is not null).ToList();
+        var living = Hosts.FindAll(host => State.Host(host.Name).IsLiving);
+        if (askable.Count == 0 || living.Count == 0) return;
+        var victim = Pick(living);
+        var forecast = ForecastOf(world, Pick(askable), victim.Name);
         var began = world.Time.Now;
         Kill(victim);
         VmForecast? Broken() => forecast.Vms.FirstOrDefault(vm =>

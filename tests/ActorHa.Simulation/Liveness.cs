@@ -183,7 +183,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         bool Says(string words) => Told.Any(r => r.Alarm && r.Because.Contains(words, StringComparison.Ordinal));
         foreach (var host in Lost)
         {
-            if (Says($"{host.Name}, which was shut down")) _core.Command(new PowerHost(host.Name, false, true, Caretaker));
+            if (Says($"{host.Name}, which was shut down") || Says($"ends it (actorha power off {host.Name})"))
+                _core.Command(new PowerHost(host.Name, false, true, Caretaker));
             if (Says("or switch the host off") || Says($"(or actorha power off {host.Name})")) host.Machine.PowerOff(fence: false);
         }
         // It was removed from the configuration while people ran it, and is theirs to shut down.

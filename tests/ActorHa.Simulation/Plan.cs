@@ -24,6 +24,12 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
     /// <summary>What is tried when the site has recovered.</summary>
     public Aftermath Aftermath { get; init; }
 
+    /// <summary>The fault of <see cref="Aftermath.Isolation"/>.</summary>
+    public Fault? LastFault { get; init; }
+
+    /// <summary>The faults of the safety phase, and the last one.</summary>
+    public IEnumerable<Fault> AllFaults => LastFault is null ? Faults : Faults.Append(LastFault);
+
     /// <summary>Numbers of the hosts that meet the <see cref="Fate"/>: those that follow <see cref="Core"/>.</summary>
     public IEnumerable<int> Others => Enumerable.Range(Core + 1, Losses).Select(i => i % Variant.Size.Count);
 
@@ -40,7 +46,7 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = LinkFaults.Add(StorageFaults.Add(Sessions.Add(plan, Dice(seed, 2)), Dice(seed, 4)), Dice(seed, 5));
         plan = ContainerFaults.Add(ReplicationFaults.Add(plan, Dice(seed, 6)), Dice(seed, 7));
         plan = TrustFaults.Add(plan, Dice(seed, 8));
-        return plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) };
+        return IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>

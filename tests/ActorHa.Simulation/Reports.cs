@@ -77,7 +77,7 @@ internal static class Reports
         if (options.Has("vms") && !Variant.Sizes.Contains(size)) throw new ArgumentException($"--vms needs one of {string.Join(", ", Variant.Sizes.Distinct())}, found {size}");
         var totals = new Totals();
         using var interruption = new Interruption();
-        var found = Search.Play(seeds.TakeWhile(_ => !interruption.Asked).Select(Planner(options)).Where(p => Has(options, p.Faults) && (size == 0 || p.Variant.Vms == size)).Select<Plan, Func<RunResult>>(p => () => Play(p)), options.Number("jobs", 1), totals);
+        var found = Search.Play(seeds.TakeWhile(_ => !interruption.Asked).Select(Planner(options)).Where(p => Has(options, p.AllFaults) && (size == 0 || p.Variant.Vms == size)).Select<Plan, Func<RunResult>>(p => () => Play(p)), options.Number("jobs", 1), totals);
         if (interruption.Asked) Console.Error.WriteLine("interrupted: these are the results so far");
         Print(options, totals, found, f => Shrink.Of(f));
         if (!options.Has("json"))

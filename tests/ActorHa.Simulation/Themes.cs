@@ -30,6 +30,7 @@ internal static class Themes
         new(MoveFaults.StorageComesLast, 30, (v, _) => Monitored(InOrder(v, apart: false))),
         new(MemberFaults.Suspended, 50, (v, own) => WithWatchdogs(v, own) with { Protected = Protected.CanSleep }),
         new(MemberFaults.SwitchInMaintenance, 50, WithWatchdogs),
+        new(MemberFaults.GuestAddedInAReboot, 40, (v, _) => Driver(v, "libvirt") with { Roomy = true, Rules = null }),
         new(MemberFaults.SecondStop, 20, (v, _) => v),
     ];
 
@@ -40,6 +41,7 @@ internal static class Themes
     [
         new(MemberFaults.Added, 30, (v, own) => v with { Spares = 2 - (own.Next(4) / 3) }) { Weight = 2 },
         new(MemberFaults.Removed, 25, (v, own) => Shared(v, own) with { Roomy = true }),
+        new(MemberFaults.AddedAgain, 25, (v, _) => v with { Roomy = true }),
         new(MemberFaults.RemovedInMigration, 25, (v, own) => Driver(v, own.Next(2) == 0 ? "qemu" : "libvirt") with { Roomy = true }),
         new(MemberFaults.RemovedWhileObserving, 30, (v, own) => own.Next(2) == 0 ? Driver(v, "qemu") : v) { NeedsAllHosts = true },
     ];

@@ -22,6 +22,9 @@ public sealed partial class Audit(WorldModel world)
     private readonly long[] _sent = new long[world.Size];
     private readonly Instant[] _decidedAt = new Instant[world.Size];
 
+    /// <summary>The checks that a fence was needed.</summary>
+    internal FenceNeedAudit FenceNeed { get; } = new(world);
+
     /// <summary>Breaches so far.</summary>
     public IReadOnlyList<string> Breaches => _breaches;
 
@@ -125,7 +128,8 @@ public sealed partial class Audit(WorldModel world)
         if (!_acknowledged.Contains((by.Number, by.Life, order))) Breach("I3", $"{by.Name} sends a power-off command for {host} by entry {order}, which it has only read and did not write");
         if (!IsPermitted(by, (order, host.Value))) Breach("I3", $"{by.Name} sends a power-off command for {host}, which entry {order} does not permit");
         // Judged when it is sent: one that was on its way for long may strike a host that has woken and is closed for this very reason.
-        if (world.Journal.State.Host(host).Request is { Operator: null } r && !GoesOnWithoutAgent(host, r) && Wellness.WhyNot(world, world.Member(host)) is null)
+        if (FenceNeed.IsOfAPolicy(order)) FenceNeed.CommandSent(by, world.Member(host), order);
+        else if (world.Journal.State.Host(host).Request is { Reason: FenceReason.SilentHost } r && !GoesOnWithoutAgent(host, r) && Wellness.WhyNot(world, world.Member(host)) is null)
             Breach("I3", $"{by.Name} powers {host} off, which could answer the challenge, or of which only the agent is down");
         FirstSet(by, host, order);
     }
@@ -209,13 +213,15 @@ public sealed partial class Audit(WorldModel world)
             LookAtStops(s, entry, e);
             LookAtCommands(s, entry, e);
             LookAtReleases(s, e);
+            FenceNeed.Committed(s, sender, entry, e, _decidedAt[sender.Number]);
             s = e.Apply(s, entry.Index);
         }
     }
 
     private static bool IsOrder(Event e) => e is VmWanted or VmMoveOrdered or VmOperationBegan or MaintenanceBegan or ConfigurationApplied
         or ClusterStopBegan
-        or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored or FenceRequested { Operator: not null }
+        or AgentStopAnnounced or HostLeaving or StandbyBegan or StandbyEnded or JournalRestored
+        or FenceRequested { Reason: not FenceReason.SilentHost } or FenceReasonChanged { Operator: not null }
         or ProtectionBegan or ProtectionEnded;
 
     private void Look(ClusterState s, SimMember sender, JournalEntry entry, Event e)
@@ -297,13 +303,16 @@ public sealed partial class Audit(WorldModel world)
                 var lives = machine.Powered && h.Boot == machine.Boot && h.Joined == f.Incarnation;
                 // Neither a person's order nor an orderly shutdown is a fault of the host.
                 var wasShutDown = f.WasShutDown && h.Leaving && !s.Vms.Keys.Any(vm => s.Owns(f.Host, vm));
-                if (h.Request.Operator is null && !wasShutDown) _fences[f.Host] = _fences.GetValueOrDefault(f.Host) + 1;
+                if (!h.Request.Reason.IsByPerson() && !wasShutDown) _fences[f.Host] = _fences.GetValueOrDefault(f.Host) + 1;
                 if (f.Incarnation == Incarnation.None) machine.Disown();
                 if (lives && f.Proof.Method == "person") _declaredOver.Add((f.Host, machine.Boot));
                 else if (lives) Breach("I2", f.Proof.Method == "watchdog" ? $"{f.Host} counts as reset by its watchdog while that boot still runs" : $"{f.Host} is proven off while it has power");
                 break;
             case HostReleased { By: "time" } r when (world.Time.Now - world.Member(r.Host).Machine.PoweredAt) * world.Member(r.Host).Machine.ClockRate < s.Config.Timers.FenceWindow:
                 Breach("I5", $"the fences of {r.Host} are forgotten though it was not healthy for the whole window");
+                break;
+            case HostForgotten removed:
+                _fences[removed.Host] = 0;
                 break;
             case HostReleased r:
                 _fences[r.Host] = 0;

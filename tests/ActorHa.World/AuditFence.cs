@@ -23,7 +23,8 @@ public sealed partial class Audit
     /// <summary>I3: who hears its target alive sends no first SET. Later ones may meet a host that has switched itself on again.</summary>
     private void FirstSet(SimMember by, MemberName host, long order)
     {
-        if (!_began.Add((by.Number, by.Life, order)) || world.Journal.State.Host(host).Request is not { Operator: null }) return;
+        if (!_began.Add((by.Number, by.Life, order)) || FenceNeed.IsOfAPolicy(order)) return;
+        if (world.Journal.State.Host(host).Request is not { Reason: FenceReason.SilentHost }) return;
         // Of one that is dark already (an earlier SET struck it) a mind that is behind may still hear the last beats: no VM is hit there.
         if (world.Member(host).Machine.Powered && by.Mind?.View.Peer(host) is { Verdict: Verdict.Alive }) Breach("I3", $"{by.Name} begins to power {host} off, which it hears");
     }
@@ -35,7 +36,7 @@ public sealed partial class Audit
     private void Unchallenged(ClusterState s, JournalEntry entry, FenceSwitching w)
     {
         var (h, machine) = (s.Host(w.Host), world.Member(w.Host).Machine);
-        if (h.Request is { Operator: null } r && r.Index == entry.Index && machine.Powered && machine.Boot == h.Boot && _decidedAt[world.Member(entry.Who).Number] - world.Chassis.SaidOff(world.Member(entry.Who), machine) > SimChassis.Patience * 2)
+        if (h.Request is { Reason: FenceReason.SilentHost } r && r.Index == entry.Index && machine.Powered && machine.Boot == h.Boot && _decidedAt[world.Member(entry.Who).Number] - world.Chassis.SaidOff(world.Member(entry.Who), machine) > SimChassis.Patience * 2)
             Breach("I3", $"{entry.Who} requests the fence of {w.Host} and powers it off in one entry, without an off reading of that boot");
     }
 
@@ -48,7 +49,7 @@ public sealed partial class Audit
     {
         var target = world.Member(q.Host);
         if (Wellness.WhyNot(world, target) is null) _askedOfTheWell.Add(q.Request);
-        if (q.Operator is not null || !target.Machine.Powered || target.Machine.Booted) return;
+        if (q.Reason != FenceReason.SilentHost || !target.Machine.Powered || target.Machine.Booted) return;
         // It was off, or was said to be, at most so long before this was decided.
         var decided = _decidedAt[by.Number];
         if (decided - (SimChassis.Patience * 2) is var since && (since <= world.Chassis.SaidOff(by, target.Machine) || since <= target.Machine.PoweredAt)) return;

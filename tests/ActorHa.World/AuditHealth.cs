@@ -23,7 +23,7 @@ public sealed partial class Audit
             if (e is GuestRestartOrdered) Late++;
             if (e is VmStopping stop && before.Vm(stop.Vm).Health?.Restart is { } restart && stop.Reason == restart.Reason)
                 Restarted(before, world.Member(entry.Who), stop.Vm, restart.Cause);
-            if (e is FenceRequested { Operator: StorageRules.Policy } request && !MayFenceForStorage(before, request.Host))
+            if (e is FenceRequested { Reason: FenceReason.LostStorage } request && !MayFenceForStorage(before, request.Host))
                 Breach("I9", $"{request.Host} is fenced for its storage, which it has not lost or no policy allows");
         }
     }

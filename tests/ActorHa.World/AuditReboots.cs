@@ -87,7 +87,7 @@ public sealed partial class Audit
             case VmMovePlanned { Mode: MoveMode.Offline } plan: FallsBack(s, entry, plan); break;
             case VmOperationBegan { Migration: { IsOurs: true } migration } began: Enters(s, began.Vm, migration.Target); break;
             case HostIsolated isolated when s.Host(isolated.Host).Isolation is null: Isolates(entry.Who, isolated.Host); break;
-            case FenceRequested { Operator: LinkRules.Policy } fence: Isolates(entry.Who, fence.Host); break;
+            case FenceRequested { Reason: FenceReason.Isolation } fence: Isolates(entry.Who, fence.Host); break;
             case VmStopping stop: Stops(s, entry.Who, stop); break;
             case VmStrayFound stray: KillsTheOnlyCopy(s, stray.Host, stray.Vm); break;
             case VmFailed failed when _blocked.Contains(failed.Vm) && s.Vm(failed.Vm).Start?.Run == world.Member(entry.Who).Run:
@@ -101,7 +101,9 @@ public sealed partial class Audit
     {
         var member = world.Member(by);
         var isHindered = world.Network.AnyTrouble || member.Lag > TimeSpan.Zero || world.Time.Now - member.Machine.WokeAt < Recently;
-        if (!isHindered && !world.Network.WasCutWithin(member, world.Member(host), Recently))
+        var isolated = world.Member(host);
+        var wasCut = world.Network.WasCutWithin(member, isolated, Recently) || world.Network.WasCutWithin(isolated, member, Recently);
+        if (!isHindered && !wasCut)
             Breach("I9", $"{by} calls {host} isolated, which it reaches on the main link");
     }
 
@@ -131,7 +133,8 @@ public sealed partial class Audit
 
     private void Enters(ClusterState s, VmName vm, MemberName target)
     {
-        if (s.Host(target).Standby is not null) Breach("I10", $"{vm} is moved to {target}, which has gone into standby");
+        var leavesIsolatedHost = s.Vm(vm).Owner is { } owner && s.Host(owner.Host).Isolation is not null;
+        if (s.Host(target).Standby is not null && !leavesIsolatedHost) Breach("I10", $"{vm} is moved to {target}, which has gone into standby");
     }
 
     private void Stops(ClusterState s, MemberName host, VmStopping stop)

@@ -34,6 +34,13 @@ public sealed class Network(WorldModel world, Random random)
         if (link != Second) CutChassis(member, cut);
     }
 
+    /// <summary>Lets a member's cable to the main link only receive. <see cref="Unplug"/> mends that too.</summary>
+    public void Mute(SimMember member)
+    {
+        foreach (var other in world.Members.Where(other => other != member)) Cut(member, other);
+        CutChassis(member);
+    }
+
     /// <summary>Cuts all links between these members and the others, or restores them.</summary>
     public void Separate(IReadOnlyCollection<SimMember> side, bool cut = true)
     {

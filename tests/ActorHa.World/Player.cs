@@ -86,6 +86,7 @@ public sealed class Player
             case "links": Links(w.OneOf<LinkWeather>(1)); break;
             case "hold-beat": _world.Network.HoldNext(w.Member, w.MemberAt(2)); break;
             case "held-beat": if (!_world.Network.ReleaseHeld()) throw new StoryException($"\"{line}\": no heartbeat is held"); break;
+            case "unplug" when w.Count > 3 && w.Is(3, "sending", "both"): _world.Network.Mute(w.Member); break;
             case "unplug" or "plug": _world.Network.Unplug(w.Member, w[2], cut: w[0] == "unplug"); break;
             case "cut-chassis": _world.CutChassis(w.Member.Name.Value); break;
             case "isolate": _world.Isolate(w.Member.Name.Value); break;

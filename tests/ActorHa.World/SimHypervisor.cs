@@ -92,6 +92,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         {
             Task = _tasks.GetValueOrDefault(vm),
             IsBusy = HasTask(vm),
+            CopiedPercent = process?.Guest.Migration is { IsOurs: true, IsOver: false } migration ? migration.Percent : null,
             CameByMigration = process?.Guest.CameByMigration == true,
             IsInert = process?.Guest.IsInert == true,
             EndedBy = _endedBy.GetValueOrDefault(vm),

@@ -157,6 +157,7 @@ public sealed partial class SimMember : ILetterBox
         if (_unwell) Unwell = _world.Time.Now;
         Watchdog.Note();
         _world.Audit.NoteHealth(this);
+        _world.Audit.FenceNeed.Note(this);
         _world.Audit.NoteGuests(this, !_unwell);
     }
 

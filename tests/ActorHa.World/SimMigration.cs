@@ -36,6 +36,18 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
     /// <summary>QEMU: whether the agents try to resume the target without the journal.</summary>
     public bool ResumesDirectly { get; init; }
 
+    /// <summary>How much of the guest is copied. A busy guest's last percent never is.</summary>
+    public int Percent { get; private set; }
+
+    /// <summary>When <see cref="Percent"/> last grew; null = it has not yet.</summary>
+    public Instant? ProgressAt { get; private set; }
+
+    /// <summary>When it began.</summary>
+    public Instant BeganAt { get; } = world.Time.Now;
+
+    /// <summary>Whether ActorHa leads it, and so sees its progress.</summary>
+    public bool IsOurs => task is null;
+
     /// <summary>Whether the hypervisor is done with it.</summary>
     public bool IsOver => _isOver;
 
@@ -125,6 +137,8 @@ internal sealed class SimMigration(WorldModel world, SimMember source, SimMember
 
     private void Copy(TimeSpan done, Instant heard) => source.Hypervisor.Later(Tick, () =>
     {
+        var percent = (int)Math.Min(99, 100 * done / (Takes + Tick));
+        if (percent > Percent) (Percent, ProgressAt) = (percent, world.Time.Now);
         if (_isAborted) Fail("it was cancelled");
         else if (!source.Machine.Has(from)) Fail("its process has ended");
         else if (IsBroken || (!IsReachable && world.Time.Now - heard > TcpTimeout)) Fail("the connection is broken");

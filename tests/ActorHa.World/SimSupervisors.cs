@@ -133,6 +133,19 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (missing.Count + known.Missing.Count > 0) member.Tell(new LacksSaid(missing));
     }
 
+    /// <summary>What this host lacks for the VMs of the others. As in the agent, it is reported only around a lack.</summary>
+    private void LookForWhatAFailoverWouldLack()
+    {
+        if (member.Mind is not { State: var s, View: var view }) return;
+        var others = s.Config.Vms.Keys.Where(vm => s.IsOwned(vm) && !s.Owns(member.Name, vm));
+        var missing = others.ToImmutableSortedDictionary(vm => vm, vm => LackFor(vm) ?? "");
+        var hadAny = view.FailoverLacks.Missing.Values.Any(lack => lack.Length > 0);
+        var hasAny = missing.Values.Any(lack => lack.Length > 0);
+        if ((hadAny || hasAny) && !missing.SequenceEqual(view.FailoverLacks.Missing)) member.Tell(new FailoverLacksReported(missing));
+
+        string? LackFor(VmName vm) => member.Machine.Lacks(vm) ? "its disk" : DiskClaims.Lacks(s, view, vm);
+    }
+
     /// <summary>Searches for VM processes.</summary>
     public void Look()
     {
@@ -150,6 +163,7 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         }
         if (member.Mind is { View.Well: false }) member.Tell(new WellSaid(true, ""));
         LookForWhatWasMissing();
+        LookForWhatAFailoverWouldLack();
         if (member.Mind is { } describing) Describe(describing.State);
         // These hypervisors keep nothing that would have to be given back.
         if (member.Mind?.State.Observation is { } o && o.IsGivingBack(member.Name))

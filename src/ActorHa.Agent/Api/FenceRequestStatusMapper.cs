@@ -33,8 +33,9 @@ internal static class FenceRequestStatusMapper
 
     private static (string State, string Detail) Say(FenceRequest request, FencePhase phase) => phase switch
     {
-        // A person has looked: no answer is waited for.
-        FencePhase.Challenged when request.Operator is { } person => ("challenged", $"to be powered off at the request of {person}"),
+        // Only a silent host is given time to answer.
+        FencePhase.Challenged when (request.Operator ?? request.Reason.PolicyName()) is { } by =>
+            ("challenged", $"to be powered off at the request of {by}"),
         FencePhase.Challenged => ("challenged", $"challenged by {request.Asker}, may still report that it is alive"),
         FencePhase.Switching when request.Executor is { } executor => ("switching", $"being powered off by {executor}"),
         FencePhase.Switching => ("switching", "not proven off by the last attempt; retrying"),

@@ -16,12 +16,13 @@ public sealed class ForecastModule
     private readonly PeerAlarmExchange _peers;
     private readonly ClusterModule _cluster;
 
-    /// <summary>Lets this host tell the others what it lacks for a failover.</summary>
+    /// <summary>Lets this member tell the others what it lacks for a failover, and which voters it does not reach.</summary>
     public ForecastModule(AgentContext agent, VmModule vms, MonitorModule monitors, HistoryModule history, ClusterModule cluster)
     {
         (_agent, _etcd, _peers, _cluster) = (agent, monitors.Etcd, monitors.PeerAlarms, cluster);
         Past = new FailoverHistory(history.Queries.Find);
         cluster.LocalStatus.Lacks = () => vms.Failover?.Lacks;
+        cluster.LocalStatus.SilentVoters = () => [.. _etcd.Silent.Select(silent => silent.Voter.Value)];
     }
 
     /// <summary>The newest failovers.</summary>

@@ -63,7 +63,10 @@ public sealed class FailoverReporter
         {
             case FenceRequested r:
                 // Only a host whose device reports it off is switched without a challenge, in the entry of the request.
-                _requests[r.Host] = new Request(entry.When, entry.Because, r.Operator, entry.Events.Any(other => other is FenceSwitching));
+                _requests[r.Host] = new Request(entry.When, entry.Because, r.Reason, entry.Events.Any(other => other is FenceSwitching));
+                break;
+            case FenceReasonChanged { Operator: not null } ordered:
+                _requests[ordered.Host] = new Request(entry.When, entry.Because, FenceReason.Operator, false);
                 break;
             case HostFenced f:
                 Fenced(entry, f.Host);
@@ -123,13 +126,15 @@ public sealed class FailoverReporter
     private void Fenced(JournalEntry entry, MemberName host)
     {
         var lost = TakeVmsOf(host);
-        if (!_requests.Remove(host, out var request)) request = new Request(entry.When, "", _state.Host(host).Request?.Operator, false);
+        if (!_requests.Remove(host, out var request))
+            request = new Request(entry.When, "", _state.Host(host).Request?.Reason ?? FenceReason.SilentHost, false);
         // Whoever ordered it knows.
-        if (request.Operator is not (null or StorageRules.Policy or LinkRules.Policy)) return;
-        var cause = request switch
+        if (request.Reason.IsByPerson()) return;
+        var cause = request.Reason switch
         {
-            { Operator: not null } => $"{host} lost its storage and was fenced",
-            { WasOff: true } => $"{host} lost power",
+            FenceReason.LostStorage => $"{host} lost its storage and was fenced",
+            FenceReason.Isolation => $"{host} lost its guests' link and was fenced",
+            _ when request.WasOff => $"{host} lost power",
             _ => $"{host} stopped responding and was fenced",
         };
         Open(new Outage(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);
@@ -175,5 +180,5 @@ public sealed class FailoverReporter
         foreach (var outage in _open.Where(outage => outage.Vms.ContainsKey(vm))) outage.Vms[vm] = at;
     }
 
-    private sealed record Request(DateTimeOffset At, string Because, string? Operator, bool WasOff);
+    private sealed record Request(DateTimeOffset At, string Because, FenceReason Reason, bool WasOff);
 }

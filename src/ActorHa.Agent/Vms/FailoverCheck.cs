@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorHa.Agent.Quorum;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
@@ -7,8 +8,8 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Vms;
 
 /// <summary>
-/// Checks whether this host has what the VMs need that it might have to take over, while their hosts are well. Nothing is decided by it,
-/// and nothing waits for it: a failover is tried whatever it has found.
+/// Checks whether this host has what the VMs need that it might have to take over, while their hosts are well. A failover is tried
+/// whatever it has found, but no policy fences a host for a VM that could not start here.
 /// </summary>
 /// <param name="self">This host.</param>
 /// <param name="hypervisor">Knows what a definition needs.</param>
@@ -36,6 +37,9 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
 
     /// <summary>The same by the VMs' names; null = nothing.</summary>
     public IReadOnlyDictionary<string, string>? Lacks { get; private set; }
+
+    /// <summary>Hears what each checked VM lacks, whenever that may have changed.</summary>
+    public Action<FailoverLacksReported> Tell { get; init; } = _ => { };
 
     /// <summary>Checks again and again, until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => CheckAsync(cancel), cancel, atOnce: false);
@@ -95,6 +99,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
         _alarms = alarms;
         var named = lacks.SelectMany(vms => vms.Select(vm => (vm.Value, PlainText.Short(vms.Key, LongestLack)))).Take(MostLacks);
         Lacks = lacks.Count == 0 ? null : named.ToDictionary();
+        Tell(new(_results.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value.IsConfirmed ? PlainText.Short(vm.Value.Missing) : "")));
     }
 
     private static string Names(IEnumerable<VmName> vms)

@@ -21,7 +21,7 @@ internal static class HostEligibility
             NotJoined when !v!.IsHost || s.Host(host).Boot != v.Boot => Ineligible(host),
             NotAdmitted when !s.Host(host).IsFit => Ineligible(host),
             FencePending when s.Host(host).IsClosed => $"{host} has a fence pending",
-            Standby when s.Host(host).Standby is { } person =>
+            Standby when s.Host(host).Standby is { } person && !IsLastResort(q) =>
                 $"{host} is in standby, set by {person}: end it first (actorha standby off {host})",
             Isolated when s.Host(host).Isolation is not null => $"{host} has lost its guests' link",
             Leaving when s.Host(host).Leaving => $"{host} is being shut down",
@@ -44,6 +44,9 @@ internal static class HostEligibility
         if (s.Host(v.Self).Watchdog is null) return $"the watchdog of {v.Self} is not armed";
         return v.Watchdog.Condition == WatchdogCondition.Live ? null : $"the watchdog of {v.Self} is not fed: {v.Watchdog.Detail}";
     }
+
+    /// <summary>A host in standby takes a VM that nobody can reach where it is, as it would take it in a failover.</summary>
+    private static bool IsLastResort(in Question q) => q.Vm != default && IsolatedVms.IsOnIsolatedHost(q.State, q.Vm);
 
     private static string Ineligible(MemberName host) => $"{host} is not admitted, or has a fence pending";
 

@@ -91,7 +91,7 @@ internal static class DrillRules
             : [];
         return Decision.Record("drill", $"{c.Operator} drills {c.Host}: powering it off ({request}){HostInventory.Note(s, c.Host)}",
         [
-            new FenceRequested(request, c.Host, s.Host(c.Host).Joined, v.Self, $"{c.Operator} (drill)"),
+            FenceBrake.Requested(s, c.Host, v.Self, FenceReason.Drill, $"{c.Operator} (drill)"),
             new DrillBegan(c.Host, request, v.Self, c.Operator),
             .. skipped,
             new FenceSwitching(request, c.Host, v.Self, v.Run),

@@ -30,9 +30,17 @@ internal static class FenceBrake
     public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
         verdict is Verdict.Silent or Verdict.PoweredOff && s.AllRead(LeavingHalf);
 
-    /// <summary>A request that <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it, too.</summary>
-    public static FenceRequested Requested(ClusterState s, Epoch request, MemberName host, MemberName asker, string? person) =>
-        new(request, host, s.Host(host).Joined, asker, person) { LeavesHalf = WhyNot(s, host) is not null };
+    /// <summary>The next request, which <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it.</summary>
+    public static FenceRequested Requested(ClusterState s, MemberName host, MemberName asker, FenceReason reason, string? person = null)
+    {
+        var request = new FenceRequested(s.LastEpoch.Next(), host, s.Host(host).Joined, asker, person)
+        {
+            LeavesHalf = WhyNot(s, host) is not null,
+        };
+        if (request.Reason == reason) return request;
+        var withReason = request with { RecordedReason = reason };
+        return s.AllRead(withReason) ? withReason : request with { Operator = person ?? reason.PolicyName() };
+    }
 
     /// <summary>How many hosts may have a fence pending at once.</summary>
     public static int MostClosed(ClusterState s) => Math.Max(1, (s.Config.Hosts.Count - 1) / 2);

@@ -12,11 +12,24 @@ public sealed record FenceRequested(Epoch Request, MemberName Host, Incarnation 
     [Since("0.3.0")]
     public bool LeavesHalf { get; init; }
 
+    /// <summary>See <see cref="FenceRequest.RecordedReason"/>.</summary>
+    [Since("0.5.0")]
+    public FenceReason? RecordedReason { get; init; }
+
+    /// <summary>Why the fence is requested.</summary>
+    [JsonIgnore]
+    public FenceReason Reason => RecordedReason ?? FenceReasons.Implied(Operator);
+
     /// <inheritdoc/>
-    public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).IsClosed || s.Host(Host).Joined != Incarnation
-        ? s
-        : (s with { LastEpoch = VmAssigned.Max(s.LastEpoch, Request) })
-            .With(Host, h => h with { Request = new FenceRequest(Request, Incarnation, Asker, Operator, index, null, null, 0, index, 0, 0) });
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        if (s.Host(Host).IsClosed || s.Host(Host).Joined != Incarnation) return s;
+        var request = new FenceRequest(Request, Incarnation, Asker, Operator, index, null, null, 0, index, 0, 0)
+        {
+            RecordedReason = RecordedReason,
+        };
+        return (s with { LastEpoch = VmAssigned.Max(s.LastEpoch, Request) }).With(Host, h => h with { Request = request });
+    }
 }
 
 /// <summary>Rule 9: the executor commits this before its first power-off command. A takeover is recorded with the same event.</summary>
@@ -118,11 +131,19 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
     [Since("0.4.0")]
     public bool WasShutDown { get; init; }
 
-    /// <summary>The same proof, marked as <see cref="WasShutDown"/> where that is so and all members can read it.</summary>
-    internal HostFenced Marked(ClusterState s) =>
-        s.Host(Host).Leaving && Presence.Vms(s, Host).Count == 0 && this with { WasShutDown = true } is var marked && s.AllRead(marked)
-            ? marked
-            : this;
+    /// <summary>No policy powers the host on again, because somebody has shut it down, perhaps to work on it.</summary>
+    [Since("0.5.0")]
+    public bool StaysOff { get; init; }
+
+    /// <summary>The same proof, with the marks of an orderly shutdown where that is so and all members can read them.</summary>
+    internal HostFenced Marked(ClusterState s)
+    {
+        if (!s.Host(Host).Leaving || Presence.Vms(s, Host).Count > 0) return this;
+        // A host that an operator powers off stays off anyway.
+        var staysOff = s.Host(Host).Request?.Operator is null;
+        HostFenced[] newestFirst = [this with { WasShutDown = true, StaysOff = staysOff }, this with { WasShutDown = true }];
+        return Array.Find(newestFirst, marked => s.AllRead(marked)) ?? this;
+    }
 
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => s.Host(Host).Request is not { } r || r.Number != Request || r.Incarnation != Incarnation
@@ -136,7 +157,7 @@ public sealed record HostFenced(Epoch Request, MemberName Host, Incarnation Inca
             Fences = h.Fences + (r.Operator is null && !WasShutDown ? 1 : 0),
             Announced = null,
             Leaving = false,
-            SwitchedOff = Proof.ByDevice ? new SwitchedOff(r.Level, r.Operator is not null, 0, index) : h.SwitchedOff,
+            SwitchedOff = Proof.ByDevice ? new SwitchedOff(r.Level, r.Operator is not null || StaysOff, 0, index) : h.SwitchedOff,
             LastFenced = Proof.ByDevice ? index : h.LastFenced,
             Drill = h.Drill is { } d && d.Request == Request ? d with { Off = index, Visible = Proof.Visible } : h.Drill,
         });

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace ActorHa.Core;
 
 /// <summary>
-/// The rules for a fence request: challenge, power-off and proof, or withdrawal if the host is alive. Each has a scenario, a mutant and a
-/// part of the protocol model under the same name.
+/// The rules for a fence request: challenge, power-off and proof, or withdrawal if the host is alive.
 /// </summary>
 internal static class FenceRules
 {
@@ -17,7 +16,8 @@ internal static class FenceRules
     public static Decision? WithdrawOwn(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || s.Host(v.Self) is not { Request: { } r } me || me.Boot != v.Boot || r.Incarnation != me.Joined) return null;
-        if (r.Operator is { } person) return no.Say(v.Self.Value, $"{v.Self} is being powered off at the request of {person}");
+        if (r.Reason != FenceReason.SilentHost)
+            return no.Say(v.Self.Value, $"{v.Self} is being powered off at the request of {r.Operator ?? r.Reason.PolicyName()}");
         if (!v.Well)
             return no.Alarm(
                 AlarmKind.Degraded, v.Self.Value, $"{v.Self} is unhealthy, so it does not contest the fence request against it");
@@ -47,7 +47,7 @@ internal static class FenceRules
     {
         foreach (var (host, h) in Others(s, v))
         {
-            if (h.Request is not { EverSwitched: false, Operator: null } r) continue;
+            if (h.Request is not { EverSwitched: false, Reason: FenceReason.SilentHost } r) continue;
             var peer = v.Peer(host);
             var asked = v.Learned.Of(r.Index, v.Now);
             if (peer.Verdict == Verdict.Alive && peer.HeardAt > asked)
@@ -209,8 +209,8 @@ internal static class FenceRules
             if (!LostHosts.IsGone(s, v, h, peer)) continue;
             if (new SilentHost(s, v, host, h, peer).WhyNoRequest() is { } why) { no.Add(why); continue; }
 
-            var request = s.LastEpoch.Next();
-            var asked = FenceBrake.Requested(s, request, host, v.Self, null);
+            var asked = FenceBrake.Requested(s, host, v.Self, FenceReason.SilentHost);
+            var request = asked.Request;
             // An unprotected host gets a request too: it may refute it or rejoin, or an operator may confirm. It is not powered off.
             return peer.Verdict == Verdict.PoweredOff && v.IsHost && Arming.WhyNot(s, host).Length == 0
                 ? Decision.Record(
@@ -245,17 +245,29 @@ internal static class FenceRules
             {
                 // A check older than the last recorded one is ignored, or two members would overrule each other forever.
                 var newer = h.ArmingChanged == 0 || p.At > v.Learned.Of(h.ArmingChanged, v.Now);
-                if (newer && p is { Ready: true } && h.Armed != p.Fingerprint)
+                var isToArm = newer && p.Ready && h.Armed != p.Fingerprint;
+                if (isToArm && (v.IsHost || !OnlyHostsArm(s)))
                     return Decision.Record("arm", $"fencing of {host} is armed: {p.Detail}", new FencingArmed(host, p.Fingerprint, p.Detail));
                 if (newer && p is { Wrong: true } && h.Armed.Length > 0)
                     return Decision.Record("disarm", $"fencing of {host} is off: {p.Detail}", new FencingDisarmed(host, p.Detail));
-                if (!p.Ready) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
+                var needsAHost = OnlyHostsArm(s) && !p.Wrong && h.Armed != p.Fingerprint;
+                if (needsAHost) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {WhyNoHostArms(v, p)}");
+                else if (!p.Ready) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {p.Detail}");
                 // The device works, but the host could sleep, or its plug is not verified (docs/cases.md, 54).
                 else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
             }
             else if (why.Length > 0) no.Alarm(AlarmKind.NotProtected, host.Value, $"{host} is not protected: {why}");
         }
         return null;
+    }
+
+    /// <summary>In a cluster whose hosts sign their entries, a witness may disarm fencing, but not arm it.</summary>
+    private static bool OnlyHostsArm(ClusterState s) => s.Trust?.Key is not null;
+
+    private static string WhyNoHostArms(View v, Protection check)
+    {
+        const string Rule = "a host must reach the fence device to arm fencing";
+        return check.Ready ? $"{Rule}, and so far only {v.Self} has" : $"{check.Detail}; {Rule}";
     }
 
     private static Decision Proven(ClusterState s, View v, MemberName host, Proof proof, IEnumerable<Event> before)

@@ -19,6 +19,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (!request.EverSwitched) return null;
         if (_peer.Verdict == Verdict.AgentSilent && !IsGone) return Alarm(AlarmKind.AgentSilent, LostHosts.AgentIsAway(host));
         if (v.SinceLearned(request.Index) <= _timers.TakeoverAfter) return null;
+        if (FenceNeeds.OfOpen(s, v, host, request).WhyNot is not null) return null;
         return Alarm(
             AlarmKind.NotProvenOff,
             $"{host} is still not proven off by its fence device (level {request.Level + 1}; power {_peer.Power}): "
@@ -45,13 +46,30 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (Arming.WhyNot(s, host) is { Length: > 0 } unarmed)
             return Alarm(AlarmKind.NotProtected, $"{host} is not protected: {unarmed}; its VMs wait for it, {OrForWhom}");
         // An operator's request does not depend on this member's verdict.
-        if (request.Operator is not null) return null;
+        if (request.Reason.IsByPerson()) return null;
+        if (request.Reason.IsPolicy()) return WhyStale() ?? WhyUnneeded();
         if (_peer.Verdict == Verdict.AgentSilent && LostHosts.NobodyToTakeOver(s, v, host))
             return Waits(
                 $"{host} is not powered off as {request.Asker} requested: no other host is alive to take its VMs, "
                 + $"or {v.Self} receives no heartbeats");
-        if (v.IsLate(_timers)) return Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} off");
-        return IsGone ? null : Waits($"{host} is not powered off as {request.Asker} requested: this member sees it as {_peer.Verdict}");
+        if (WhyStale() is { } stale) return stale;
+        if (!IsGone) return Waits($"{host} is not powered off as {request.Asker} requested: this member sees it as {_peer.Verdict}");
+        return WhyUnneeded();
+    }
+
+    private Refusal? WhyStale() =>
+        v.IsLate(_timers) ? Waits($"{v.Self} was stalled or is behind: it waits for heartbeats before it powers {host} off") : null;
+
+    private Refusal? WhyUnneeded()
+    {
+        if (FenceNeeds.OfOpen(s, v, host, request).WhyNot is not { } unneeded) return null;
+        if (!request.EverSwitched) return unneeded;
+        // The executor may see a need that this member cannot, such as a host that reports power off.
+        if (IsInOthersHands) return Waits($"{host} is being fenced by {request.Executor}");
+        return Alarm(
+            AlarmKind.NotProvenOff,
+            $"the fence of {host} is no longer needed, so no further power-off command is sent. "
+            + $"Its request stays open until the host answers, or an operator ends it (actorha power off {host})");
     }
 
     /// <summary>
@@ -106,8 +124,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
 
     /// <summary>The host has recorded that it is alive, so it is never powered off without a new challenge.</summary>
     private bool HasSpoken =>
-        // An operator's request cannot be disputed.
-        request.Operator is null
+        request.Reason == FenceReason.SilentHost
         && h.Spoke > request.Index
         // An "off" reading does not depend on receiving heartbeats.
         && _peer.Verdict != Verdict.PoweredOff;
@@ -119,8 +136,8 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
     {
         get
         {
-            // No answer is awaited for an operator's request, or from a host that reports power off.
-            var needsNoAnswer = request.Operator is not null || _peer.Verdict == Verdict.PoweredOff;
+            // Only a silent host is challenged, and not if it reports power off.
+            var needsNoAnswer = request.Reason != FenceReason.SilentHost || _peer.Verdict == Verdict.PoweredOff;
             var challenge = needsNoAnswer ? TimeSpan.Zero : Challenge;
             // The surviving host executes. The witness, and hosts that did not make the request, step in only if it stalls.
             var isFirst = v.IsHost && (request.Asker == v.Self || s.Config.Witnesses.Contains(request.Asker));

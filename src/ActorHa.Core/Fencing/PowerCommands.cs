@@ -9,22 +9,24 @@ internal static class PowerCommands
         if (isOff && s.Host(c.Host).PowerOn is { } waiting) return PowerRules.Drop(c.Host, waiting, $"{c.Operator} requested a power-off");
         if (isOff && s.Config.Hosts.ContainsKey(c.Host))
             return WhyNotOff(s, v, c.Host) is { } why ? Decision.Refused(why) : Decision.Already(OffAlready(v, c.Host));
-        if (RefuseOff(s, v, c.Host) is { } refusal) return refusal;
+        // A request that has lost its need stays open while its host is silent, and nobody carries it out but at an operator's order.
+        var unneeded = s.Host(c.Host).Request is { } open && FenceNeeds.OfOpen(s, v, c.Host, open).WhyNot is not null ? open : null;
+        var withoutIt = unneeded is null ? s : s.With(c.Host, h => h with { Request = null });
+        if (RefuseOff(withoutIt, v, c.Host) is { } refusal) return refusal;
         var owned = Presence.Vms(s, c.Host);
         if (owned.Count > 0 && !c.Force)
             return Decision.Refused(
                 $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
         if (!c.Force && WhyNotForGuests(s, c.Host) is { } guests) return Decision.Refused(guests);
-        var note = HostInventory.Note(s, c.Host);
-        return Off(s, v, c.Host, c.Operator, "power off", request => $"{c.Operator} powers {c.Host} off ({request}){note}");
-    }
-
-    /// <summary>Powers a running host off in the name of an operator or a policy, after <see cref="RefuseOff"/> has allowed it.</summary>
-    public static Decision Off(ClusterState s, View v, MemberName host, string by, string rule, Func<Epoch, string> because)
-    {
-        var request = s.LastEpoch.Next();
+        var request = unneeded?.Number ?? s.LastEpoch.Next();
+        Event ordered = unneeded is null
+            ? FenceBrake.Requested(s, c.Host, v.Self, FenceReason.Operator, c.Operator)
+            : new FenceReasonChanged(request, c.Host, c.Operator);
         return Decision.Record(
-            rule, because(request), FenceBrake.Requested(s, request, host, v.Self, by), new FenceSwitching(request, host, v.Self, v.Run));
+            "power off",
+            $"{c.Operator} powers {c.Host} off ({request}){HostInventory.Note(s, c.Host)}",
+            ordered,
+            new FenceSwitching(request, c.Host, v.Self, v.Run));
     }
 
     public static Decision PowerOn(ClusterState s, View v, PowerHost c)
@@ -42,6 +44,13 @@ internal static class PowerCommands
     /// <summary>Why an operator may not power a host off through this member; null if that is allowed.</summary>
     public static Decision? RefuseOff(ClusterState s, View v, MemberName host)
     {
+        if (RefuseRequest(s, v, host) is { } refusal) return refusal;
+        return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused($"{host} is not protected: {why}") : null;
+    }
+
+    /// <summary>Why this member may not request the fence of a running host, whatever would carry it out; null if it may.</summary>
+    public static Decision? RefuseRequest(ClusterState s, View v, MemberName host)
+    {
         if (!s.Config.Hosts.ContainsKey(host)) return Decision.Refused($"there is no host {host}");
         var h = s.Host(host);
         if (s.Maintenance is { } m) return Decision.Refused(m.Refusal);
@@ -52,7 +61,7 @@ internal static class PowerCommands
         if (FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, v.Peer(host).Verdict)) is { } brake) return Decision.Refused(brake);
         if (v.IsHost && !s.Host(v.Self).IsFit)
             return Decision.NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
-        return Arming.WhyNot(s, host) is { Length: > 0 } why ? Decision.Refused($"{host} is not protected: {why}") : null;
+        return null;
     }
 
     /// <summary>Why cutting a host's power needs <c>--force</c> for the sake of unmanaged guests; null if none runs there.</summary>

@@ -16,40 +16,12 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     private Refusal? WhyLeftAlone()
     {
-        if (!IsNeededOff && WhyNotForOthers() is { } alone) return alone;
+        if (FenceNeeds.OfNew(s, v, host, FenceReason.SilentHost).WhyNot is { } unneeded) return unneeded;
         if (s.Maintenance is not null)
             return Alarm(AlarmKind.Maintenance, $"{host} is {_seems}: it is not fenced because maintenance is on");
         if (!_readsOff && IsToBeBack)
             return Waits($"{host} announced that its agent stops for {h.Announced!.Within.TotalSeconds:0} s: waiting");
         return FenceBrake.WhyNot(s, host, FenceBrake.MayLeaveHalf(s, peer.Verdict)) is { } brake ? Alarm(AlarmKind.Brake, brake) : null;
-    }
-
-    /// <summary>
-    /// A host without VMs is still fenced if a start elsewhere waits for its search, or for its vote in the hypervisor's cluster.
-    /// </summary>
-    private Refusal? WhyNotForOthers()
-    {
-        if (WaitingVm is not { } vm)
-            return Alarm(AlarmKind.NothingToRecover, $"{host} is {_seems}; it has no VMs to fail over, so it is not fenced");
-        if (h.Leaving && !_readsOff)
-            return Alarm(
-                AlarmKind.VmWaits,
-                $"{vm} waits for {host}, which was shut down and may be rebooting: it is not fenced (or run actorha power off {host})");
-        return null;
-    }
-
-    private VmName? WaitingVm
-    {
-        get
-        {
-            foreach (var (vm, _) in s.Config.Vms)
-            {
-                if (Searches.WaitsFor(s, vm, host)) return vm;
-                var waitsHere = s.Owns(v.Self, vm) && s.Vm(vm) is { Wanted: true, Active: false };
-                if (waitsHere && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true) return vm;
-            }
-            return null;
-        }
     }
 
     private Refusal? WhyNotByUs()
@@ -94,6 +66,12 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
             return Waits(
                 $"{host} was last heard before {v.Self} lost contact with all members: "
                 + $"it may have been cut off, too, and has {_timers.PortGrace.TotalSeconds:0} s to come back");
+        // The same holds if a further link has kept this member in contact with others, and the host is not on that link.
+        if (v.HearsAnyone && v.Links.MayHaveBeenCutOffWith(host, Lived, v.Now, _timers.PortGrace))
+            return Alarm(
+                AlarmKind.LinkBroken,
+                $"{host} is silent, but {v.Self} has lost every link to it: "
+                + $"it has {_timers.PortGrace.TotalSeconds:0} s to come back from when one of them works again");
         if (WentDownTogether)
             return Waits(
                 $"{host} was last heard before any host that could take its VMs came up: "
@@ -106,34 +84,6 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     /// <summary>Its last sign of life, from its agent or from another process.</summary>
     private Instant Lived => peer.AnsweredAt > Heard ? peer.AnsweredAt.Value : Heard;
-
-    /// <summary>Whether anything waits for proof that this boot has ended.</summary>
-    private bool IsNeededOff
-    {
-        get
-        {
-            // After a restore, everything waits until it has reported or is proven off.
-            if (HostReports.IsAwaited(s, h)) return true;
-            foreach (var (vm, _) in s.Config.Vms)
-            {
-                if (Placer.IsHeld(s, vm, host)) return true;
-                if (s.Vm(vm).Operation is { IsMigration: true } migration && migration.Involves(s, host)) return true;
-                if (Placer.IsHomeless(s, vm) && IsWrittenHere(vm)) return true;
-                // A VM that runs elsewhere does not wait for this host to look for it.
-                if (!s.IsOwned(vm) && HostReports.IsToLook(s, h, vm)) return true;
-            }
-            return false;
-        }
-    }
-
-    /// <summary>
-    /// Whether the VM waits for a disk that another one may write to on this host, perhaps after it has been searched for.
-    /// </summary>
-    private bool IsWrittenHere(VmName vm)
-    {
-        if (s.Derived.Disks(v).Conflict(vm) is not { } conflict) return false;
-        return conflict.Host == host || (conflict.Unmanaged is null && s.Vm(conflict.Other).Search?.Awaits(host) == true);
-    }
 
     /// <summary>Whether its agent has announced a stop whose time is not over yet.</summary>
     private bool IsToBeBack => h.Announced is { } stop && v.SinceLearned(stop.Index) <= stop.Within;

@@ -6,8 +6,11 @@ namespace ActorHa.Core;
 /// <param name="Voters">The members that have an etcd member.</param>
 public sealed record ForecastFacts(IReadOnlyCollection<MemberName> Voters)
 {
-    /// <summary>Voters whose etcd member does not respond.</summary>
+    /// <summary>Voters whose etcd member does not respond to this member.</summary>
     public IReadOnlyCollection<MemberName> SilentVoters { get; init; } = [];
+
+    /// <summary>The same as another member reports it; null = it has not.</summary>
+    public Func<MemberName, IReadOnlyCollection<MemberName>?> SilentVotersOf { get; init; } = _ => null;
 
     /// <summary>Why another member's check of this host's fencing has failed; null = it has not.</summary>
     public Func<MemberName, string?> FenceFault { get; init; } = _ => null;
@@ -56,10 +59,10 @@ public static class Forecast
         var usable = Eligibility.UsableHosts(s, v);
         usable.Remove(host);
         var (whyNoProof, wait) = ProofOf(s, v, host, facts, state.IsObserving);
-        var noQuorum = WhyNoQuorum(v, host, facts);
+        var quorum = new QuorumForecast(v, host, facts);
+        var noQuorum = quorum.WhyNone(usable);
         var obstacle = noQuorum ?? WhyNoFailover(s, host, usable) ?? whyNoProof;
-        if (obstacle is null)
-            return new(host, null, wait, new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts).Play(VmsOf(s, host)));
+        if (obstacle is null) return new(host, null, wait, [.. Outcomes(s, v, host, usable, facts, wait).Select(quorum.Correct)]);
         var lost = VmsOf(s, host).Select(vm => new VmForecast(vm, null, WhyTied(s, vm), !s.Config.Vms[vm].Failover));
         // A host that cannot write to the journal stops feeding its watchdog.
         var reset =
@@ -70,23 +73,16 @@ public static class Forecast
         return new(host, obstacle, null, [.. lost, .. reset]);
     }
 
+    /// <summary>What becomes of a host's VMs once it is proven off, if these hosts may get VMs.</summary>
+    internal static ImmutableArray<VmForecast> Outcomes(
+        ClusterState s, View v, MemberName host, IReadOnlySet<MemberName> usable, ForecastFacts facts, TimeSpan? wait) =>
+        new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts).Play(VmsOf(s, host));
+
     private static string WhyTied(ClusterState s, VmName vm) =>
         s.Config.Vms[vm].Failover ? s.Vm(vm).Pin?.Reason ?? "" : "not marked for failover";
 
     private static List<VmName> VmsOf(ClusterState s, MemberName host) =>
         [.. s.Config.Vms.Keys.Where(vm => s.Owns(host, vm) && s.Vm(vm).Wanted).OrderByDescending(vm => s.Config.Vms[vm].Priority)];
-
-    private static string? WhyNoQuorum(View v, MemberName host, ForecastFacts facts)
-    {
-        if (!v.Quorate) return $"{v.Self} has no quorum";
-        var down = facts.Voters.Where(voter => voter != host && IsDown(voter)).ToList();
-        var left = facts.Voters.Count(voter => voter != host) - down.Count;
-        if (left > facts.Voters.Count / 2) return null;
-        return down.Count == 0 ? "too few voters would be left for a quorum" : $"with {string.Join(", ", down)} down, quorum would be lost";
-
-        bool IsDown(MemberName voter) =>
-            facts.SilentVoters.Contains(voter) || (voter != v.Self && v.Peer(voter).Verdict is Verdict.Silent or Verdict.PoweredOff);
-    }
 
     private static string? WhyNoFailover(ClusterState s, MemberName host, HashSet<MemberName> usable)
     {

@@ -43,7 +43,7 @@ public sealed record PastFailover(
         if (proven.Events.OfType<HostFenced>().FirstOrDefault() is not { } fenced) return null;
         var line = around.Where(entry => entry.Lineage == proven.Lineage).ToList();
         var request = line.Find(entry => entry.Events.OfType<FenceRequested>().Any(r => r.Request == fenced.Request)) ?? proven;
-        if (request.Events.Any(e => e is FenceRequested { Operator: not null })) return null;
+        if (request.Events.Any(e => e is FenceRequested { Reason: not FenceReason.SilentHost })) return null;
         // Where the device reported power off, the request and the power-off are one entry.
         var silence = request.Events.Any(e => e is FenceSwitching) ? timers.LookAfter : timers.SuspectAfter - timers.Challenge;
         var failover = new PastFailover(fenced.Host, request, proven, fenced.Proof, silence, []);

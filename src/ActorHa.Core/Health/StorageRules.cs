@@ -6,7 +6,7 @@ namespace ActorHa.Core;
 /// </summary>
 public static class StorageRules
 {
-    /// <summary>Takes the place of an operator's name in a fence request. A running host contests any request without one.</summary>
+    /// <summary>The name of this policy in messages, and in the fence requests of version 0.4.0.</summary>
     public const string Policy = "the storage policy";
 
     /// <summary>A kill and a flush that can succeed take seconds.</summary>
@@ -23,13 +23,15 @@ public static class StorageRules
             var canRead = v.Guests.Others.GetValueOrDefault(vm) == new CheckReport(state.Health.Failure!.Index, CheckResult.Works);
             if (!canRead || v.Now - v.Guests.At >= HealthRules.Stale) continue;
             var owner = state.Owner!.Host;
-            if (PowerCommands.RefuseOff(s, v, owner) is { } refusal)
+            if (s.Host(owner).IsClosed || v.Now - PolicyFences.LastRequestEnded(v, owner) <= ReleaseWithin) continue;
+            var need = FenceNeeds.OfNew(s, v, owner, FenceReason.LostStorage);
+            if (!need.BringsBack.Contains(vm))
             {
-                no.Say(vm.Value, $"{owner} is not fenced for {vm}: {refusal.Because}");
+                no.Say(vm.Value, $"{owner} is not fenced for {vm}, which would not run on {v.Self} afterwards");
                 continue;
             }
-            return PowerCommands.Off(s, v, owner, Policy, "storage-fence", request =>
-                $"{owner} has lost its storage and cannot release {vm}: {v.Self} powers it off ({request})");
+            var because = $"{owner} has lost its storage and cannot release {vm}";
+            if (PolicyFences.Request(s, v, no, owner, FenceReason.LostStorage, need, because) is { } fence) return fence;
         }
         return null;
     }

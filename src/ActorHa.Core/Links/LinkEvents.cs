@@ -5,7 +5,9 @@ namespace ActorHa.Core;
 /// <param name="Index">That entry.</param>
 public sealed record Isolation(int Vms, long Index);
 
-/// <summary>The host has lost its guests' link, which another host has. Recorded again whenever VMs have left it.</summary>
+/// <summary>
+/// The host has lost its guests' link, which another host has. Recorded again when VMs have left it, or a migration makes progress.
+/// </summary>
 [Since("0.4.0")]
 public sealed record HostIsolated(MemberName Host, int Vms) : Event
 {

@@ -1,5 +1,7 @@
 using ActorHa.Core.Wire;
 
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
 /// <summary>Follows on which links each peer is heard, and chooses the link for the connections to it. Not thread-safe.</summary>
@@ -8,7 +10,11 @@ public sealed class LinkMonitor
     /// <summary>A main link that comes and goes must not take the connections back each time.</summary>
     private static readonly TimeSpan BackAfter = TimeSpan.FromSeconds(3);
 
+    /// <summary>A link on which nobody is heard for this long has failed. A shorter silence is a few lost heartbeats.</summary>
+    private static readonly TimeSpan ShortestOutage = TimeSpan.FromSeconds(1);
+
     private readonly LinkPlan _plan;
+    private readonly WireName _self;
     private readonly List<Track> _tracks = [];
 
     /// <param name="plan">The links.</param>
@@ -18,6 +24,7 @@ public sealed class LinkMonitor
     public LinkMonitor(LinkPlan plan, MemberName self, IEnumerable<MemberName> peers, Instant now)
     {
         _plan = plan;
+        _self = WireName.Of(self);
         List<string> own = [.. plan.LinksOf(self)];
         foreach (var peer in own.Count > 0 ? peers : [])
             _tracks.AddRange(own.Intersect(plan.LinksOf(peer)).Prepend(LinkConfig.Main).Select(link => new Track(link, peer, now)));
@@ -34,6 +41,7 @@ public sealed class LinkMonitor
             if (track.Name != beat.Sender || track.Link != link) continue;
             if (track.Boot == beat.Boot && beat.Sequence <= track.Sequence) return false;
             (track.Boot, track.Sequence, track.Flags, track.LastAt) = (beat.Boot, beat.Sequence, beat.Health, at);
+            track.HasEcho = beat.TryFind(_self, out var echo) && echo.AgeMs <= _plan.Silence.TotalMilliseconds;
             return true;
         }
         return false;
@@ -51,19 +59,34 @@ public sealed class LinkMonitor
             if (!peer.Any(track => track.Says(BeatHealth.GuestLinkLost))) without = without.Remove(peer.Key);
             else if (!without.ContainsKey(peer.Key)) without = without.Add(peer.Key, now);
         }
-        if (!hasChanged && routes == View.Routes && without == View.WithoutGuestLink) return false;
         var guests = _tracks.FindAll(track => track.Link == _plan.GuestLink);
-        var hasGuestLink = guests.Exists(track => track.IsHeard);
+        var hasGuestLink = guests.Exists(track => track.WorksBothWays);
+        hasChanged |= hasGuestLink != View.HasGuestLinkSince.HasValue;
+        if (!hasChanged && routes == View.Routes && without == View.WithoutGuestLink) return false;
         View = new()
         {
             Paths = [.. _tracks.Select(track => new LinkPath(track.Link, track.Peer, track.IsHeard, track.Since))],
             Routes = routes,
             WithoutGuestLink = without,
+            CutOffUntil = EndsOfOutages(now),
             HasGuestLinkSince = hasGuestLink ? View.HasGuestLinkSince ?? now : null,
             // A member that hears nobody at all may only drop heartbeats.
             HasLostGuestLink = guests.Count > 0 && !hasGuestLink && _tracks.Exists(track => track.IsHeard),
         };
         return true;
+    }
+
+    /// <summary>The new <see cref="LinkView.CutOffUntil"/>, while <see cref="View"/> still shows the previous look.</summary>
+    private ImmutableDictionary<string, Instant> EndsOfOutages(Instant now)
+    {
+        var ends = View.CutOffUntil;
+        foreach (var link in View.Paths.GroupBy(path => path.Link))
+        {
+            var hadFailed = link.All(path => !path.IsHeard && now - path.Since >= ShortestOutage);
+            var works = _tracks.Exists(track => track.Link == link.Key && track.IsHeard);
+            if (hadFailed && works) ends = ends.SetItem(link.Key, now);
+        }
+        return ends;
     }
 
     /// <summary>The link for a peer's connections; null = as before, also while the peer is silent on all.</summary>
@@ -106,6 +129,12 @@ public sealed class LinkMonitor
         public Instant Since { get; private set; } = begun;
 
         public Instant? WorksSince { get; set; }
+
+        /// <summary>The peer's last heartbeat says that it has just heard this member, on whichever link.</summary>
+        public bool HasEcho { get; set; } = true;
+
+        /// <summary>A peer that is also on another link has an echo from there, and names a main link that it does not hear.</summary>
+        public bool WorksBothWays => IsHeard && HasEcho && !(Link == LinkConfig.Main && Says(BeatHealth.MainUnheard));
 
         public bool Says(BeatHealth flag) => IsHeard && (Flags & flag) != 0;
 

@@ -28,11 +28,32 @@ public sealed record LinkView
     public ImmutableSortedDictionary<MemberName, Instant> WithoutGuestLink { get; init; } =
         ImmutableSortedDictionary<MemberName, Instant>.Empty;
 
-    /// <summary>Since when this member has heard somebody on the guests' link; null = it hears nobody there.</summary>
+    /// <summary>Since when heartbeats pass both ways between this member and some peer on the guests' link; null = they do not.</summary>
     public Instant? HasGuestLinkSince { get; init; }
 
-    /// <summary>It hears nobody on the guests' link, but somebody on another.</summary>
+    /// <summary>It has no such peer on the guests' link, but hears somebody.</summary>
     public bool HasLostGuestLink { get; init; }
+
+    /// <summary>For each link, when somebody was heard on it again after the last time that nobody was for a while.</summary>
+    public ImmutableDictionary<string, Instant> CutOffUntil { get; init; } = ImmutableDictionary<string, Instant>.Empty;
+
+    /// <summary>Whether a peer is heard on the guests' link, and does not say that it has lost it.</summary>
+    public bool ShowsOn(string guestLink, MemberName peer) =>
+        !WithoutGuestLink.ContainsKey(peer) && Paths.Any(path => path.IsHeard && path.Link == guestLink && path.Peer == peer);
+
+    /// <summary>
+    /// Whether a peer's silence may be the failure of a switch: on each link to that peer, this member hears nobody, or has heard nobody
+    /// until after the peer's last sign of life and until less than <paramref name="grace"/> ago.
+    /// </summary>
+    public bool MayHaveBeenCutOffWith(MemberName peer, Instant lived, Instant now, TimeSpan grace)
+    {
+        var links = Paths.Where(path => path.Peer == peer).Select(path => path.Link).ToList();
+        return links.Count > 0 && links.TrueForAll(link => HearsNobodyOn(link) || HasJustReturned(link));
+
+        bool HearsNobodyOn(string link) => !Paths.Any(path => path.IsHeard && path.Link == link);
+
+        bool HasJustReturned(string link) => CutOffUntil.TryGetValue(link, out var until) && until > lived && now - until < grace;
+    }
 
     /// <summary>What this member's heartbeats to a peer say of the links.</summary>
     public BeatHealth FlagsFor(MemberName peer)

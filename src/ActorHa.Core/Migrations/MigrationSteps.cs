@@ -113,6 +113,12 @@ public sealed record MigrationReport(long Id, ImmutableDictionary<MigrationStep,
     /// <summary>No migration.</summary>
     public static readonly MigrationReport None = new(0, ImmutableDictionary<MigrationStep, MigrationAnswer?>.Empty);
 
+    /// <summary>The most that the source has copied so far, in percent. A busy guest makes the present figure fall again.</summary>
+    public int MostCopied { get; init; }
+
+    /// <summary>When <see cref="MostCopied"/> last grew; null = it has not yet.</summary>
+    public Instant? ProgressAt { get; init; }
+
     /// <summary>Whether a step is under way.</summary>
     public bool IsWorking => Steps.ContainsValue(null);
 
@@ -150,6 +156,12 @@ internal sealed class MigrationSteps
         _unanswered--;
         if (answer.Id == Report.Id && Report.Steps.ContainsKey(answer.Step))
             Report = Report with { Steps = Report.Steps.SetItem(answer.Step, answer.Answer) };
+    }
+
+    /// <summary>Notes how much the source has copied.</summary>
+    public void Copied(int? percent, Instant now)
+    {
+        if (percent > Report.MostCopied) Report = Report with { MostCopied = percent.Value, ProgressAt = now };
     }
 
     /// <summary>Adds what is to be done for the current order.</summary>

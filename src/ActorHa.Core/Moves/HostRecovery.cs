@@ -21,6 +21,10 @@ internal static class HostRecovery
             ? v with { RecoveredAt = v.RecoveredAt.SetItem(peer, now) }
             : v;
 
+    /// <summary>Notes that this member's own hypervisor answers again.</summary>
+    public static View HearOwn(View v, bool isWell, Instant now) =>
+        isWell && !v.Well ? v with { RecoveredAt = v.RecoveredAt.SetItem(v.Self, now) } : v;
+
     /// <summary>How long a host that is open for VMs has been healthy; zero if its verdict is not Alive now.</summary>
     public static TimeSpan HealthyFor(this View v, MemberName host)
     {

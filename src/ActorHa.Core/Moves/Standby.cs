@@ -53,7 +53,9 @@ internal static class StandbyRules
     public static Decision? Empty(ClusterState s, View v, Refusals no)
     {
         if (!v.IsHost || v.Stopping) return null;
-        if (s.Host(v.Self) is not { IsAvoided: true, Leaving: false, IsFit: true } me || me.Boot != v.Boot) return null;
+        if (s.Host(v.Self) is not { IsAvoided: true, Leaving: false } me || me.Boot != v.Boot) return null;
+        // A fence for isolation may be impossible for a long time. Each VM that leaves meanwhile works again.
+        if (!me.IsFit && me.Request?.Reason != FenceReason.Isolation) return null;
         if (me.Standby is { } person) return MoveNext(s, v, no, "in standby", $"{person} (standby)");
         // The link is back, and the isolation ends if it stays.
         return v.Links.HasLostGuestLink ? MoveNext(s, v, no, "isolated", LinkRules.Policy) : null;
@@ -64,8 +66,15 @@ internal static class StandbyRules
         [.. s.Config.Vms.Keys.Where(vm => s.Owns(host, vm)).OrderByDescending(vm => s.Config.Vms[vm].Priority)];
 
     /// <summary>Where a VM would move now; null = it stays.</summary>
-    public static MemberName? TargetOf(ClusterState s, View v, VmName vm) =>
-        WhyGroupLater(s, v, vm) is null ? MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null) : null;
+    public static MemberName? TargetOf(ClusterState s, View v, VmName vm)
+    {
+        if (WhyGroupLater(s, v, vm) is not null) return null;
+        if (!IsolatedVms.IsOnIsolatedHost(s, vm)) return MoveTargets.Best(s, v, vm, host => WhyAvoided(s, v, vm, host) is null);
+
+        if (!s.Derived.Plan(Eligibility.UsableHosts(s, v)).Leaving.TryGetValue(vm, out var planned)) return null;
+        if (s.Vm(vm).GaveUpOn.Contains(planned) || WhyAvoided(s, v, vm, planned) is not null) return null;
+        return MoveTargets.WhyNot(s, vm, MoveTargets.Along(s, vm), planned) is null ? planned : null;
+    }
 
     /// <summary>Why it stays.</summary>
     public static string WhyKept(ClusterState s, View v, VmName vm) => WhyGroupLater(s, v, vm) ?? WhyNowhere(s, v, vm);
@@ -90,8 +99,10 @@ internal static class StandbyRules
     private static string WhyNowhere(ClusterState s, View v, VmName vm)
     {
         if (!s.Config.Vms[vm].Failover) return "not marked for failover";
-        if (MoveTargets.Best(s, v, vm) is { } host) return $"{WhyAvoided(s, v, vm, host)}; actorha vm move {vm} tries it all the same";
-        return MoveTargets.WhyNone(s, vm) ?? "no other host can take it";
+        if (MoveTargets.Best(s, v, vm) is not { } host) return MoveTargets.WhyNone(s, vm) ?? "no other host can take it";
+        return WhyAvoided(s, v, vm, host) is { } avoided
+            ? $"{avoided}; actorha vm move {vm} tries it all the same"
+            : $"a failover would not put it on {host} now, where more important VMs may need the room";
     }
 
     /// <summary>

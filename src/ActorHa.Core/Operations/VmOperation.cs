@@ -99,6 +99,9 @@ public sealed record VmActivity
     /// </summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>How many percent of its memory a migration that ActorHa leads has copied from here; null = none is copying.</summary>
+    public int? CopiedPercent { get; init; }
+
     /// <summary>Its process was created as the target of a migration.</summary>
     public bool CameByMigration { get; init; }
 

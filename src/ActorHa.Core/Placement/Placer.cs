@@ -26,6 +26,8 @@ public static class Placer
         var placed = ImmutableArray.CreateBuilder<Placed>();
         var displaced = ImmutableSortedDictionary.CreateBuilder<VmName, VmName>();
         var keptFor = new List<(MemberName Host, VmName Vm)>();
+        var leaving = ImmutableSortedDictionary.CreateBuilder<VmName, MemberName>();
+        var afterIsolation = PlanForIsolation(s, usable);
         var affinity = new Affinity(s);
         affinity.FindFollowers();
         foreach (var (name, vm) in s.Config.Vms.OrderByDescending(v => v.Value.Priority).ThenBy(v => v.Key))
@@ -42,6 +44,7 @@ public static class Placer
                     affinity.Hold(name, kept);
                 }
                 if (state.Wanted && !s.IsOwned(name)) KeepRoom(name, vm, state);
+                if (afterIsolation is not null) KeepRoomForMove(afterIsolation, name, vm);
                 continue;
             }
             var choice = Choose(s, name, usable, free, affinity);
@@ -54,8 +57,7 @@ public static class Placer
             else if (ObstacleOf(s, name) is null && Preemption.MakeRoom(s, name, usable, free, displaced, affinity) is { } made)
             {
                 var lacks = free[made.Host] < vm.MemoryMb ? "memory" : "a host";
-                // The memory is not free yet. Nobody else gets it before it is, nor the part of the rest that this VM needs.
-                free[made.Host] = Math.Min(free[made.Host], free[made.Host] + made.Stopped.Sum(v => s.Config.Vms[v].MemoryMb) - vm.MemoryMb);
+                Reserve(made.Host, vm, made.Stopped);
                 foreach (var stopped in made.Stopped) displaced[stopped] = name;
                 var make = made.Stopped.Length == 1 ? "makes" : "make";
                 choice = new(name, null, $"waits for {lacks}: {string.Join(", ", made.Stopped)} {make} room on {made.Host}");
@@ -65,7 +67,24 @@ public static class Placer
                 choice = choice with { Reason = choice.Reason + KeptFor(s, name, keptFor) };
             placed.Add(choice);
         }
-        return new(placed.ToImmutable(), displaced.ToImmutable());
+        return new(placed.ToImmutable(), displaced.ToImmutable()) { Leaving = leaving.ToImmutable() };
+
+        // A VM of an isolated host gets the room that a failover would give it, also that of preemptible VMs.
+        void KeepRoomForMove(Plan failover, VmName name, VmConfig vm)
+        {
+            var stopped = failover.Displaced.Where(other => other.Value == name).Select(other => other.Key).ToList();
+            var target = failover.Placed.FirstOrDefault(other => other.Vm == name)?.Host;
+            if (target is not null) leaving[name] = target.Value;
+            if (stopped.Count > 0) target = s.Vm(stopped[0]).Owner!.Host;
+            if (target is not { } host) return;
+            foreach (var other in stopped) displaced[other] = name;
+            Reserve(host, vm, stopped);
+            affinity.Hold(name, host);
+        }
+
+        // The memory of VMs that are being stopped is not free yet. Nobody else gets it, nor the part of the rest that this VM needs.
+        void Reserve(MemberName host, VmConfig vm, IEnumerable<VmName> stopped) =>
+            free[host] = Math.Min(free[host], free[host] + stopped.Sum(v => s.Config.Vms[v].MemoryMb) - vm.MemoryMb);
 
         // Its obstacle is temporary. Meanwhile, a less important VM would take its memory and keep it.
         bool KeepRoom(VmName name, VmConfig vm, VmState state)
@@ -84,6 +103,14 @@ public static class Placer
             }
             return false;
         }
+    }
+
+    /// <summary>The plan of a failover of all isolated hosts; null if they have no VM that could leave.</summary>
+    private static Plan? PlanForIsolation(ClusterState s, IReadOnlySet<MemberName> usable)
+    {
+        if (s.Config.Links.IsEmpty) return null;
+        var reachable = usable.Where(host => s.Host(host).Isolation is null).ToHashSet();
+        return IsolatedVms.AsIfReleased(s, reachable) is { } released ? Work(released, reachable) : null;
     }
 
     private static string KeptFor(ClusterState s, VmName name, List<(MemberName Host, VmName Vm)> kept)

@@ -166,10 +166,11 @@ public sealed partial class DecisionEngine
                 break;
             case GuestsListed l: _view = _view with { Listed = l }; break;
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
+            case FailoverLacksReported l: _view = _view with { FailoverLacks = _view.FailoverLacks.Looked(l.Missing, now) }; break;
             case StorageSaid d: _view = _view with { Storage = d.Vms }; break;
             case GuestsSaid g: _view = _view with { Guests = g }; break;
             case SleepSaid sleep: _view = _view with { CanSleep = sleep.CanSleep }; break;
-            case WellSaid w: _view = _view with { Well = w.Well, WhyUnwell = w.Detail }; break;
+            case WellSaid w: _view = HostRecovery.HearOwn(_view, w.Well, now) with { Well = w.Well, WhyUnwell = w.Detail }; break;
             case WatchdogSaid w: _view = _view with { Watchdog = _watchdog.Believe(w.Report) }; break;
             case GiveBackSaid g: _view = _view with { GiveBack = g }; break;
             case StopBegun: _view = _view with { Stopping = true }; break;

@@ -84,6 +84,9 @@ public sealed record VmsDescribed(ImmutableArray<VmDescription> Vms) : QuorumMes
 /// <summary>What each VM that failed here lacks on this host; empty = nothing that can be seen.</summary>
 public sealed record LacksSaid(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
 
+/// <summary>What this host lacks for each VM that it might have to take over; empty = nothing that can be seen.</summary>
+public sealed record FailoverLacksReported(ImmutableSortedDictionary<VmName, string> Missing) : QuorumMessage;
+
 /// <summary>Whether this host's hypervisor and storage are healthy.</summary>
 public sealed record WellSaid(bool Well, string Detail) : QuorumMessage;
 

@@ -13,8 +13,7 @@ internal static class StopReasons
         if (state.Health?.Restart is { } restart && restart.IsDue(state, seen)) return restart.Reason;
         if (state.MoveTo is { } target && target != v.Self && !state.IsMovingLive) return $"it moves to {target}";
         if (s.Host(v.Self).Leaving && !Evacuation.IsPending(s, v, own)) return $"{v.Self} is being shut down";
-        if (config.Preemptible && Placer.Displaced(s, Eligibility.UsableHosts(s, v)).TryGetValue(vm, out var other))
-            return $"it makes room for {other}";
+        if (config.Preemptible && DisplacedBy(s, v, vm) is { } other) return $"it makes room for {other}";
         // A stop that was begun for one of these reasons finds the VM stopping or absent: the reason must hold until it is released.
         if (!state.Active && seen.Condition != VmCondition.Running && (seen.IsGone || state.Stop is not null))
         {
@@ -28,5 +27,13 @@ internal static class StopReasons
         }
         if (state.Failures == 0) return null;
         return s.HasFailedTooOften(vm) && s.MayMove(vm) ? $"it failed {state.Failures} times on {v.Self}" : null;
+    }
+
+    /// <summary>A VM of an isolated host keeps running there if this host cannot start it, so nothing is stopped for it.</summary>
+    private static VmName? DisplacedBy(ClusterState s, View v, VmName vm)
+    {
+        if (!Placer.Displaced(s, Eligibility.UsableHosts(s, v)).TryGetValue(vm, out var other)) return null;
+        var couldNotCome = s.IsOwned(other) && v.FailoverLacks.Missing.GetValueOrDefault(other) is { Length: > 0 };
+        return couldNotCome ? null : other;
     }
 }

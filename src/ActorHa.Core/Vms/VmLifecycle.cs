@@ -88,6 +88,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
                 _activity = l.Activity;
+                _migration.Copied(l.Activity.CopiedPercent, now);
                 if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
                 // Later it would be out of date, because the VM may have had other owners since.
                 NoteMigration(l.Activity.WasMigrated && l.Pid is null && (_mayRun || !_hasLooked));

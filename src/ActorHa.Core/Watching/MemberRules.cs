@@ -12,7 +12,7 @@ internal static class MemberRules
         var started = new AgentStarted(v.Self, v.Run, v.Version);
         if (joins)
         {
-            var life = host.Joined.Next();
+            var life = host.HighestBoot.Next();
             return Decision.Record("join", $"{v.Self} joined as {life}", new HostJoined(v.Self, life, v.Boot, v.Macs, v.CanSleep), started)
                 .On($"boot {v.Boot}");
         }

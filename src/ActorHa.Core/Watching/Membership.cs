@@ -13,6 +13,19 @@ public sealed record HostsNotJoined(ImmutableArray<MemberName> Hosts) : Event
         Hosts.Where(s.Hosts.ContainsKey).Aggregate(s, (next, host) => next.With(host, h => h with { WasNotJoined = true }));
 }
 
+/// <summary>
+/// A host was removed, so a host of that name counts as new until it joins. Only two things are kept: the number of its last boot, which
+/// is never used again, and the power-off commands that may still take effect.
+/// </summary>
+[Since("0.5.0")]
+public sealed record HostForgotten(MemberName Host) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) => !s.Hosts.ContainsKey(Host)
+        ? s
+        : s.With(Host, h => HostState.New with { Forgotten = h.HighestBoot, OpenSwitches = h.OpenSwitches, SwitchEnded = h.SwitchEnded });
+}
+
 /// <summary>A host counts from its first join until its removal.</summary>
 internal static class Membership
 {
@@ -59,6 +72,17 @@ internal static class Membership
         if (s.Host(host).Watchdog is { } promise) yield return new WatchdogDisarmed(host, promise.Incarnation, "it was removed");
         foreach (var vm in Presence.Vms(s, host).Where(vm => Presence.Hosts(s, vm).All(there => there == host)))
             yield return new VmLeftCluster(vm, $"was last seen on {host}, which was removed while it was silent");
+        foreach (var forgotten in Forgetting(s, host)) yield return forgotten;
+    }
+
+    /// <summary>
+    /// What forgets a host that is being removed, or that is being added again after an older version has removed it. There is nothing
+    /// while a member cannot read that: the removed host must still read the entry that disarms its watchdog.
+    /// </summary>
+    public static Event[] Forgetting(ClusterState s, MemberName host)
+    {
+        var forgotten = new HostForgotten(host);
+        return s.Host(host).Joined > Incarnation.None && s.AllRead(forgotten) ? [forgotten] : [];
     }
 
     /// <summary>

@@ -62,6 +62,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
             activities[vm.Process.Vm] = activities.GetValueOrDefault(vm.Process.Vm, VmActivity.None) with
             {
                 CameByMigration = vm.Process.CameByMigration,
+                CopiedPercent = Progress.TryGetValue(vm.Process.Vm, out var percent) ? percent : null,
                 IsInert = isInert,
                 EndedBy = null,
                 WasMigrated = false,

@@ -49,6 +49,41 @@ internal static class MemberFaults
         s.After(20, () => s.Command(new Protect(s.World.Voters, Script.Operator)));
     });
 
+    public static readonly FaultKind AddedAgain = Script.Kind("a host is removed and added again, and does not join", Class, s =>
+    {
+        var host = Spare(s);
+        s.Standby(host);
+        s.After(12, () => Remove(s, host));
+        s.After(15, () =>
+        {
+            if (host.IsConfigured) return;
+            // Its successor has no agent yet. The machine only keeps its vote.
+            host.IsInstalled = false;
+            host.KillAgent();
+            s.Apply(With(s.Config, host, s.World.SiteSize));
+        });
+    });
+
+    public static readonly FaultKind GuestAddedInAReboot = Script.Kind("a guest is added while a host reboots", Class, s =>
+    {
+        var (vm, runsOn, rebooting) = (s.Vm, s.Host, s.OtherHost());
+        if (!s.Config.Vms.TryGetValue(vm, out var released) || rebooting == runsOn) return;
+        var without = s.Config with { Vms = s.Config.Vms.Remove(vm) };
+        s.Command(new ApplyConfig("text", $"without {vm} {s.Fault.Salt}", without, null, Script.Operator) { Release = [vm] });
+        s.After(2, () => rebooting.Command(new LeaveHost(Script.Operator)));
+        s.After(12, () => RebootSlowly(s, rebooting));
+        if (s.OneIn(2)) s.After(14, () => s.EndGuest());
+        s.After(20, AddAgain);
+        s.AtTheEnd(AddAgain);
+
+        void AddAgain()
+        {
+            if (s.Config.Vms.ContainsKey(vm) || released.Hosts.Any(host => !s.Config.Hosts.ContainsKey(host))) return;
+            var with = s.Config with { Vms = s.Config.Vms.Add(vm, released) };
+            s.World.Admin.Command(new ApplyConfig("text", $"with {vm} {s.Fault.Salt}", with, null, Script.Operator));
+        }
+    });
+
     public static readonly FaultKind Suspended = Script.Kind("a host sleeps", "host", s =>
     {
         var host = s.Host;
@@ -85,6 +120,16 @@ internal static class MemberFaults
         s.Command(new StopCluster(Script.Operator) { For = TimeSpan.FromSeconds(5 + s.UpTo(10)) });
         s.After(s.UpTo(5), () => s.Command(new StopCluster(Script.Operator) { For = TimeSpan.FromSeconds(5 + s.UpTo(40)) }));
     });
+
+    /// <summary>As for an update of its firmware. Half of the hosts stay off instead, as for a repair.</summary>
+    private static void RebootSlowly(Script s, SimMember host)
+    {
+        s.PowerOff(host);
+        if (s.OneIn(2)) return;
+        host.Machine.BootTime = TimeSpan.FromSeconds(30);
+        host.Machine.PowerOn();
+        host.Machine.BootTime = null;
+    }
 
     private static SimMember Spare(Script s) => s.Pick([.. s.World.Hosts.Skip(2)]);
 
