@@ -200,7 +200,9 @@ public sealed record FenceRequest(
     [Since("0.4.0")]
     public Proof? Reported { get; init; }
 
-    /// <summary>The reason, if <see cref="Operator"/> does not imply it. A silent host's request is thus readable by every version.</summary>
+    /// <summary>
+    /// The reason, if <see cref="Operator"/> does not imply it. A silent host's request is thus readable by every version.
+    /// </summary>
     [Since("0.5.0")]
     public FenceReason? RecordedReason { get; init; }
 

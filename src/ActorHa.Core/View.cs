@@ -84,7 +84,9 @@ public sealed record View
     /// <summary>What VMs that failed here lack.</summary>
     public VmLacks Lacks { get; init; } = VmLacks.Unlooked;
 
-    /// <summary>What this host lacks for the VMs of other hosts. A failover is tried all the same, but no policy fences for such a VM.</summary>
+    /// <summary>
+    /// What this host lacks for the VMs of other hosts. A failover is tried all the same, but no policy fences for such a VM.
+    /// </summary>
     public VmLacks FailoverLacks { get; init; } = VmLacks.Unlooked;
 
     /// <summary>The VMs of isolated hosts that another host could run, and since when.</summary>

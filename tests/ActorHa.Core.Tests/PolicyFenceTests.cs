@@ -3,7 +3,9 @@ using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
 
-/// <summary>A policy fences a host that is heard only to bring a VM back. applejack has the VMs and is isolated; rainbowdash judges.</summary>
+/// <summary>
+/// A policy fences a host that is heard only to bring a VM back. applejack has the VMs and is isolated; rainbowdash judges.
+/// </summary>
 public sealed class PolicyFenceTests
 {
     private static readonly AgentStarted WitnessOf040 = new(W, AgentRun.Of(new Version(0, 4, 0), "older"), "0.4.0");

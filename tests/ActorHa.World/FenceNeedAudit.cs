@@ -50,7 +50,8 @@ internal sealed class FenceNeedAudit(WorldModel world)
             // After a restore of the journal, the index may have been another entry's.
             _policyOrders.Remove(entry.Index);
             if (open.Reason.IsPolicy()) _policyOrders[entry.Index] = open.Reason;
-            if (open.Index < entry.Index) Judge(s, by, world.Member(switching.Host), open.Reason, decidedAt, isAsker: open.Asker == by.Name);
+            if (open.Index < entry.Index)
+                Judge(s, by, world.Member(switching.Host), open.Reason, decidedAt, isAsker: open.Asker == by.Name);
         }
         if (e is not FenceRequested request) return;
         var host = world.Member(request.Host);
@@ -60,7 +61,9 @@ internal sealed class FenceNeedAudit(WorldModel world)
         if (request.Reason == FenceReason.SilentHost) JudgeASwitchRestart(s, by, host, decidedAt);
     }
 
-    /// <summary>A policy's power-off is not sent when its reason has gone, if the host could have said so and the executor could listen.</summary>
+    /// <summary>
+    /// A policy's power-off is not sent when its reason has gone, if the host could have said so and the executor could listen.
+    /// </summary>
     public void CommandSent(SimMember by, SimMember host, long order)
     {
         if (host.Mind is null || host.MindStuck || Wellness.WhyNot(world, host) is not null) return;

@@ -18,7 +18,9 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     /// <summary>A host has a VM's data, or can get it, so placement may consider it for that VM.</summary>
     public static readonly Purpose Candidate = new(Subject.None, [LocalDisk, OldCopy, NoReplica]);
 
-    /// <summary>Placement chooses this host gladly. Otherwise it is the last resort, and more so for the obstacle that comes first.</summary>
+    /// <summary>
+    /// Placement chooses this host gladly. Otherwise it is the last resort, and more so for the obstacle that comes first.
+    /// </summary>
     public static readonly Purpose FirstChoice = new(Subject.None, [Isolated, Standby]);
 
     /// <summary>A VM without an owner gets one, whichever host that is.</summary>

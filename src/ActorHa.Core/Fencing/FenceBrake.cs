@@ -30,7 +30,9 @@ internal static class FenceBrake
     public static bool MayLeaveHalf(ClusterState s, Verdict verdict) =>
         verdict is Verdict.Silent or Verdict.PoweredOff && s.AllRead(LeavingHalf);
 
-    /// <summary>The next request, which <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it.</summary>
+    /// <summary>
+    /// The next request, which <see cref="WhyNot"/> has allowed. Earlier versions can read it if they would have allowed it.
+    /// </summary>
     public static FenceRequested Requested(ClusterState s, MemberName host, MemberName asker, FenceReason reason, string? person = null)
     {
         var request = new FenceRequested(s.LastEpoch.Next(), host, s.Host(host).Joined, asker, person)

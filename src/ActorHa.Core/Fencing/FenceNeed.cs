@@ -61,7 +61,9 @@ internal static class FenceNeeds
         return v.Peer(host).Verdict == Verdict.AgentSilent ? "its agent is down, and cannot say whether its link is back" : null;
     }
 
-    /// <summary>Nobody reaches any VM of an isolated host. Lost storage counts only for a VM whose configuration asks for a fence.</summary>
+    /// <summary>
+    /// Nobody reaches any VM of an isolated host. Lost storage counts only for a VM whose configuration asks for a fence.
+    /// </summary>
     private static bool IsOutOfService(ClusterState s, View v, VmName vm, FenceReason reason)
     {
         if (reason == FenceReason.Isolation) return true;

@@ -28,7 +28,9 @@ public static class FenceReasons
     /// <summary>Whether a policy fences a host that may be alive and heard.</summary>
     public static bool IsPolicy(this FenceReason reason) => reason is FenceReason.Isolation or FenceReason.LostStorage;
 
-    /// <summary>The reason of a request that records none. Version 0.4.0 writes the name of a policy in the place of an operator's.</summary>
+    /// <summary>
+    /// The reason of a request that records none. Version 0.4.0 writes the name of a policy in the place of an operator's.
+    /// </summary>
     internal static FenceReason Implied(string? person) => person switch
     {
         null => FenceReason.SilentHost,

@@ -11,7 +11,8 @@ internal static class PolicyFences
     /// <param name="reason">The policy.</param>
     /// <param name="need">What the fence would do.</param>
     /// <param name="because">The first part of the entry's explanation.</param>
-    public static Decision? Request(ClusterState s, View v, Refusals no, MemberName host, FenceReason reason, FenceNeed need, string because)
+    public static Decision? Request(
+        ClusterState s, View v, Refusals no, MemberName host, FenceReason reason, FenceNeed need, string because)
     {
         var isByWatchdog = IsFencedByWatchdog(s, host);
         var refusal = isByWatchdog ? PowerCommands.RefuseRequest(s, v, host) : PowerCommands.RefuseOff(s, v, host);
@@ -27,7 +28,9 @@ internal static class PolicyFences
         return Decision.Record(rule, $"{because}: {v.Self} powers it off ({requested.Request}){price}", requested, switching);
     }
 
-    /// <summary>When the last request against the host ended; null if this process has seen none end. A policy's limit begins again then.</summary>
+    /// <summary>
+    /// When the last request against the host ended; null if this process has seen none end. A policy's limit begins again then.
+    /// </summary>
     public static Instant? LastRequestEnded(View v, MemberName host) =>
         v.RequestEnded.TryGetValue(host, out var ended) ? v.Learned.Of(ended, v.Now) : null;
 

@@ -56,7 +56,9 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
         return IsDownOn(v.Self, vm) && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true;
     }
 
-    /// <summary>Only the asker sees what its hypervisor says of votes and disks. Another member sees the VM wait without a reason.</summary>
+    /// <summary>
+    /// Only the asker sees what its hypervisor says of votes and disks. Another member sees the VM wait without a reason.
+    /// </summary>
     private bool MayWaitUnseen(VmName vm)
     {
         if (IsDownOn(asker, vm)) return true;

@@ -15,7 +15,9 @@ internal sealed class QuorumForecast(View v, MemberName lost, ForecastFacts fact
         if (!IsMajority(_left.Count))
         {
             var down = facts.Voters.Where(voter => voter != lost).Except(_left).ToList();
-            return down.Count == 0 ? "too few voters would be left for a quorum" : $"with {string.Join(", ", down)} down, quorum would be lost";
+            return down.Count == 0
+                ? "too few voters would be left for a quorum"
+                : $"with {string.Join(", ", down)} down, quorum would be lost";
         }
         if (hosts.Count == 0 || hosts.Any(HasQuorum)) return null;
         return WhyNoQuorum(hosts.Min());
@@ -25,7 +27,9 @@ internal sealed class QuorumForecast(View v, MemberName lost, ForecastFacts fact
     public VmForecast Correct(VmForecast outcome) =>
         outcome.Target is { } host && !HasQuorum(host) ? new(outcome.Vm, null, WhyNoQuorum(host)) : outcome;
 
-    /// <summary>Any voter that reaches a majority may be elected. The host must reach each of them, directly or through another voter.</summary>
+    /// <summary>
+    /// Any voter that reaches a majority may be elected. The host must reach each of them, directly or through another voter.
+    /// </summary>
     private bool HasQuorum(MemberName host)
     {
         var leaders = _left.FindAll(voter => IsMajority(_left.Count(other => AreLinked(voter, other))));

@@ -12,7 +12,8 @@ internal static class Rescue
     /// <param name="withOwnLacks">Whether what this member's host lacks for a start counts.</param>
     public static ImmutableArray<VmForecast> Of(ClusterState s, View v, MemberName host, bool withOwnLacks)
     {
-        var question = new RescueQuestion(host, Eligibility.UsableHosts(s, v), withOwnLacks ? v.FailoverLacks : VmLacks.Unlooked, v.Described);
+        var lacks = withOwnLacks ? v.FailoverLacks : VmLacks.Unlooked;
+        var question = new RescueQuestion(host, Eligibility.UsableHosts(s, v), lacks, v.Described);
         if (s.Derived.LastRescue is { } last && last.Question.IsSame(question)) return last.Outcomes;
         var outcomes = Work(s, v, host, question.Usable, question.OwnLacks);
         s.Derived.LastRescue = new(question, outcomes);

@@ -25,7 +25,8 @@ public static class LinkRules
             var isolated = new HostIsolated(host, s.Vms.Keys.Count(vm => s.Owns(host, vm)));
             if (h.Isolation is null && h.IsFit)
                 return Decision.Record(
-                    "isolated", $"{host} has lost its guests' link {s.Config.Policies.GuestLink}, and {v.Self} has it: its VMs move", isolated);
+                    "isolated", $"{host} has lost its guests' link {s.Config.Policies.GuestLink}, and {v.Self} has it: its VMs move",
+                    isolated);
             if (h.Isolation is null) continue;
             if (isolated.Vms != h.Isolation.Vms)
                 return Decision.Record("isolated", $"{host} is still isolated, with {isolated.Vms} VM(s)", isolated);
@@ -44,7 +45,8 @@ public static class LinkRules
         {
             if (s.OperationOf(own.Vm) is not { IsMigrating: true } || !(own.Seen.Migration.ProgressAt > noted)) continue;
             return Decision.Record(
-                "isolated", $"{v.Self} is still isolated, and the migration of {own.Vm} makes progress", new HostIsolated(v.Self, isolation.Vms));
+                "isolated", $"{v.Self} is still isolated, and the migration of {own.Vm} makes progress",
+                new HostIsolated(v.Self, isolation.Vms));
         }
         return null;
     }

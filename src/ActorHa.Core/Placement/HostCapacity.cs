@@ -15,7 +15,8 @@ public static class HostCapacity
         s.Derived.FreeMemory[host] >= vm.MemoryMb;
 
     /// <summary>The hosts that a configured VM may run on and that have its data, best first.</summary>
-    public static IEnumerable<MemberName> Allowed(ClusterState s, VmName vm) => Listed(s, vm).Where(host => DiskAccess.HasData(s, vm, host));
+    public static IEnumerable<MemberName> Allowed(ClusterState s, VmName vm) =>
+        Listed(s, vm).Where(host => DiskAccess.HasData(s, vm, host));
 
     /// <summary>The hosts that a configured VM may run on, whichever of them has its data.</summary>
     private static ImmutableArray<MemberName> Listed(ClusterState s, VmName vm)

@@ -46,7 +46,9 @@ internal static class IsolationFaults
     /// <summary>Seconds from the fault's beginning until all of its steps have had their effect.</summary>
     public const int Length = 130;
 
-    /// <summary>Seconds from the pull until the limit is spent: the isolation is recorded after 10 s, and VMs that can move do so.</summary>
+    /// <summary>
+    /// Seconds from the pull until the limit is spent: the isolation is recorded after 10 s, and VMs that can move do so.
+    /// </summary>
     private const int Spent = 10 + Limit + 15;
 
     private static readonly IsolationObstacle[] Obstacles = Enum.GetValues<IsolationObstacle>();
