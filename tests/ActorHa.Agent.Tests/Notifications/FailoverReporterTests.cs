@@ -88,11 +88,13 @@ public sealed class FailoverReporterTests
         Assert.Equal(NoticeNames.Recovery, Assert.Single(Read()).Name);
     }
 
-    [Fact]
-    public void A_fence_by_the_storage_policy_is_reported_although_nobody_can_contest_it()
+    [Theory]
+    [InlineData(StorageRules.Policy, "its storage")]
+    [InlineData(LinkRules.Policy, "its guests' link")]
+    public void A_fence_by_a_policy_is_reported_with_its_reason(string policy, string lost)
     {
-        _story.IsFenced(Applejack, orderedBy: StorageRules.Policy);
-        Assert.EndsWith("applejack lost its storage and was fenced", Assert.Single(Read(minutes: 3)).Headline, StringComparison.Ordinal);
+        _story.IsFenced(Applejack, orderedBy: policy);
+        Assert.EndsWith($"applejack lost {lost} and was fenced", Assert.Single(Read(minutes: 3)).Headline, StringComparison.Ordinal);
     }
 
     [Fact]

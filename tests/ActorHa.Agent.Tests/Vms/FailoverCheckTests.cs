@@ -86,6 +86,23 @@ public sealed class FailoverCheckTests
         Assert.Equal(100, _check.Lacks?.Count);
     }
 
+    [Fact]
+    public async Task The_decision_loop_is_told_which_vms_were_checked_and_what_each_lacks()
+    {
+        FailoverLacksReported? told = null;
+        var check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time) { Tell = report => told = report };
+        Runs("mail", Movable);
+        Runs("lists", Movable);
+        _lacks["mail"] = "the bridge br7";
+        for (var round = 0; round < 2; round++)
+        {
+            await check.CheckAsync(CancellationToken.None);
+            _time.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        Assert.Equal(["lists: ", "mail: the bridge br7"], told!.Missing.Select(vm => $"{vm.Key}: {vm.Value}"));
+    }
+
     private void Runs(string name, VmConfig config, MemberName? on = null, bool isWanted = true)
     {
         var (vm, host) = (new VmName(name), on ?? Owner);
