@@ -8,6 +8,12 @@ public sealed partial class Audit
     private readonly List<Replacement> _replacements = [];
     private readonly List<Copy> _toFind = [];
 
+    /// <summary>Guests that ran when the journal was restored, and that it has not had with their name and disks since.</summary>
+    private readonly HashSet<SimGuest> _unreported = [];
+
+    /// <summary>Two VMs on one disk, of whose processes at least one is not from a start by ActorHa.</summary>
+    private readonly HashSet<(VmName Started, VmName Other)> _startedUnderTwoNames = [];
+
     /// <summary>A running VM has left a disk for another one.</summary>
     internal void Replaced(SimMember host, SimProcess process, string old, string by)
     {
@@ -22,11 +28,14 @@ public sealed partial class Audit
         });
     }
 
-    /// <summary>A migration by hand has succeeded: while the source's host lives, its owner must learn where the VM is before any start.</summary>
+    /// <summary>A migration by hand has succeeded: the cluster must learn where the VM is before any start.</summary>
     internal void Migrated(SimMember source, SimProcess from, SimMember target, SimProcess to)
     {
         var s = world.Journal.State;
-        if (IsTheOwners(s, source.Name, from) && CanSearch(s)) _toFind.Add(new(to.Vm, target, to.Pid, s.Vm(to.Vm).Owner));
+        if (!IsTheOwners(s, source.Name, from) || !CanSearch(s)) return;
+        // The world also lets a guest migrate to a host without a network, which no real one can.
+        var isReachable = world.Hosts.All(host => host == target || world.Network.Linked(host, target));
+        _toFind.Add(new(to.Vm, target, to.Pid, s.Vm(to.Vm).Owner) { OutlastsItsSource = isReachable && world.HasOtherStarters(to.Vm) });
     }
 
     /// <summary>Whether the journal takes this process on this host for the VM.</summary>
@@ -35,12 +44,13 @@ public sealed partial class Audit
 
     private static bool CanSearch(ClusterState s) => s.AllRead(new VmSearchEnded(default));
 
-    private static bool IsWriter(SimGuest guest) => guest is { IsExecuting: true, IsOfLostEntries: false };
+    private bool IsWriter(SimGuest guest) => guest.IsExecuting && !_unreported.Contains(guest);
 
     /// <summary>I1 and I8 at a guest that begins to run.</summary>
     private void CheckDisks(SimMachine machine, SimProcess process)
     {
         var disks = world.Storage.DisksOf(process);
+        NoteTwoNames(process);
         if (!process.ByHand && !process.ByRight && !IsDeclaredOver(machine))
         {
             foreach (var m in world.Members.Where(m => m.Machine.Powered && !IsDeclaredOver(m.Machine)))
@@ -58,12 +68,32 @@ public sealed partial class Audit
         _replacements.RemoveAll(r => disks.Has(r.Old));
     }
 
-    /// <summary>Only ActorHa's own start asks what a disk is (docs/storage.md).</summary>
-    private bool IsUnderTwoNames(SimProcess one, SimProcess other) => one.Definition.Length > 0 && other.Definition.Length > 0
-        && world.Storage.DisksOf(one.Definition).Names.Select(SimStorage.RealName)
-            .Intersect(world.Storage.DisksOf(other.Definition).Names.Where(world.Storage.DisksOf(other).Has).Select(SimStorage.RealName))
-                .Any()
-        && !other.Guest.CameByMigration && !one.Guest.CameByMigration;
+    /// <summary>Only ActorHa's own start asks what a disk is (docs/safety.md).</summary>
+    private bool IsUnderTwoNames(SimProcess one, SimProcess other)
+    {
+        var wereWritersBefore = _startedUnderTwoNames.Contains((one.Vm, other.Vm)) || _startedUnderTwoNames.Contains((other.Vm, one.Vm));
+        if (one.Guest.CameByMigration && wereWritersBefore) return false;
+        return DefinedDisks(one).Intersect(DefinedDisks(other)).Any();
+    }
+
+    /// <summary>The first names of the disks that a process has from ActorHa's definition; none if somebody else has started it.</summary>
+    private IEnumerable<string> DefinedDisks(SimProcess process) =>
+        world.Storage.DisksOf(process.Definition).Names.Where(world.Storage.DisksOf(process).Has).Select(SimStorage.RealName);
+
+    /// <summary>Remembers two writers of which one is not ActorHa's start, until that VM boots again. A migration adds no writer.</summary>
+    private void NoteTwoNames(SimProcess process)
+    {
+        if (process.Guest.CameByMigration) return;
+        _startedUnderTwoNames.RemoveWhere(pair => pair.Started == process.Vm);
+        var names = RealNames(process.Guest.Disks);
+        foreach (var other in world.Hosts.SelectMany(host => host.Machine.Processes).Where(other => other.Vm != process.Vm))
+        {
+            var areBothOurs = process.Definition.Length > 0 && other.Definition.Length > 0;
+            if (!areBothOurs && RealNames(other.Guest.Disks).Intersect(names).Any()) _startedUnderTwoNames.Add((process.Vm, other.Vm));
+        }
+    }
+
+    private static IEnumerable<string> RealNames(DiskSet? disks) => disks?.Names.Select(SimStorage.RealName) ?? [];
 
     /// <summary>What an entry means for the checks above.</summary>
     private void LookAtDisks(ClusterState s, SimMember sender, JournalEntry entry, Event e)
@@ -76,6 +106,8 @@ public sealed partial class Audit
                     _toFind.AddRange(m.Machine.Processes.Where(p => p.ByHand && !IsTheOwners(s, m.Name, p)).Select(p => new Copy(p.Vm, m, p.Pid, null)));
                 break;
             case VmStarting t:
+                // A failover to the host that has the copy needs no search: its hypervisor starts no second process of the VM.
+                _toFind.RemoveAll(copy => copy.Vm == t.Vm && copy.Host == sender && copy.HasLostItsSource(s));
                 if (_toFind.Find(copy => copy.Vm == t.Vm) is { } unfound)
                     Breach("I1", $"{entry.Who} starts {t.Vm} without having asked {unfound.Host.Name}, where people have put it");
                 Witnessed(s, sender, t.Vm);
@@ -94,7 +126,12 @@ public sealed partial class Audit
                 break;
             case HostReported reported:
                 foreach (var process in world.Member(reported.Host).Machine.Processes.Where(p => reported.Running.Any(r => r.Pid == p.Pid)))
-                    process.Guest.Disks ??= world.Storage.Configured(process.Vm);
+                {
+                    var configured = world.Storage.Configured(process.Vm);
+                    process.Guest.Disks ??= configured;
+                    // A report names no disks, so a change of disks that the restore has lost stays lost (docs/safety.md).
+                    if (Equals(process.Guest.Disks, configured)) _unreported.Remove(process.Guest);
+                }
                 break;
             case ReplicaRecorded r when entry.Command == "use copy":
                 world.Storage.Replicas.Find(replica => replica.Name == r.Resource)?.Excuse();
@@ -129,7 +166,11 @@ public sealed partial class Audit
     {
         _replacements.Clear();
         _toFind.Clear();
-        foreach (var process in world.Members.SelectMany(m => m.Machine.Processes)) process.Guest.IsOfLostEntries = true;
+        foreach (var process in world.Members.SelectMany(m => m.Machine.Processes))
+        {
+            process.Guest.IsOfLostEntries = true;
+            _unreported.Add(process.Guest);
+        }
     }
 
     /// <param name="Life">The agent process that saw it; null = none did.</param>
@@ -149,11 +190,17 @@ public sealed partial class Audit
     /// <param name="Source">The owner that it was migrated from; null = it was there at the end of a maintenance.</param>
     private sealed record Copy(VmName Vm, SimMember Host, int Pid, Owner? Source)
     {
+        /// <summary>A failover has to search for it too. That is promised for libvirt and Proxmox VE (docs/safety.md).</summary>
+        public bool OutlastsItsSource { get; init; }
+
+        public bool HasLostItsSource(ClusterState s) => Source is not null && s.IsOver(Source.Host, Source.Incarnation);
+
         public bool Matters(ClusterState s)
         {
             if (!s.Config.Vms.ContainsKey(Vm) || !s.Config.Hosts.ContainsKey(Host.Name) || !s.Host(Host.Name).IsLiving) return false;
-            // A failover waits for no search.
-            if (Source is not null && s.IsOver(Source.Host, Source.Incarnation)) return false;
+            if (HasLostItsSource(s) && !OutlastsItsSource) return false;
+            // A real host takes longer to boot than the target needs to notice the copy. A simulated one takes two seconds.
+            if (HasLostItsSource(s) && s.Host(Source!.Host).IsLiving) return false;
             return Host.Machine.Processes.Exists(p => p.Pid == Pid);
         }
     }

@@ -27,7 +27,8 @@ public sealed partial class Audit
         if (Running(process.Vm, process) is { } other)
             Breach("I1", $"{process.Vm} runs on {machine.Name} ({process.Epoch}) and on {other.Name}");
         var newest = _runs.GetValueOrDefault(process.Vm);
-        if (process.Guest.Run < newest && world.Journal.State.Restored == 0)
+        // A restore may have lost the migration that left this guest paused. It is then a person who resumes it.
+        if (process.Guest.Run < newest && !process.Guest.IsOfLostEntries)
             Breach("I8", $"{process.Vm} continues on {machine.Name} from old memory, though it has written to its disks since");
         process.Guest.Run = _runs[process.Vm] = newest + 1;
     }

@@ -5,14 +5,29 @@ namespace ActorHa.World;
 /// <summary>I9: healthy guests are left alone.</summary>
 public sealed partial class Audit
 {
-    private readonly HashSet<MemberName> _lostStorage = [];
-    private readonly HashSet<MemberName> _lostBridge = [];
+    /// <summary>Disks are read every 10 s, a reading may take 10 s, and an agent acts on a finding for 15 s.</summary>
+    private static readonly TimeSpan FindingsLast = TimeSpan.FromSeconds(40);
 
-    /// <summary>Remembers faults that may be over when their consequences are recorded.</summary>
+    /// <summary>Hosts that have lost their storage or their guests' bridge, and when that was last noted.</summary>
+    private readonly Dictionary<MemberName, Instant> _lostStorage = [], _lostBridge = [];
+
+    /// <summary>
+    /// Remembers faults that may be over when their consequences are recorded. A fault is forgotten when its host's agent has since been
+    /// able to probe its guests, and to write to the journal, for <see cref="FindingsLast"/>.
+    /// </summary>
     internal void NoteHealth(SimMember host)
     {
-        if (host.Machine.StorageStalls || world.Guests.DiskErrors.Contains(host.Name)) _lostStorage.Add(host.Name);
-        if (world.Guests.BridgeDown.Contains(host.Name)) _lostBridge.Add(host.Name);
+        var now = world.Time.Now;
+        var isHindered = _blindAt[host.Number] == now || world.Guests.PathCut.Contains(host.Name);
+        Note(_lostStorage, host.Machine.StorageStalls || world.Guests.DiskErrors.Contains(host.Name));
+        Note(_lostBridge, world.Guests.BridgeDown.Contains(host.Name));
+
+        void Note(Dictionary<MemberName, Instant> faults, bool isPresent)
+        {
+            var isRemembered = faults.TryGetValue(host.Name, out var last);
+            if (isPresent || (isRemembered && isHindered)) faults[host.Name] = now;
+            else if (isRemembered && now - last > FindingsLast) faults.Remove(host.Name);
+        }
     }
 
     internal void CheckHealth(ClusterState before, JournalEntry entry)
@@ -35,8 +50,17 @@ public sealed partial class Audit
             Breach("I9", $"{process.Vm} is resumed again and again on {host.Name}, which cannot read its disks");
     }
 
-    private bool MayFenceForStorage(ClusterState s, MemberName host) =>
-        _lostStorage.Contains(host) && s.Config.Vms.Any(vm => vm.Value.Health is { StorageFence: true } && s.Owns(host, vm.Key));
+    private bool MayFenceForStorage(ClusterState s, MemberName host)
+    {
+        foreach (var (vm, config) in s.Config.Vms)
+        {
+            if (config.Health is not { StorageFence: true } || !s.Owns(host, vm)) continue;
+            // The stop was checked when it began. A process that does not exit remains a reason after the storage is back.
+            var isBeingStopped = s.Vm(vm) is { Stop: not null, Health.Restart.Cause: FailureCause.Storage };
+            if (isBeingStopped || _lostStorage.ContainsKey(host)) return true;
+        }
+        return false;
+    }
 
     private void Restarted(ClusterState s, SimMember host, VmName vm, FailureCause cause)
     {
@@ -45,7 +69,7 @@ public sealed partial class Audit
         if (s.Vm(vm).CheckPause?.Epoch == s.Vm(vm).Epoch) Breach("I9", $"{vm} is restarted while its health checks are paused");
         if (cause == FailureCause.Storage)
         {
-            if (!_lostStorage.Contains(host.Name) || config.StorageMoveAfter is null)
+            if (!_lostStorage.ContainsKey(host.Name) || config.StorageMoveAfter is null)
                 Breach("I9", $"{vm} leaves {host.Name} for its storage, which it has not lost or no policy allows");
             return;
         }
@@ -54,8 +78,8 @@ public sealed partial class Audit
         // A task that begins and ends between two scans leaves no trace (docs/health.md).
         if (world.Time.Now - guest.SilencedUnseenAt < world.Cadence.Look && !host.Hypervisor.HasTask(vm)) return;
         // Without a guest agent, a guest that nobody reaches cannot be told from one that hangs. Several at once: see the scenarios.
-        if (_lostBridge.Contains(host.Name) && config.Probes.Values.All(p => p.Kind != ProbeKind.GuestAgent)) return;
+        if (_lostBridge.ContainsKey(host.Name) && config.Probes.Values.All(p => p.Kind != ProbeKind.GuestAgent)) return;
         // Nor can a guest whose storage has stalled between two readings of its disks.
-        if (!_lostStorage.Contains(host.Name)) Breach("I9", $"{vm} is restarted on {host.Name}, and its guest never failed");
+        if (!_lostStorage.ContainsKey(host.Name)) Breach("I9", $"{vm} is restarted on {host.Name}, and its guest never failed");
     }
 }

@@ -50,7 +50,7 @@ public sealed partial class Audit
     private bool Watches(SimMember host)
     {
         if (host is not { Mind: { ReadOnly: null, View.Quorate: true }, MindStuck: false, IsConfigured: true }) return false;
-        if (host.Machine.SearchLag > TimeSpan.Zero || host.Hypervisor.ScansTimeOut || world.Journal.Room.WhyScarce != "") return false;
+        if (host.Machine.SearchLag > TimeSpan.Zero || host.Hypervisor.ScansTimeOut) return false;
         return world.Journal.State.Host(host.Name) is { IsLiving: true } h && h.Boot == host.Machine.Boot;
     }
 
@@ -86,7 +86,7 @@ public sealed partial class Audit
                 if (other.Guest != guest && other.Guest.IsExecuting && other.Guest.KnownAt < permitted)
                     Beside(other.Vm == vm, other.Guest, $"{other.Vm} on {host.Name}");
         foreach (var other in world.Inventory.Unmanaged)
-            if (other is { IsRunning: true, IsShared: false } && other.Guest.KnownAt < permitted && !IsDeclaredOver(other.Host.Machine))
+            if (other.IsRunning && other.Guest.KnownAt < permitted && !IsDeclaredOver(other.Host.Machine))
                 Beside(HasOneOfTheDisks(other.Guest), other.Guest, $"the unmanaged guest {other.Name} on {other.Host.Name}");
         foreach (var outside in world.Outside.Guests)
             if (outside.Guest.KnownAt < permitted)
@@ -109,7 +109,7 @@ public sealed partial class Audit
         {
             case VmStarting start: Permitted(start.Vm); break;
             case VmStartGranted grant: Permitted(grant.Vm); break;
-            case VmWanted start when entry.Command == "vm start": ShutDownElsewhere(start.Vm); break;
+            case VmWanted start when entry.Command == "vm start" && IsRecordedOutside(s, start.Vm): ShutDownElsewhere(start.Vm); break;
             case ConfigurationApplied applied:
                 _configuredAt = world.Time.Now;
                 // With another definition a VM may be another guest, and without any the cluster knows nothing of it.
@@ -117,7 +117,7 @@ public sealed partial class Audit
                 {
                     var now = applied.Config.Vms.GetValueOrDefault(vm);
                     if (now?.Definition != config.Definition || now.Driver != config.Driver) world.Inventory.Restore(vm);
-                    if (now is null) world.Outside.ShutDown(vm);
+                    if (now is null) NoteRemoval(s, vm);
                 }
                 break;
         }
@@ -131,7 +131,28 @@ public sealed partial class Audit
             outside.Guest.KnownAt ??= outside.LeftAt;
     }
 
-    /// <summary><c>actorha vm start</c> is a person's word that the VM runs nowhere outside the cluster. Here it is true.</summary>
+    /// <summary>Whether the cluster tells its operators that the VM may run outside it. Only then do they look for it there.</summary>
+    private static bool IsRecordedOutside(ClusterState s, VmName vm) => s.Vm(vm).Outside is not null;
+
+    /// <summary>
+    /// The cluster forgets where a removed VM is (docs/alarms/vm-outside.md). An operator who was told of its departure shuts it down
+    /// first. Otherwise the guest keeps running, and still counts if its source has had the time to record the departure.
+    /// </summary>
+    private void NoteRemoval(ClusterState s, VmName vm)
+    {
+        if (IsRecordedOutside(s, vm)) world.Outside.ShutDown(vm);
+        foreach (var outside in world.Outside.Guests.Where(outside => outside.Vm == vm))
+            if (s.IsObserving || !HasWatched(outside.Source, outside.LeftAt)) ForgetDeparture(outside);
+    }
+
+    /// <summary>The guest keeps running outside the cluster, and no agent can learn of it any more.</summary>
+    private void ForgetDeparture(OutsideGuest outside)
+    {
+        outside.Guest.KnownAt = null;
+        _leftUnrecorded.Add(outside.Guest);
+    }
+
+    /// <summary>An operator follows the runbook of <c>vm-outside</c>, and makes sure that the VM runs nowhere before starting it.</summary>
     private void ShutDownElsewhere(VmName vm)
     {
         world.Outside.ShutDown(vm);
@@ -139,14 +160,18 @@ public sealed partial class Audit
             WorldModel.EndVm(host, host.Hypervisor.ProcessOf(vm)!, byGuest: true);
     }
 
-    /// <summary>The entries that said so are lost. What runs on a host is found again; what has left the cluster is not.</summary>
+    /// <summary>
+    /// A restore has lost the newest entries. What runs on a host is found again. A guest that has left the cluster stays known only if the
+    /// restored journal has its departure.
+    /// </summary>
     private void ForgetPresence()
     {
         Array.Fill(_blindAt, world.Time.Now);
         _outdatedMemory.Clear();
         foreach (var process in world.Hosts.SelectMany(host => host.Machine.Processes)) process.Guest.KnownAt = null;
         foreach (var other in world.Inventory.Unmanaged) other.Guest.KnownAt = null;
-        foreach (var outside in world.Outside.Guests.ToList()) world.Outside.ShutDown(outside.Vm);
+        foreach (var outside in world.Outside.Guests)
+            if (!IsRecordedOutside(world.Journal.State, outside.Vm)) ForgetDeparture(outside);
         foreach (var vm in world.Inventory.Destroyed.ToList()) world.Inventory.Restore(vm);
     }
 

@@ -17,6 +17,17 @@ public sealed partial class Audit
 
     /// <summary>The VM could not be started there, and has been stable elsewhere since. A live migration risks no reboot.</summary>
     private readonly HashSet<(VmName Vm, MemberName Host)> _mayGoBackLive = [];
+
+    /// <summary>The host's driver has reported that the VM's disk is missing there.</summary>
+    private readonly HashSet<(VmName Vm, MemberName Host)> _lackedItsDisk = [];
+
+    /// <summary>A driver has looked for the disk of a VM that failed on its host. A disk that is back ends the cause of that.</summary>
+    internal void LookedForDisk(VmName vm, MemberName host, bool isMissing)
+    {
+        if (isMissing) _lackedItsDisk.Add((vm, host));
+        else if (_lackedItsDisk.Remove((vm, host))) _mayGoBackLive.Add((vm, host));
+    }
+
     /// <summary>A driver has found a lasting obstacle to a live migration.</summary>
     internal void CannotMigrate(VmName vm) => _couldNotMigrate.Add(vm);
 
@@ -49,7 +60,10 @@ public sealed partial class Audit
                 _onlyCopies.Remove(wanted.Vm);
                 if (entry.Command == "vm start") ForgetFailures(wanted.Vm);
                 break;
-            case ConfigurationApplied or ClusterStopBegan or JournalRestored or ProtectionBegan:
+            case JournalRestored:
+                ForgetOrders(s);
+                break;
+            case ConfigurationApplied or ClusterStopBegan or ProtectionBegan:
                 _onlyCopies.Clear();
                 _failedOn.Clear();
                 break;
@@ -67,11 +81,8 @@ public sealed partial class Audit
             case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
             case VmReleased { GaveUp: true } left: _failedOn[(left.Vm, entry.Who)] = s.Host(entry.Who).Boot; break;
             // Another VM's start has shown that the hosts were not to blame.
-            case VmTriedAgain again when entry.Because.EndsWith("runs again", StringComparison.Ordinal):
+            case VmTriedAgain again when HasAnotherRecovered(s, again.Vm):
                 foreach (var host in s.Vm(again.Vm).GaveUpOn) _mayGoBackLive.Add((again.Vm, host));
-                break;
-            case VmTriedAgain again when entry.Because.EndsWith("is available again", StringComparison.Ordinal):
-                _mayGoBackLive.Add((again.Vm, entry.Who));
                 break;
             case VmSteady steady:
                 foreach (var host in s.Vm(steady.Vm).GaveUpOn) _mayGoBackLive.Add((steady.Vm, host));
@@ -105,6 +116,24 @@ public sealed partial class Audit
             Breach("I9", $"{by} calls {host} isolated, which it reaches on the main link");
     }
 
+    /// <summary>A restore voids all moves, and brings back the stops that people had ordered at the time of the backup.</summary>
+    private void ForgetOrders(ClusterState restored)
+    {
+        _onlyCopies.Clear();
+        _failedOn.Clear();
+        _moves.Clear();
+        _stoppedByPerson.Clear();
+        _stoppedByPerson.UnionWith(restored.Vms.Keys.Where(vm => !restored.Vm(vm).Wanted));
+    }
+
+    /// <summary>Whether another VM that had failed everywhere has since begun to run on a host where this one has failed.</summary>
+    private static bool HasAnotherRecovered(ClusterState s, VmName vm)
+    {
+        var failed = s.Vm(vm);
+        var recovered = s.Vms.Values.Where(other => other is { Active: true, Tries: > 0 } && other.Since > failed.Since);
+        return recovered.Any(other => other.Owner is { } owner && failed.GaveUpOn.Contains(owner.Host));
+    }
+
     private void ForgetFailures(VmName vm)
     {
         foreach (var host in world.Hosts) _failedOn.Remove((vm, host.Name));
@@ -118,7 +147,7 @@ public sealed partial class Audit
     private void FallsBack(ClusterState s, JournalEntry entry, VmMovePlanned plan)
     {
         var (vm, state) = (plan.Vm, s.Vm(plan.Vm));
-        if (!_moves.TryGetValue(vm, out var move) || move.Index >= entry.Index || s.Restored > 0) return;
+        if (!_moves.TryGetValue(vm, out var move) || move.Index >= entry.Index) return;
         // A forced move waits for nothing, and a host that is being shut down ends the guest anyway.
         if (state is not { MoveTo: { } target, Active: true } || plan.IsForced || s.Host(entry.Who).Leaving) return;
         var isRedefined = world.DriverOf(vm) == "qemu" && (state.StartedWith is not null || state.Writes is not null);
@@ -144,7 +173,8 @@ public sealed partial class Audit
             return;
         }
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { Guest.IsExecuting: true } || state.Stop is not null) return;
-        if (!s.Config.Vms.TryGetValue(vm, out var config) || config.Preemptible || s.IsGoingDown(host) || s.Restored > 0) return;
+        if (!s.Config.Vms.TryGetValue(vm, out var config) || s.IsGoingDown(host)) return;
+        if (config.Preemptible && IsMoreImportantVmWaiting(s, host, config.Priority)) return;
         if (!state.Wanted)
         {
             if (!_stoppedByPerson.Contains(vm)) Breach("I9", $"{vm} is stopped on {host}, and nobody has asked for that");
@@ -156,12 +186,27 @@ public sealed partial class Audit
             if (HasFailedOn(s, vm, target) && _moves.GetValueOrDefault(vm)?.Rule != "vm move")
                 Breach("I9", $"{vm} is rebooted once more for a move to {target}, where it has just failed");
         }
+        else if (config.Preemptible && state is { Active: true, MoveTo: null } && state.Failures <= config.MaxRestarts)
+            Breach("I9", $"{vm} is stopped on {host}, and no more important VM waits for its room");
+    }
+
+    private static bool IsMoreImportantVmWaiting(ClusterState s, MemberName host, int priority)
+    {
+        foreach (var (vm, config) in s.Config.Vms)
+        {
+            var waits = s.Vm(vm).Wanted && !s.IsOwned(vm);
+            var mayRunHere = config.MayRunOn(host) || s.Vm(vm).Pin?.Host == host;
+            if (waits && mayRunHere && config.Priority > priority) return true;
+        }
+        return false;
     }
 
     private void KillsTheOnlyCopy(ClusterState s, MemberName host, VmName vm)
     {
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
-        if (!process.Guest.IsExecuting || s.Restored > 0 || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
+        if (!process.Guest.IsExecuting || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
+        // After a restore, a host that has not reported yet may be running the VM too.
+        if (s.Config.Hosts.Keys.Any(other => s.Host(other).Reported < s.Restored)) return;
         if (Replicas.OnlyHost(s, s.Vm(vm)) is { } newest && newest != host) return;
         // It has appeared between the agent's last search and the entry.
         if (world.Time.Now - process.Guest.StartedAt < TimeSpan.FromMilliseconds(20)) return;
@@ -171,9 +216,7 @@ public sealed partial class Audit
     private static bool MayHave(ClusterState s, MemberName host, VmName vm)
     {
         var config = s.Config.Vms[vm];
-        if (s.Host(host) is not { IsFit: true, Leaving: false, IsAvoided: false } || !config.Failover || !config.MayRunOn(host))
-            return false;
-        if (VmRelations.Of(s.Config.Vms).HasPlacementRules(vm)) return false;
+        if (s.Host(host) is not { IsFit: true, Leaving: false } || !config.MayRunOn(host)) return false;
         var arriving = s.Vms.Count(other => other.Value.MoveTo == host || other.Value.Operation?.Migration?.Target == host);
         return Used(s, host) + ((arriving + 1) * config.MemoryMb) <= s.Config.Hosts[host].MemoryMb;
     }
@@ -186,8 +229,6 @@ public sealed partial class Audit
             .Concat(world.Inventory.Unmanaged.Select(other => other.Guest))
             .Concat(world.Outside.Guests.Select(other => other.Guest))
             .Any(other => other != process.Guest && RealNames(other.Disks).Intersect(RealNames(disks)).Any());
-
-        static IEnumerable<string> RealNames(DiskSet? disks) => disks?.Names.Select(SimStorage.RealName) ?? [];
     }
 
     /// <param name="Index">The entry that ordered it.</param>

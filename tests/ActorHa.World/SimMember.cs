@@ -156,8 +156,8 @@ public sealed partial class SimMember : ILetterBox
         _unwell = Wellness.Now(_world, this) is not null;
         if (_unwell) Unwell = _world.Time.Now;
         Watchdog.Note();
-        _world.Audit.NoteHealth(this);
         _world.Audit.NoteGuests(this, !_unwell);
+        _world.Audit.NoteHealth(this);
     }
 
     /// <summary>Hooks of tests: called before an effect of the mind is carried out; false = the agent dies there.</summary>
