@@ -248,12 +248,14 @@ public sealed class SimJournal(WorldModel world)
     {
         if ((Head ?? JournalHead.Empty) != sent.Expected)
             return _entries.Count >= sent.Next.Index && _entries[(int)sent.Next.Index - 1].Bytes.AsSpan().SequenceEqual(sent.Bytes) ? AppendFate.Committed : AppendFate.Conflict;
-        var entry = Signatures.Checked(State, JournalCodec.Decode(sent.Bytes), sent.Bytes, sent.Member.Secrets);
+        // Members check a signature against the journal that they read. An older snapshot may name an older key.
+        var stored = IsPutBack ? Entries.Aggregate(ClusterState.Empty, (s, e) => s.Evolve(e)) : State;
+        var entry = Signatures.Checked(stored, JournalCodec.Decode(sent.Bytes), sent.Bytes, sent.Member.Secrets);
         // A person means it: what was lost stays lost.
         if (_aside.Count > 0 && entry.Events.Any(e => e is JournalRestored))
         {
             _aside.Clear();
-            State = Entries.Aggregate(ClusterState.Empty, (s, e) => s.Evolve(e));
+            State = stored;
             world.Audit.Forget();
         }
         if (_aside.Count > 0)
