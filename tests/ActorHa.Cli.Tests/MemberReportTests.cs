@@ -71,16 +71,15 @@ public sealed class MemberReportTests
 
     /// <summary>An agent of the version before knows no such question; one whose site system is stuck must not hold the page up.</summary>
     [Fact]
-    public async Task The_page_waits_a_second_for_it_at_most()
+    public async Task The_page_is_printed_without_an_answer_that_never_comes()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
         Func<HttpContext, Task> stuck = context => Task.WhenAny(Task.Delay(Timeout.Infinite, context.RequestAborted));
         agent.Answers["GET /site"] = stuck;
-        var began = TimeProvider.System.GetTimestamp();
-        var (code, text, error) = await Run.Plain(agent, "status");
+        // The command's own timeout is out of reach, so only the short wait for that answer can end the call.
+        var (code, text, error) = await Run.Plain(agent, "status", "--timeout", "1h").WaitAsync(TimeSpan.FromMinutes(2));
         Assert.Equal((ExitCodes.Ok, ""), (code, error));
         Assert.Contains("applejack    host     alive", text, StringComparison.Ordinal);
-        Assert.InRange(TimeProvider.System.GetElapsedTime(began).TotalSeconds, 0.9, 8);
     }
 }

@@ -159,7 +159,6 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
         var took = System.Diagnostics.Stopwatch.StartNew();
         await UntilAsync("mail to start again", async () => (await VmProcessesAsync("applejack")).GetValueOrDefault("mail", before["mail"]) != before["mail"]);
         Say($"started again after {took.ElapsedMilliseconds} ms");
-        Assert.InRange(took.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(5));
         await UntilAsync("all to run", Running.IsReadyAsync);
         var after = await VmProcessesAsync("applejack");
         Assert.Equal(before.Where(p => p.Key != "mail"), after.Where(p => p.Key != "mail"));

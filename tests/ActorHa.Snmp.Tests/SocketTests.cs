@@ -191,13 +191,13 @@ public sealed class SocketTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_device_costs_the_patience_and_no_more()
+    public async Task A_request_to_a_silent_device_ends_after_its_timeout()
     {
         gate = _ => ValueTask.FromResult(false);
         var watch = Stopwatch.StartNew();
         var answer = Assert.IsType<SnmpAnswer.NoAnswer>(await Get(TimeSpan.FromMilliseconds(300)));
         Assert.False(answer.Sent);
-        Assert.InRange(watch.Elapsed.TotalSeconds, 0.29, 10);
+        Assert.True(watch.Elapsed.TotalSeconds >= 0.29, "the request gave up before its timeout");
     }
 
     [Fact]

@@ -135,6 +135,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     /// heartbeat. A busy machine may hold up one or two.
     /// </summary>
     [Fact]
+    [Trait("Length", "Long")]
     public async Task Calls_are_answered_at_once()
     {
         var room = _guests[A].Room!;

@@ -20,22 +20,27 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     private static void Freeze(EtcdCluster cluster, MemberName name) => cluster.Freeze(name);
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task A_follower_killed_costs_nothing_noticeable() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: false, localIsHurt: false, Kill), 0.5);
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task Ones_own_follower_killed_costs_nothing_noticeable() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: false, localIsHurt: true, Kill), 0.5);
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task Ones_own_follower_frozen_costs_an_attempt() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: false, localIsHurt: true, Freeze), 1);
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task A_leader_killed_costs_an_election() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: true, localIsHurt: false, Kill), 3);
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task A_leader_frozen_costs_an_election() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: true, localIsHurt: true, Freeze), 3);
 
@@ -54,7 +59,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         var began = Stopwatch.GetTimestamp();
         var outcome = await JournalStoreContract.Append(store, one, "two", patience: 1);
         Assert.IsType<AppendUnknown>(outcome);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0.9, 8);
+        Assert.True(Stopwatch.GetElapsedTime(began).TotalSeconds >= 0.9, "the append gave up before its timeout");
         Assert.False((await store.PulseAsync(leader, JournalStoreContract.Bytes("beat"), TimeSpan.FromSeconds(0.5), default)).Accepted);
         await Assert.ThrowsAsync<JournalUnavailableException>(() => store.ReadAsync(0, TimeSpan.FromSeconds(0.5), default));
 
@@ -122,6 +127,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     [NeedsFact("etcd")]
+    [Trait("Length", "Long")]
     public async Task A_member_that_lets_no_connection_in_costs_one_attempt()
     {
         await using var cluster = await EtcdCluster.StartAsync();

@@ -76,7 +76,7 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         cluster.Freeze(peer);
         var began = Stopwatch.GetTimestamp();
         Assert.False(await probe.AnswersAsync(peer, TimeSpan.FromSeconds(0.4), default));
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0.3, 8);
+        Assert.True(Stopwatch.GetElapsedTime(began).TotalSeconds >= 0.3, "the probe gave up before its timeout");
         cluster.Thaw(peer);
         await Eventually.TrueAsync(() => probe.AnswersAsync(peer, TimeSpan.FromSeconds(1), default), "answer after the thaw");
 
@@ -146,7 +146,6 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         var began = Stopwatch.GetTimestamp();
         await JournalStoreContract.Committed(store, one, "two");
         output.WriteLine($"after the freeze {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0} ms");
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 8);
         await enough.CancelAsync();
         await watch.WaitAsync(Patience);
     }

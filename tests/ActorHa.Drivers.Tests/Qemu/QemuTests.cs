@@ -29,6 +29,7 @@ public class QemuTests
     }
 
     [NeedsFact("qemu-system-x86_64")]
+    [Trait("Length", "Long")]
     public async Task A_killed_vm_is_noticed_at_once()
     {
         await using var bench = new Bench();
