@@ -13,6 +13,8 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
     private static readonly (string Member, string Link)[] Cables =
         [("applejack", "direct"), ("rainbowdash", "direct"), ("witness", "main"), ("rainbowdash", "main"), ("applejack", "main")];
 
+    private static readonly string[] Hosts = ["applejack", "rainbowdash"];
+
     /// <summary>ACTORHA_LONG_CUT=300 cuts for five minutes, with the default timers. Without it, these tests shorten both.</summary>
     private static readonly int? LongCut = int.TryParse(Environment.GetEnvironmentVariable("ACTORHA_LONG_CUT"), out var s) ? s : null;
 
@@ -62,6 +64,46 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
     }
 
     [SiteFact]
+    public async Task Routes_are_set_only_while_the_cluster_is_protected()
+    {
+        await AddLinkAsync();
+        await SetMainCablesAsync("down");
+        await UntilAsync("both hosts to have a route", async () => await CountHostsWithRouteAsync() == 2);
+        await UntilAsync("observe mode", async () =>
+        {
+            // The command may fail after it was accepted, because the hosts lose their quorum with the routes.
+            await TryAsync("applejack", "unprotect", "--yes");
+            return (await Running.StatusAsync("applejack"))?.Observing == true;
+        });
+        // The first host that removes its route can keep the other from reading the last entry.
+        await UntilAsync("a host to remove its route", async () => await CountHostsWithRouteAsync() < 2);
+        await SetMainCablesAsync("up");
+        await AwaitLinksAsync();
+        var index = (await Running.StatusAsync("applejack"))!.Index;
+        await UntilAsync("rainbowdash to read the journal", async () => (await Running.StatusAsync("rainbowdash"))?.Index >= index);
+
+        // The restarted agent cannot read the journal, so only its stored mode keeps it from setting a route.
+        await SetMainCablesAsync("down");
+        await Lab.AskAsync("restart", "rainbowdash", "agent");
+        await UntilAsync("both hosts to stay on the failed link", async () =>
+            await HasAsync("applejack", new("main", "rainbowdash", Up: false, InUse: true))
+            && await HasAsync("rainbowdash", new("main", "applejack", Up: false, InUse: true)));
+        await UntilAsync("the quorum to end", async () => await Running.StatusAsync("applejack") is { Quorate: false });
+        Assert.Equal(0, await CountHostsWithRouteAsync());
+
+        await SetMainCablesAsync("up");
+        await AwaitLinksAsync();
+        await UntilAsync("protection", async () => (await TryAsync("applejack", "protect", "--yes")).Contains("accepted"));
+        await UntilAsync("all to be protected and running", Running.IsReadyAsync);
+        await SetMainCablesAsync("down");
+        await UntilAsync("both hosts to have a route again", async () => await CountHostsWithRouteAsync() == 2);
+        await SetMainCablesAsync("up");
+        await AwaitLinksAsync();
+        await NobodyFencedAsync();
+        await EndAsync();
+    }
+
+    [SiteFact]
     public async Task A_host_that_hangs_fails_over()
     {
         await AddLinkAsync();
@@ -88,6 +130,17 @@ public sealed class TwoLinkTests(TwoLinkSite site, ITestOutputHelper output) : S
             {{(LongCut is null ? "cluster { policies.isolation-limit = 50s, timers.port-grace = 10s }" : "")}}
             """);
         await AwaitLinksAsync();
+    }
+
+    private async Task SetMainCablesAsync(string state)
+    {
+        foreach (var host in Hosts) await Lab.AskAsync("cable", host, "main", state);
+    }
+
+    private async Task<int> CountHostsWithRouteAsync()
+    {
+        var rules = await Task.WhenAll(Hosts.Select(host => Lab.AskAsync("inside", [host, "ip", "rule", "list"])));
+        return rules.Count(reply => reply.Text.Contains("lookup 7411", StringComparison.Ordinal));
     }
 
     private async Task CutAsync(string member, string link, int seconds)

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Heartbeats;
 
-/// <summary>Follows the configured links, reports what is heard on them, and routes connections around a dead one.</summary>
+/// <summary>
+/// Follows the configured links and reports what is heard on them. In a protected cluster it routes connections around a dead link.
+/// </summary>
 internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadOnlyList<HeartbeatPeer> peers)
 {
     private static readonly TimeSpan WithLinks = TimeSpan.FromMilliseconds(100), Without = TimeSpan.FromSeconds(2);
@@ -21,18 +23,32 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
     private readonly Dictionary<MemberName, string?> _applied = [];
     private Instant _retryAt;
 
+    /// <summary>
+    /// See <see cref="Observing.ActionGate.AllowsRoutes"/>. It is stored with the links, because the next agent may need a route to read
+    /// the journal.
+    /// </summary>
+    private bool _allowsRoutes;
+
     /// <summary>Sockets that cannot be opened, and routes that cannot be set.</summary>
     public IReadOnlyList<AlarmDto> Alarms { get; private set; } = [];
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var plan = Stored();
+        (var plan, _allowsRoutes) = Stored();
         try
         {
             while (true)
             {
                 if (agent.ReadModel.Now is { State: { ConfigNumber: > 0 } state } && LinkPlan.Of(state.Config) is var next && next != plan)
                     Store(plan = next);
+                if (agent.Gate.AllowsRoutes is { } allowsRoutes && allowsRoutes != _allowsRoutes)
+                {
+                    _allowsRoutes = allowsRoutes;
+                    _retryAt = default;
+                    Store(plan);
+                }
+
+                if (!_allowsRoutes) ClearRoutes();
                 Follow(plan);
                 await Task.Delay(thread.Links is null ? Without : WithLinks, stop);
             }
@@ -49,7 +65,7 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         if (!plan.LinksOf(agent.Who.Name).Any())
         {
             Use(null);
-            _routes.Clear();
+            ClearRoutes();
             return;
         }
 
@@ -58,7 +74,8 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         var hasChanged = links.Look();
         if (!hasChanged && now < _retryAt) return;
         // Also without a change: the decision loop may have started since.
-        agent.Commands.Tell(new LinksSaid(links.View));
+        var view = _allowsRoutes ? links.View : links.View with { Routes = LinkView.Empty.Routes };
+        agent.Commands.Tell(new LinksSaid(view));
         _retryAt = now + Without;
         links.Open();
         var faults = links.Faults.Select(fault => $"{agent.Who.Name} cannot use the link {fault.Link} ({fault.Why})");
@@ -67,8 +84,15 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         static AlarmDto Alarm(string text) => AlarmKind.LinkBroken.Raise(text);
     }
 
+    private void ClearRoutes()
+    {
+        _routes.Clear();
+        _applied.Clear();
+    }
+
     private string? Route(HeartbeatLinks links, HeartbeatPeer peer)
     {
+        if (!_allowsRoutes) return null;
         if (!links.View.Routes.TryGetValue(peer.Name, out var link)) return null;
         var via = links.Plan.AddressOf(link, peer.Name);
         var isKnown = _applied.TryGetValue(peer.Name, out var applied);
@@ -93,19 +117,20 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         agent.Commands.Tell(new LinksSaid(LinkView.Empty));
     }
 
-    private LinkPlan Stored()
+    private (LinkPlan Plan, bool AllowsRoutes) Stored()
     {
+        var nothing = (LinkPlan.Empty, false);
         try
         {
             if (!File.Exists(_file) || JsonSerializer.Deserialize<StoredPlan>(File.ReadAllText(_file)) is not { Format: 1 } stored)
-                return LinkPlan.Empty;
+                return nothing;
             var links = stored.Links.ToImmutableSortedDictionary(link => link.Key, link => Of(link.Value));
-            return new(links, stored.GuestLink, stored.Silence);
+            return (new(links, stored.GuestLink, stored.Silence), stored.AllowsRoutes);
         }
         catch (Exception e) when (e is IOException or JsonException or FormatException or ArgumentException)
         {
             // The journal has them too.
-            return LinkPlan.Empty;
+            return nothing;
         }
 
         static LinkConfig Of(Dictionary<string, string> addresses) =>
@@ -115,10 +140,11 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
     private void Store(LinkPlan plan)
     {
         var links = plan.Links.ToDictionary(l => l.Key, l => l.Value.Addresses.ToDictionary(at => at.Key.Value, at => at.Value));
+        var stored = new StoredPlan(1, links, plan.GuestLink, plan.Silence, _allowsRoutes);
         try
         {
             if (links.Count == 0) File.Delete(_file);
-            else File.WriteAllText(_file, JsonSerializer.Serialize(new StoredPlan(1, links, plan.GuestLink, plan.Silence)));
+            else File.WriteAllText(_file, JsonSerializer.Serialize(stored));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -126,7 +152,9 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         }
     }
 
-    private sealed record StoredPlan(int Format, Dictionary<string, Dictionary<string, string>> Links, string GuestLink, TimeSpan Silence);
+    // A file of version 0.4.0 has no AllowsRoutes. Its cluster may be protected, and may need the routes for its quorum.
+    private sealed record StoredPlan(
+        int Format, Dictionary<string, Dictionary<string, string>> Links, string GuestLink, TimeSpan Silence, bool AllowsRoutes = true);
 }
 
 internal static partial class LinkLog

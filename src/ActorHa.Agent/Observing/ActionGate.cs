@@ -27,6 +27,7 @@ public sealed class ActionGate
 
     private volatile GateState _state;
     private volatile bool _wasProtected;
+    private volatile ClusterState? _followed;
 
     /// <summary>Raised by the decision loop when <see cref="State"/> has changed. A handler must not block.</summary>
     public event Action? Changed;
@@ -39,6 +40,17 @@ public sealed class ActionGate
 
     /// <summary>The cluster observes after <c>actorha unprotect</c>, so a watchdog that runs may be ours.</summary>
     public bool WasProtected => _wasProtected;
+
+    /// <summary>
+    /// Whether connections may be routed over a second link; null until the journal has been read. Routes stay allowed until every host has
+    /// finished <c>actorha unprotect</c>, because a host that lost its quorum before that could be reset by its watchdog.
+    /// </summary>
+    public bool? AllowsRoutes => _followed switch
+    {
+        null or { ConfigNumber: 0 } => null,
+        { Observation: null } => true,
+        { Observation: var observation } state => state.Config.Hosts.Keys.Any(observation.IsGivingBack),
+    };
 
     /// <summary>See <see cref="ClusterState.GivenBack"/>. Only for the decision loop, which learns of it before the drivers do.</summary>
     internal IReadOnlyDictionary<VmName, GivenBackVm> GivenBack { get; private set; } = ClusterState.Empty.GivenBack;
@@ -56,6 +68,7 @@ public sealed class ActionGate
     /// <param name="s">The state; null until the journal was read to its end, because older entries may say "protected".</param>
     public void Follow(MemberName self, ClusterState? s)
     {
+        _followed = s;
         _wasProtected = s?.Observation is { WasProtected: true };
         GivenBack = s?.GivenBack ?? GivenBack;
         var next = s switch

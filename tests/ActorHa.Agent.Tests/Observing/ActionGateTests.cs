@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Threading.Channels;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Observing;
+using ActorHa.Agent.Tests.Fencing;
 using ActorHa.Core;
 using ActorHa.Ports;
 
@@ -34,6 +35,23 @@ public sealed class ActionGateTests : IDisposable
         }
         _gate.Follow(Self, Protected);
         Assert.Equal(["off", "on", "check", "start", "stop", "describe", "open"], await TryEverythingAsync());
+    }
+
+    [Fact]
+    public void Routes_are_allowed_from_protect_until_every_host_has_given_its_vms_back()
+    {
+        var config = PowerOnly.Site(Self, "192.0.2.7").Config;
+        bool? AllowsRoutes(ClusterState? state)
+        {
+            _gate.Follow(new MemberName("witness"), state);
+            return _gate.AllowsRoutes;
+        }
+
+        Assert.Null(AllowsRoutes(null));
+        Assert.Null(AllowsRoutes(ClusterState.Empty));
+        Assert.False(AllowsRoutes(Observing with { Config = config }));
+        Assert.True(AllowsRoutes(Protected with { Config = config }));
+        Assert.True(AllowsRoutes(GivingBack with { Config = config }));
     }
 
     [Fact]
