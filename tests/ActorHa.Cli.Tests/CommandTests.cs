@@ -10,7 +10,6 @@ public sealed class CommandTests
     private static readonly CommandResult Yes = new(true, "mail is wanted again", 42);
 
     [Theory]
-    [InlineData("vm start mail", "/vm", "{\"vm\":\"mail\",\"action\":\"start\",\"target\":null,\"operator\":\"twilight\"}")]
     [InlineData("vm stop mail", "/vm", "{\"vm\":\"mail\",\"action\":\"stop\",\"target\":null,\"operator\":\"twilight\"}")]
     [InlineData("vm move mail", "/vm", "{\"vm\":\"mail\",\"action\":\"move\",\"target\":null,\"operator\":\"twilight\"}")]
     [InlineData("vm move mail rainbowdash", "/vm", "{\"vm\":\"mail\",\"action\":\"move\",\"target\":\"rainbowdash\",\"operator\":\"twilight\"}")]
@@ -38,7 +37,7 @@ public sealed class CommandTests
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /vm"] = Yes with { DecidedBy = "witness" };
-        var taken = await Run.Plain(agent, "vm", "start", "mail");
+        var taken = await Run.Plain(agent, "vm", "stop", "mail");
         Assert.Equal((ExitCodes.Ok, "accepted by witness (#42): mail is wanted again\n", ""), taken);
         agent.Answers["POST /fence/drill"] = new CommandResult(false, "maintenance") { DecidedBy = "witness" };
         var refused = await Run.Plain(agent, "fence", "drill", "applejack", "--yes");
@@ -121,6 +120,7 @@ public sealed class CommandTests
     public async Task What_is_done_already_is_no_failure()
     {
         await using var agent = await FakeAgent.StartAsync();
+        agent.Answers["GET /status"] = Samples.Well;
         agent.Answers["POST /vm"] = new CommandResult(true, "mail is wanted running already");
         var taken = await Run.Plain(agent, "vm", "start", "mail");
         Assert.Equal((ExitCodes.Ok, "accepted: mail is wanted running already\n", ""), taken);
@@ -130,7 +130,7 @@ public sealed class CommandTests
     public async Task A_request_that_the_agent_does_not_understand_exits_2()
     {
         await using var agent = await FakeAgent.StartAsync();
-        Assert.Equal((ExitCodes.Bad, "", "actorha: nothing at /vm\n"), await Run.Plain(agent, "vm", "start", "mail"));
+        Assert.Equal((ExitCodes.Bad, "", "actorha: nothing at /vm\n"), await Run.Plain(agent, "vm", "stop", "mail"));
     }
 
     [Fact]
@@ -223,7 +223,7 @@ public sealed class CommandTests
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /vm"] = (Func<HttpContext, Task>)(context => Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(_ => { }, TaskScheduler.Default));
         Assert.Equal((ExitCodes.NoAnswer, "", "actorha: the agent did not answer within 0.5 s; the command may still have been accepted: see actorha history\n"),
-            await Run.Plain(agent, "vm", "start", "mail", "--timeout", "500ms"));
+            await Run.Plain(agent, "vm", "stop", "mail", "--timeout", "500ms"));
     }
 
     [Theory]

@@ -63,6 +63,7 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
             Failover: s.MayMove(name))
         {
             Blocked = state == VmStateDto.Waiting && owner is not null && !isLost,
+            Outside = vm.Outside?.Reason,
             Move = move,
             Guest = guest,
         };

@@ -17,11 +17,12 @@ internal static class VmCommands
             Description = "Use the disks that this host has; writes that they lack are lost",
             HelpName = "HOST",
         };
-        var start = new Command("start", "Start a VM on a host with enough free memory") { started, copy };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation if it may run outside the cluster" };
+        var start = new Command("start", "Start a VM on a host with enough free memory") { started, copy, yes };
         var stop = new Command("stop", "Stop a VM and keep it stopped") { stopped, force };
         act(start, (call, parsed) => parsed.GetValue(copy) is { } host
             ? call.SendAsync(ApiContract.UseCopy, new UseCopyCommand(parsed.GetRequiredValue(started), host, call.Terminal.Operator))
-            : call.SendAsync(ApiContract.Vm, Order(call, parsed.GetRequiredValue(started), VmAction.Start)));
+            : StartAsync(call, parsed.GetRequiredValue(started), parsed.GetValue(yes)));
         act(stop, (call, parsed) =>
             call.SendAsync(
                 ApiContract.Vm, Order(call, parsed.GetRequiredValue(stopped), VmAction.Stop) with { Force = parsed.GetValue(force) }));
@@ -32,6 +33,26 @@ internal static class VmCommands
     }
     /// <summary>The option of all commands that would wait for a task of the hypervisor.</summary>
     public static Option<bool> Force() => new("--force") { Description = "Do not wait for a backup or another task; it will fail" };
+
+    /// <summary>Without a terminal it only warns of a VM that may run outside the cluster, so that existing scripts keep working.</summary>
+    private static async Task<int> StartAsync(Call call, string vm, bool yes)
+    {
+        if (await WhyOutsideAsync(call, vm) is { } reason)
+        {
+            var warning = $"warning: {vm} may run outside the cluster: it {reason}. If it still runs, a second copy will corrupt its disks";
+            await call.Terminal.Error.WriteLineAsync(Terminal.Plain(warning));
+            var asks = call.Terminal.InputIsTerminal && !yes;
+            if (asks && !call.Terminal.Confirm(Terminal.Plain($"Have you made sure that {vm} runs nowhere?"))) return ExitCodes.Bad;
+        }
+
+        return await call.SendAsync(ApiContract.Vm, Order(call, vm, VmAction.Start));
+    }
+
+    private static async Task<string?> WhyOutsideAsync(Call call, string vm)
+    {
+        var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
+        return status.Vms.FirstOrDefault(listed => listed.Name == vm)?.Outside;
+    }
 
     private static Command Move(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {

@@ -283,6 +283,13 @@ public sealed record VmDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Blocked { get; init; }
 
+    /// <summary>
+    /// Why it may run outside the cluster, as in "was migrated away from pve1, and no member has received it". A start command ends that
+    /// state. Left out of the JSON otherwise, and by agents before 0.5.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Outside { get; init; }
+
     /// <summary>Its host is down, and not yet proven off.</summary>
     [JsonIgnore]
     public bool IsLost => this is { State: VmState.Waiting, Host: not null, Blocked: false };

@@ -42,6 +42,20 @@ public sealed class StatusPageTests
         Assert.Equal([new Ports.Api.UnmanagedGuestDto("proxmox", "105", "web", Running: true)], host.Unmanaged);
     }
 
+    [Fact]
+    public void A_vm_that_may_run_outside_the_cluster_has_a_field_for_that()
+    {
+        VmName left = new("left"), other = new("other");
+        var vm = new VmConfig(0, 64, false, [Self, Host], 3, TimeSpan.Zero, TimeSpan.Zero, "", "");
+        var state = PowerOnly.Site(Host, "192.0.2.7");
+        state = state with { Config = state.Config with { Vms = state.Config.Vms.Add(left, vm).Add(other, vm) } };
+        state = state.With(left, v => v with { Outside = new VmDeparture("was migrated away", 2) });
+        var readModel = new ClusterReadModel();
+        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+        var outside = PageOf(readModel).Page().Vms.ToDictionary(listed => listed.Name, listed => listed.Outside);
+        Assert.Equal(("was migrated away", null), (outside["left"], outside["other"]));
+    }
+
     /// <summary>The host that may still run a copy was lost: it owns nothing, and yet a VM waits for it.</summary>
     [Fact]
     public async Task Who_confirms_reads_which_vms_start_elsewhere_also_where_only_a_copy_holds_them()
