@@ -115,8 +115,11 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
         _ when StartDependencies.IsWaiting(s, name) => StartDependencies.WhyWait(s, name)!,
+        VmStateDto.Active when vm.Owner?.Host == v.Self && WhyUnseen(name) is { } why => $"not confirmed: {why}",
         _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)) : "",
     };
+
+    private string? WhyUnseen(VmName name) => v.Vms.GetValueOrDefault(name) is { Condition: VmCondition.Unknown } seen ? seen.Detail : null;
 
     private string WhyLost(VmName name, MemberName host) => $"{host} is {Heard(host)}: {WayOut(name, host)}";
 

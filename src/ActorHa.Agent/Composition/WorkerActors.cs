@@ -39,6 +39,12 @@ public sealed class WorkerActors(
     private WatchdogThread? _watchdog;
     private bool _wasObserving;
 
+    /// <summary>The newest state, which the supervisors read from their own threads.</summary>
+    private volatile ClusterState _state = ClusterState.Empty;
+
+    /// <summary>False while <see cref="_state"/> may come from the middle of the journal.</summary>
+    private volatile bool _hasBeenCurrent;
+
     /// <summary>Guests of this host that stand still.</summary>
     public GuestStateMonitor Guests { get; init; } = new(who.Name);
 
@@ -63,6 +69,7 @@ public sealed class WorkerActors(
     /// <inheritdoc/>
     public void Know(ClusterState state)
     {
+        _state = state;
         foreach (var unused in bench.Know(state)) _ = unused.DisposeAsync().AsTask();
         // Whoever the configuration has brought gets its actor, before anybody is told of it.
         foreach (var host in state.Config.Hosts.Keys.Where(h => h != who.Name && !_fencers.ContainsKey(h))) _fencers[host] = FencerOf(host);
@@ -100,7 +107,11 @@ public sealed class WorkerActors(
     }
 
     /// <inheritdoc/>
-    public void Confirm(bool isCurrent) => (hypervisor as IKnowsVms)?.Confirm(isCurrent);
+    public void Confirm(bool isCurrent)
+    {
+        if (isCurrent) _hasBeenCurrent = true;
+        (hypervisor as IKnowsVms)?.Confirm(isCurrent);
+    }
 
     /// <inheritdoc/>
     public void Obey(Orders orders)
@@ -147,7 +158,15 @@ public sealed class WorkerActors(
     {
         var watch = new VmLifecycle(clock.Now, timers.RetryFirst);
         var log = logs.CreateLogger("vm");
-        return actors.ActorOf(Props.Create(() => new VmSupervisorActor(vm, watch, on, searcher, Quorum, log)), $"vm-{vm}");
+        Func<bool> runsHere = () => MayBeRecordedAsRunning(vm);
+        return actors.ActorOf(Props.Create(() => new VmSupervisorActor(vm, watch, on, searcher, Quorum, runsHere, log)), $"vm-{vm}");
+    }
+
+    private bool MayBeRecordedAsRunning(VmName vm)
+    {
+        if (!_hasBeenCurrent) return true;
+        var state = _state;
+        return state.Owns(who.Name, vm) && state.Vm(vm).Active;
     }
 
     private void Watch(ClusterState s)

@@ -6,16 +6,27 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Vms;
 
-/// <summary>The hands of <see cref="VmLifecycle"/> for one VM on this host.</summary>
+/// <summary>Feeds the <see cref="VmLifecycle"/> of one VM on this host, and executes its effects.</summary>
 public sealed class VmSupervisorActor(
     VmName vm,
     VmLifecycle watch,
     IHypervisor hypervisor,
     IActorRef searcher,
     IActorRef quorum,
+    Func<bool> mayBeRecordedAsRunning,
     ILogger log) : StateMachineActor<VmMessage>
 {
+    private const string EndIsUnknown = "its process is gone, and its hypervisor does not answer whether somebody has stopped it";
+
+    private static readonly TimeSpan SearchAgainAfter = TimeSpan.FromSeconds(1);
+
     private (VmCondition, string, int)? _logged;
+
+    /// <summary>Whether this supervisor has ever known the VM's condition.</summary>
+    private bool _hasKnownCondition;
+
+    /// <summary>The timer of the next search, while the end of the VM's last process is unknown.</summary>
+    private ICancelable? _nextSearch;
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -28,6 +39,8 @@ public sealed class VmSupervisorActor(
     /// <inheritdoc/>
     protected override void Take(VmMessage message)
     {
+        if (message is VmTick && _nextSearch is not null) searcher.Tell(new LookNow());
+        if (message is VmLooked looked) message = AcceptOrSearchAgain(looked);
         foreach (var effect in watch.Receive(message, Now, (hypervisor as IFollowsDisks)?.DisksOf(vm)))
         {
             switch (effect)
@@ -36,6 +49,7 @@ public sealed class VmSupervisorActor(
                     var line = (s.Seen.Condition, s.Seen.Detail, s.Seen.Pid);
                     if (line != _logged) VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
                     _logged = line;
+                    _hasKnownCondition |= s.Seen.Condition != VmCondition.Unknown;
                     quorum.Tell(new VmStatusReported(vm, s.Seen));
                     break;
                 case LookForVm:
@@ -62,6 +76,20 @@ public sealed class VmSupervisorActor(
                     break;
             }
         }
+    }
+
+    /// <summary>
+    /// A VM that ended while no agent was running has crashed, or was stopped, hibernated or migrated. Only its hypervisor knows which, so
+    /// the VM waits for a complete answer. A VM that fails over to this host is not recorded as running here, and does not wait.
+    /// </summary>
+    private VmMessage AcceptOrSearchAgain(VmLooked looked)
+    {
+        _nextSearch?.Cancel();
+        _nextSearch = null;
+        var hasEndedUnwatched = looked.Pid is null && !_hasKnownCondition && mayBeRecordedAsRunning();
+        if (!hasEndedUnwatched || !looked.Activity.IsIncomplete) return looked;
+        _nextSearch = After(SearchAgainAfter, new VmTick());
+        return new VmNotSeen(EndIsUnknown);
     }
 
     private void Migrate(MigrationOrder order)

@@ -111,6 +111,9 @@ public sealed record VmActivity
     /// <summary>It has no process, and a completed migration ended the last one, perhaps while no agent was running.</summary>
     public bool WasMigrated { get; init; }
 
+    /// <summary>The hypervisor has not answered in full, so <see cref="EndedBy"/> and <see cref="WasMigrated"/> are not known.</summary>
+    public bool IsIncomplete { get; init; }
+
     /// <summary>Whether a backup is running. It may have started a process that is not meant to stay.</summary>
     internal bool IsBackup => Task?.Kind == OperationKind.Backup;
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
@@ -13,9 +12,6 @@ public sealed partial class HostHypervisor
     /// <summary>Replaced only by a list that differs.</summary>
     private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = NotTold;
 
-    /// <summary>When that list got its first VM.</summary>
-    private long _managedSince;
-
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
     {
@@ -29,7 +25,6 @@ public sealed partial class HostHypervisor
 
         var known = _managed;
         if (known != NotTold && known.Count == managed.Count && managed.All(vm => known.GetValueOrDefault(vm.Key) == vm.Value)) return;
-        if (known.Count == 0) _managedSince = Stopwatch.GetTimestamp();
         _managed = managed.ToDictionary();
         ForgetOtherGuests();
     }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Processes;
 using ActorHa.Ports;
@@ -12,13 +11,8 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     /// <summary>A search waits no longer for what a hypervisor is doing. It takes milliseconds, unless something hangs.</summary>
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// For this long after the VMs are first known, searches do wait. The first one decides whether a VM that ended while no agent was
-    /// running has crashed, or was stopped or migrated, and an agent that has just started is slow.
-    /// </summary>
-    private static readonly TimeSpan FirstSearches = TimeSpan.FromSeconds(10);
-
     private static readonly VmActivity Busy = new() { IsBusy = true };
+    private static readonly VmActivity Unanswered = new() { IsBusy = true, IsIncomplete = true };
 
     /// <summary>The processes whose end has not been told yet.</summary>
     private readonly ConcurrentDictionary<WatchedVm, bool> _untold = new();
@@ -89,14 +83,12 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     {
         List<VmName> vms = [.. _managed.Where(vm => vm.Value.Driver == backend.Driver).Select(vm => vm.Key)];
         if (vms.Count == 0) return [];
-        var left = FirstSearches - Stopwatch.GetElapsedTime(_managedSince);
-        var timeout = left > ActivityTimeout ? left : ActivityTimeout;
         // A backend may need two reads in a row, and must answer in time even if both hang.
-        var readTimeout = timeout * 0.4;
+        var readTimeout = ActivityTimeout * 0.4;
         async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync(readTimeout))
             .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
             .ToList();
-        return await WithinAsync(timeout, ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Busy)));
+        return await WithinAsync(ActivityTimeout, ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Unanswered)));
     }
 
     private static Task<bool?> IsInertAsync(WatchedVm vm) =>

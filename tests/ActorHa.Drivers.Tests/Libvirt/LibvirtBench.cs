@@ -70,15 +70,18 @@ internal sealed class LibvirtBench(bool ownsImages = false) : IAsyncDisposable
     }
 
     /// <summary>What a search says that libvirt is doing to the VM.</summary>
-    public async Task<VmActivity> ActivityAsync(HostHypervisor agent) =>
-        (await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None)).Activities.GetValueOrDefault(Vm, VmActivity.None);
+    public Task<VmActivity> ActivityAsync(HostHypervisor agent) => ActivityAsync(agent, _ => true);
 
-    /// <summary>Waits until a search says that.</summary>
+    /// <summary>Waits until a complete search reports the expected activity.</summary>
     public async Task<VmActivity> ActivityAsync(HostHypervisor agent, Func<VmActivity, bool> isExpected)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         for (; ; await Task.Delay(20, patience.Token))
-            if (await ActivityAsync(agent) is var activity && isExpected(activity)) return activity;
+        {
+            var search = await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None);
+            var activity = search.Activities.GetValueOrDefault(Vm, VmActivity.None);
+            if (!activity.IsIncomplete && isExpected(activity)) return activity;
+        }
     }
 
     public StartOrder Order(long epoch, string? definition = null) =>

@@ -27,17 +27,20 @@ internal static class ProxmoxCalls
 
     public static Task<StopAnswer> KillAsync(HostHypervisor agent, VmName vm) => agent.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
 
-    public static async Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm)
+    public static Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm) => ActivityAsync(agent, vm, _ => true);
+
+    /// <summary>The result of one search, which may be incomplete.</summary>
+    public static async Task<VmActivity> SearchOnceAsync(HostHypervisor agent, VmName vm)
     {
         var search = await ((IFollowsOperations)agent).SearchAsync(CancellationToken.None);
         return search.Activities.GetValueOrDefault(vm, VmActivity.None);
     }
 
-    /// <summary>Waits until the VM's activity is the expected one. On a busy machine a search may report no more than "busy".</summary>
+    /// <summary>Waits until the VM's activity is the expected one. On a busy machine a search may be incomplete.</summary>
     public static async Task<VmActivity> ActivityAsync(HostHypervisor agent, VmName vm, Func<VmActivity, bool> isExpected)
     {
         var seen = VmActivity.None;
-        await UntilAsync(async () => isExpected(seen = await ActivityAsync(agent, vm)));
+        await UntilAsync(async () => (seen = await SearchOnceAsync(agent, vm)) is { IsIncomplete: false } && isExpected(seen));
         return seen;
     }
 

@@ -31,17 +31,15 @@ public sealed class SavedMemoryTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_new_agent_waits_for_a_slow_configuration_to_learn_of_a_hibernation()
+    public async Task A_hibernation_is_unknown_while_the_configuration_hangs_and_known_afterwards()
     {
         await using var cluster = new StandInCluster();
         Hibernate(cluster);
         var agent = cluster.Agent("hosta", [_vm]);
 
-        var stall = cluster.StallFilesAsync("hosta", TimeSpan.FromSeconds(1));
-        var first = await ActivityAsync(agent, _vm.Vm);
-        await stall;
+        await cluster.StallFilesAsync("hosta", async () => Assert.True((await SearchOnceAsync(agent, _vm.Vm)).IsIncomplete));
 
-        Assert.Equal(OperationKind.Hibernate, first.EndedBy?.Kind);
+        Assert.Equal(OperationKind.Hibernate, (await ActivityAsync(agent, _vm.Vm)).EndedBy?.Kind);
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]

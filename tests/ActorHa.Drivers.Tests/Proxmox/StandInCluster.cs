@@ -143,12 +143,18 @@ internal sealed class StandInCluster : IAsyncDisposable
     }
 
     /// <summary>The node's cluster file system does not answer for this long.</summary>
-    public async Task StallFilesAsync(string name, TimeSpan duration)
+    public async Task StallFilesAsync(string name, Func<Task> meanwhile)
     {
         const int sigCont = 18, sigStop = 19;
         Assert.Equal(0, Native.Kill(_nodes[name].Id, sigStop));
-        await Task.Delay(duration);
-        Assert.Equal(0, Native.Kill(_nodes[name].Id, sigCont));
+        try
+        {
+            await meanwhile();
+        }
+        finally
+        {
+            Assert.Equal(0, Native.Kill(_nodes[name].Id, sigCont));
+        }
     }
 
     /// <summary>It boots; what its last life had in memory is gone.</summary>

@@ -19,7 +19,8 @@ internal interface IGuestOperations
 
     /// <summary>
     /// The tasks that are working on its VMs: <see cref="VmActivity.Task"/>, <see cref="VmActivity.IsBusy"/> and
-    /// <see cref="VmActivity.EndedBy"/>. Asked before each search; a failure or a late answer makes all its VMs count as busy.
+    /// <see cref="VmActivity.EndedBy"/>. Asked before each search; a failure or a late answer makes all its VMs count as busy,
+    /// and as <see cref="VmActivity.IsIncomplete"/>.
     /// </summary>
     /// <param name="readTimeout">The longest wait for each file or daemon that may hang, before answering without it.</param>
     Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout) =>

@@ -107,7 +107,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         {
             var work = await WorkAsync(CancellationToken.None);
             var hibernation = NoteHibernation(id, work);
-            var by = StoppedBy(id, work) ?? await HibernatedByAsync(id, work, ConfigTimeout);
+            var by = StoppedBy(id, work) ?? HibernatedBy(id, work, await TryReadAsync(id, ConfigTimeout, CancellationToken.None));
             // A hibernation changes its lock only after QEMU has quit. One whose QEMU has crashed never does.
             if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > Told - ConfigTimeout) return by;
         }
@@ -162,7 +162,16 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     {
         if (NoteHibernation(id, work) is null && IsRunning(id)) _hibernations.TryRemove(id, out _);
         if (activity.EndedBy is not null || (IsRunning(id) && !_hibernations.ContainsKey(id))) return activity;
-        return activity with { EndedBy = await HibernatedByAsync(id, work, readTimeout) };
+        try
+        {
+            var file = await ReadAsync(id).WaitAsync(readTimeout);
+            return activity with { EndedBy = HibernatedBy(id, work, file) };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            // Only the VM's configuration shows whether it was hibernated.
+            return activity with { IsIncomplete = true };
+        }
     }
 
     private HypervisorTask? NoteHibernation(string id, List<PveTask> work) =>
@@ -170,9 +179,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
             ? _hibernations[id] = hibernation
             : null;
 
-    private async Task<HypervisorTask?> HibernatedByAsync(string id, List<PveTask> work, TimeSpan readTimeout)
+    private HypervisorTask? HibernatedBy(string id, List<PveTask> work, VmFile? file)
     {
-        var file = await TryReadAsync(id, readTimeout, CancellationToken.None);
         if (file is not { HasSavedMemory: true } || file.Node != _self) return null;
         var hasQuit = file.Lock == "suspending" && work.Exists(w => w.CallOn(id) is ["cleanup", _, "1", "0"]);
         // Memory that a start has touched says nothing about the end of the process that this start created.
