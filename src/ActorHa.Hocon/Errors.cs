@@ -15,6 +15,9 @@ public readonly record struct Origin(string File, int Line, int Column)
 /// <param name="Why">The reason, where it is not obvious; else empty.</param>
 public sealed record HoconError(Origin Origin, string Key, string Found, string Expected, string Why = "")
 {
+    /// <summary>Whether the key is one that no reader has asked for: it is misspelt, or belongs to another version.</summary>
+    public bool IsUnknownKey { get; init; }
+
     /// <summary><c>file:line:column: key: found X, expected Y (why)</c>.</summary>
     public override string ToString() =>
         $"{Origin}: {(Key.Length > 0 ? Key + ": " : "")}found {Found}, expected {Expected}{(Why.Length > 0 ? $" ({Why})" : "")}";

@@ -233,7 +233,10 @@ public sealed class Section
                 PathOf(key),
                 "an unknown key",
                 meant is not null ? $"\"{meant}\"" : KnownKeys(),
-                isDotted ? "a dot leads to a key inside: a name has none" : ""));
+                isDotted ? "a dot leads to a key inside: a name has none" : "")
+            {
+                IsUnknownKey = true,
+            });
         }
     }
 

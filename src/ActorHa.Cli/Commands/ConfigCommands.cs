@@ -170,7 +170,7 @@ internal static class ConfigCommands
         }
         foreach (var error in inForce.Errors) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(error.ToString()));
         // Written by a version that knew other keys: comparing with half of it would hide changes.
-        if (inForce.Errors.Any(e => e.Found == "an unknown key"))
+        if (inForce.Errors.Any(e => e.IsUnknownKey))
         {
             await call.Terminal.Error.WriteLineAsync(
                 "actorha: this version cannot read the current configuration; use the same version as the agent");
