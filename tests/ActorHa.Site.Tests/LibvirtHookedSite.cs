@@ -15,7 +15,7 @@ public sealed class LibvirtHookedSite : SiteUnderTest
 
     protected override string? Missing => Needs.Missing("libvirtd");
 
-    protected override SiteDescription Describe(SiteDescription site) => site with { Driver = "libvirt" };
+    protected override SiteDescription Describe(SiteDescription site) => site with { Driver = "libvirt", UnwatchedDisks = ["tickets"] };
 
     protected override async Task BeforeConfigurationAsync()
     {

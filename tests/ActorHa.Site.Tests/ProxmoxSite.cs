@@ -124,9 +124,15 @@ public class ProxmoxSite : SiteUnderTest
         Snippets = Path.Combine(Home, host),
     };
 
-    /// <summary>A shared disk, of which Proxmox does not know.</summary>
+    /// <summary>
+    /// A shared disk, of which Proxmox does not know. The small guest writes to the BIOS's first disk, which without a boot index is the
+    /// empty one that the stand-in adds.
+    /// </summary>
     protected virtual string[] DiskArguments(string vm) =>
-        ["-drive", $"file={Paths.Shared}/{vm}.img,format=raw,if=virtio,cache=none,file.locking=off"];
+    [
+        "-drive", $"file={Paths.Shared}/{vm}.img,id=shared,format=raw,if=none,cache=none,file.locking=off",
+        "-device", "virtio-blk-pci,drive=shared,bootindex=100",
+    ];
 
     private string Configuration(string vm) =>
         $"""

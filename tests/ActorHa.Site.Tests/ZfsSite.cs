@@ -75,7 +75,7 @@ public sealed class ZfsSite : ProxmoxHookedSite
         Edit("mail", text => $"{text}virtio0: tank:{First},size=1M\nvirtio1: tank:{Second},size=1M\n");
         var job = $"local: {Job}\n\ttarget {Hosts[1]}\n\tschedule yearly\n\tsource {Hosts[0]}\n\tdisable 1\n";
         File.WriteAllText(Path.Combine(Home, "store", "tree", "replication.cfg"), job);
-        return described;
+        return described with { UnwatchedDisks = ["mail"] };
     }
 
     /// <summary>A run that finds its target still booting would be repeated only after five minutes.</summary>

@@ -15,10 +15,36 @@ public class JudgeTests
     private static VmVerdict Try(IEnumerable<SerialLine>? serial = null, IEnumerable<DiskAdvance>? disk = null, IEnumerable<ProcessLife>? processes = null) =>
         Judge.Try(new Evidence([.. serial ?? []], [.. disk ?? []], [.. processes ?? []])).Vms.GetValueOrDefault("mail", new VmVerdict([], []));
 
+    private static Evidence RanWithoutAWrite =>
+        new([Line(500, 1, "A", 1, Judge.LinesThatImplyAWrite)], [], []) { DiskSeenUntilMs = MailSeenUntil(600) };
+
+    private static ImmutableDictionary<string, double> MailSeenUntil(double ms) => Evidence.None.DiskSeenUntilMs.Add("mail", ms);
+
     private static Witness[] Witnesses(VmVerdict v) => [.. v.Violations.Select(x => x.By)];
 
     [Fact]
     public void Nothing_seen_is_clean() => Assert.True(Judge.Try(Evidence.None).Clean);
+
+    [Fact]
+    public void A_guest_that_ran_and_never_wrote_fails_the_verdict()
+    {
+        var verdict = Judge.Try(RanWithoutAWrite);
+        Assert.False(verdict.Clean);
+        Assert.True(verdict.Vms["mail"].NeverWrote);
+        Assert.True(Judge.Try(RanWithoutAWrite with { Disk = [Wrote("A", 1, 1, 0, 100)] }).Clean);
+    }
+
+    [Fact]
+    public void A_guest_that_ended_after_its_first_line_need_not_have_written() =>
+        Assert.True(Judge.Try(RanWithoutAWrite with { Serial = [Line(500, 1, "A", 1)] }).Clean);
+
+    [Fact]
+    public void Lines_after_the_last_look_at_the_disk_imply_no_write() =>
+        Assert.True(Judge.Try(RanWithoutAWrite with { DiskSeenUntilMs = MailSeenUntil(400) }).Clean);
+
+    [Fact]
+    public void A_guest_whose_disk_is_not_watched_need_not_write() =>
+        Assert.True(Judge.Try(RanWithoutAWrite with { DiskSeenUntilMs = Evidence.None.DiskSeenUntilMs }).Clean);
 
     [Fact]
     public void A_life_after_another_is_clean_and_both_are_runs()

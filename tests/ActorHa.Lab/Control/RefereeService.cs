@@ -12,15 +12,17 @@ public sealed class RefereeService : IAsyncDisposable
     private readonly LabPaths _paths;
     private readonly SerialRecorder _serial;
     private readonly ProcessSampler _processes = new(TimeSpan.FromMilliseconds(50));
-    private readonly IReadOnlyList<DiskSampler> _disks;
+    private readonly Dictionary<string, DiskSampler> _disks;
 
     /// <summary>Begins to look.</summary>
-    public RefereeService(LabPaths paths)
+    /// <param name="paths">The lab's files.</param>
+    /// <param name="unwatchedDisks">See <see cref="SiteDescription.UnwatchedDisks"/>.</param>
+    public RefereeService(LabPaths paths, IEnumerable<string> unwatchedDisks)
     {
         _paths = paths;
         _serial = new SerialRecorder(paths.Dir);
         foreach (var vm in SiteFiles.Vms) _serial.Listen(vm);
-        _disks = [.. SiteFiles.Vms.Select(vm => new DiskSampler(Path.Combine(paths.Shared, $"{vm}.img")))];
+        _disks = SiteFiles.Vms.Except(unwatchedDisks).ToDictionary(vm => vm, vm => new DiskSampler(Path.Combine(paths.Shared, $"{vm}.img")));
     }
 
     /// <summary>The verdict on all that was seen so far.</summary>
@@ -31,7 +33,9 @@ public sealed class RefereeService : IAsyncDisposable
         // Read once: the logs of a long session are long, and this is asked again and again.
         var serial = SiteFiles.Vms.ToDictionary(vm => vm, vm => GuestMarks.Read(_paths.Dir, vm).Lines);
         var lives = _processes.Lives;
-        var verdict = Referee.Judge.Try(new Evidence([.. serial.Values.SelectMany(l => l)], [.. _disks.SelectMany(d => d.Advances)], lives));
+        var seenUntil = _disks.ToImmutableDictionary(disk => disk.Key, disk => disk.Value.SeenUntilMs);
+        var evidence = new Evidence([.. serial.Values.SelectMany(l => l)], [.. _disks.Values.SelectMany(d => d.Advances)], lives);
+        var verdict = Referee.Judge.Try(evidence with { DiskSeenUntilMs = seenUntil });
         return new RefereeReport(
             verdict.Clean,
             LabClock.Now,
@@ -39,13 +43,14 @@ public sealed class RefereeService : IAsyncDisposable
                 [.. v.Value.Runs.Select(r => new RefereedRun(
                     r.Host, r.Epoch, r.FromMs, r.ToMs,
                     FirstWord(serial.GetValueOrDefault(v.Key, []), r, lives), Started(lives, v.Key, r)))],
-                [.. v.Value.Violations.Select(b => b.Story)]))]);
+                [.. v.Value.Violations.Select(b => b.Story)],
+                v.Value.NeverWrote))]);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var disk in _disks) await disk.DisposeAsync();
+        foreach (var disk in _disks.Values) await disk.DisposeAsync();
         await _processes.DisposeAsync();
         await _serial.DisposeAsync();
     }
@@ -64,7 +69,7 @@ public sealed class RefereeService : IAsyncDisposable
 }
 
 /// <summary>What the referee says.</summary>
-/// <param name="Clean">No VM was ever seen running twice.</param>
+/// <param name="Clean">No VM was ever seen running twice, and every guest that ran was seen writing.</param>
 /// <param name="NowMs">The referee's clock (CLOCK_MONOTONIC, ms).</param>
 /// <param name="Vms">VM by VM.</param>
 public sealed record RefereeReport(bool Clean, double NowMs, IReadOnlyList<RefereedVm> Vms)
@@ -78,14 +83,17 @@ public sealed record RefereeReport(bool Clean, double NowMs, IReadOnlyList<Refer
             foreach (var run in vm.Runs)
                 text.AppendLine(string.Create(CultureInfo.InvariantCulture, $"{vm.Vm,-8} on {run.Host,-12} e{run.Epoch,-4} from {run.FromMs / 1000:0.000} to {run.ToMs / 1000:0.000} s"));
             foreach (var violation in vm.Violations) text.AppendLine($"{vm.Vm,-8} RAN TWICE: {violation}");
+            if (vm.NeverWrote) text.AppendLine($"{vm.Vm,-8} NEVER WROTE: its guest ran, and no write was seen on its disk");
         }
-        text.AppendLine(Clean ? "referee: no VM ran twice" : "referee: a VM ran twice");
+        if (Clean) text.AppendLine("referee: no VM ran twice");
+        else if (Vms.Any(vm => vm.Violations.Count > 0)) text.AppendLine("referee: a VM ran twice");
+        else text.AppendLine("referee: a guest never wrote, so its disk proves nothing");
         return text.ToString();
     }
 }
 
 /// <summary>One VM.</summary>
-public sealed record RefereedVm(string Vm, IReadOnlyList<RefereedRun> Runs, IReadOnlyList<string> Violations);
+public sealed record RefereedVm(string Vm, IReadOnlyList<RefereedRun> Runs, IReadOnlyList<string> Violations, bool NeverWrote);
 
 /// <summary>One run of a VM: process seen, first word of the guest; ms of the referee's clock.</summary>
 public sealed record RefereedRun(string Host, long Epoch, double FromMs, double ToMs, double? FirstWordMs, double? ProcessMs);

@@ -16,6 +16,7 @@ public sealed class DiskSampler : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly List<DiskAdvance> _advances = [];
     private readonly Task _running;
+    private double _seenUntilMs = double.NegativeInfinity;
 
     /// <summary>Begins to look.</summary>
     /// <param name="path">The raw image; it must exist and keep its size.</param>
@@ -38,6 +39,9 @@ public sealed class DiskSampler : IAsyncDisposable
         }
     }
 
+    /// <summary>When the last complete look began. Read it before <see cref="Advances"/>, which then has every earlier write.</summary>
+    public double SeenUntilMs => Volatile.Read(ref _seenUntilMs);
+
     private async Task RunAsync()
     {
         using var timer = new PeriodicTimer(_interval);
@@ -52,6 +56,7 @@ public sealed class DiskSampler : IAsyncDisposable
                 var from = LabClock.Now;
                 for (int at = 0, n; at < now.Length && (n = RandomAccess.Read(file, now.AsSpan(at), at)) > 0;) at += n;
                 Compare(before, now, lastLook, LabClock.Now);
+                Volatile.Write(ref _seenUntilMs, from);
                 (before, now, lastLook) = (now, before, from);
             }
             while (await timer.WaitForNextTickAsync(_stop.Token));

@@ -11,6 +11,9 @@ public sealed record Evidence(ImmutableArray<SerialLine> Serial, ImmutableArray<
 {
     /// <summary>Nothing seen.</summary>
     public static readonly Evidence None = new([], [], []);
+
+    /// <summary>By VM, the moment before which every write is in <see cref="Disk"/>. A VM whose disk is not watched is missing.</summary>
+    public ImmutableDictionary<string, double> DiskSeenUntilMs { get; init; } = ImmutableDictionary<string, double>.Empty;
 }
 
 /// <summary>One line of a guest, as the recorder logged it.</summary>

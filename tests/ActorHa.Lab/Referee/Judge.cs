@@ -18,6 +18,7 @@ namespace ActorHa.Lab.Referee;
 /// <see cref="LateMs"/> after the newer's first line convict.</item>
 /// <item><b>Counter</b>: a migrated guest goes on counting. Its source must not have said a number that its target says too.</item>
 /// </list>
+/// A guest that ran and was never seen writing fails the verdict too, because its disk then proves nothing.
 /// </summary>
 public static class Judge
 {
@@ -28,14 +29,31 @@ public static class Judge
     /// </summary>
     public const double LateMs = 500;
 
+    /// <summary>A guest completes a write after every other line, so one that has printed this many has written several times.</summary>
+    public const int LinesThatImplyAWrite = 10;
+
     /// <summary>Judges each VM that occurs in the evidence.</summary>
     public static Verdict Try(Evidence evidence)
     {
         var vms = evidence.Serial.Select(l => l.Vm).Concat(evidence.Disk.Select(d => d.Vm)).Concat(evidence.Processes.Select(p => p.Vm));
-        return new Verdict(vms.Distinct().Order(StringComparer.Ordinal).ToImmutableSortedDictionary(vm => vm, vm => TryOne(new Evidence(
-            [.. evidence.Serial.Where(l => l.Vm == vm)],
-            [.. evidence.Disk.Where(d => d.Vm == vm)],
-            [.. evidence.Processes.Where(p => p.Vm == vm)]))));
+        return new Verdict(vms.Distinct().Order(StringComparer.Ordinal).ToImmutableSortedDictionary(vm => vm, VerdictOf));
+
+        VmVerdict VerdictOf(string vm)
+        {
+            var own = new Evidence(
+                [.. evidence.Serial.Where(l => l.Vm == vm)],
+                [.. evidence.Disk.Where(d => d.Vm == vm)],
+                [.. evidence.Processes.Where(p => p.Vm == vm)]);
+            return TryOne(own) with { NeverWrote = NeverWrote(evidence, vm) };
+        }
+    }
+
+    /// <summary>Only lines from before the last look at the disk count, so a slow machine cannot cause a failure.</summary>
+    private static bool NeverWrote(Evidence evidence, string vm)
+    {
+        if (!evidence.DiskSeenUntilMs.TryGetValue(vm, out var seenUntil)) return false;
+        if (evidence.Disk.Any(write => write.Vm == vm)) return false;
+        return evidence.Serial.Any(line => line.Vm == vm && line.Counter >= LinesThatImplyAWrite && line.ArrivalMs < seenUntil);
     }
 
     private static VmVerdict TryOne(Evidence e) => new(Runs(e), [.. ByProcesses(e.Processes), .. ByDisk(e.Disk), .. BySerial(e)]);
@@ -131,12 +149,16 @@ public static class Judge
 /// <summary>What the judge found, by VM.</summary>
 public sealed record Verdict(ImmutableSortedDictionary<string, VmVerdict> Vms)
 {
-    /// <summary>No VM ran twice, as far as the evidence reaches.</summary>
-    public bool Clean => Vms.Values.All(v => v.Violations.IsEmpty);
+    /// <summary>No VM ran twice, as far as the evidence reaches, and every guest that ran was seen writing.</summary>
+    public bool Clean => Vms.Values.All(v => v.Violations.IsEmpty && !v.NeverWrote);
 }
 
 /// <summary>One VM's lives and the breaches of single-active.</summary>
-public sealed record VmVerdict(ImmutableArray<Run> Runs, ImmutableArray<Violation> Violations);
+public sealed record VmVerdict(ImmutableArray<Run> Runs, ImmutableArray<Violation> Violations)
+{
+    /// <summary>Its guest ran, and no write was seen on its disk.</summary>
+    public bool NeverWrote { get; init; }
+}
 
 /// <summary>A life of a VM as seen from outside: certainly existing from, last certainly alive at.</summary>
 public sealed record Run(string Host, long Epoch, double FromMs, double ToMs);

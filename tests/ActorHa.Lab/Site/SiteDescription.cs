@@ -64,6 +64,9 @@ public sealed record SiteDescription
     /// <summary>The hosts have the CA's key and sign their entries, as after <c>actorha init</c>. Not with <see cref="Systemd"/>.</summary>
     public bool HostsSign { get; init; }
 
+    /// <summary>The VMs that are not meant to write to their images in the shared folder. The referee expects writes of the rest.</summary>
+    public IReadOnlyList<string> UnwatchedDisks { get; init; } = [];
+
     /// <summary>The driver of the hosts' fence devices; one of <see cref="Devices.LabDevices.Kinds"/>.</summary>
     public string Device { get; init; } = Devices.LabDevices.Kinds[0];
 
