@@ -24,6 +24,8 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
 
     internal static string? Root => Environment.GetEnvironmentVariable("ACTORHA_ROOT");
 
+    private string AptRepository => Path.Combine(_paths.Shared, "release");
+
     private string Deb => Path.Combine(_paths.Shared, "actorha.deb");
 
     public async Task InitializeAsync()
@@ -109,34 +111,14 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
     [PackageFact]
     public async Task A_cluster_of_0_3_0_is_upgraded_from_the_repository_and_takes_the_key_from_its_witness_under_running_VMs()
     {
-        var (old, folder) = (Path.Combine(_paths.Shared, "old.deb"), Path.Combine(_paths.Shared, "release"));
-        File.Copy(Environment.GetEnvironmentVariable("ACTORHA_OLD_PACKAGE")!, old, overwrite: true);
-        const string release = """
-            export GNUPGHOME=$(mktemp -d)
-            trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
-            gpg --quiet --batch --passphrase '' --quick-generate-key test@example.org ed25519 sign never
-            rm -rf "$2"; "$1/ops/release" --key test@example.org --out "$2" "$3"
-            """;
-        using (var making = Process.Start("sh", ["-ec", release, "release", ReleasedVersion.Repository!, folder, Deb]))
-            await making.WaitForExitAsync();
-        await Task.WhenAll(Members.Select(member => AptAsync(member, $"install {old}")));
-        await SetUpAsync();
+        await SetUpOlderClusterAsync("ACTORHA_PACKAGE_0_3_0");
         var before = await VmProcessesAsync();
 
         foreach (var member in Members)
         {
             if (member != Members[0])
                 Assert.Contains("needs version 0.4.0", await _console.RefusedAsync(Members[0], "secrets rotate --yes"));
-            await _console.ShellAsync(member, $"""
-                cp -r {folder} /srv; rm -f /etc/apt/sources.list.d/*
-                echo 'deb [signed-by=/srv/release/actorha.gpg] file:/srv/release stable main' >/etc/apt/sources.list
-                """);
-            await AptAsync(member, "update");
-            await AptAsync(member, "install actorha");
-            await _site.AwaitAsync($"{member} to run 0.4.0", async () =>
-                (await _site.SiteAsync(Members[0]))?.Members is { } all && all.All(m => m.Word is not null)
-                && all.Any(m => (m.Name, m.Version) == (member, "0.4.0")), Generous);
-            await _site.AwaitReadyAsync(Say, Generous);
+            await UpgradeAsync(member);
         }
 
         Assert.Contains("actorha secrets rotate", (await _console.TryAsync("witness", "doctor")).Text);
@@ -148,6 +130,48 @@ public sealed class PackageTests(ITestOutputHelper output) : IAsyncLifetime
         await _site.AwaitReadyAsync(Say, Generous);
         Assert.Equal(before, await VmProcessesAsync());
         await FailOverAsync();
+    }
+
+    [PackageFact]
+    public async Task A_cluster_of_the_last_release_is_upgraded_from_the_repository_under_running_VMs_and_still_fails_over()
+    {
+        await SetUpOlderClusterAsync("ACTORHA_OLD_PACKAGE");
+        var before = await VmProcessesAsync();
+        foreach (var member in Members) await UpgradeAsync(member);
+        Assert.Equal(before, await VmProcessesAsync());
+        await FailOverAsync();
+    }
+
+    /// <summary>Sets a cluster up from the package that this variable names, and makes a repository with the new package.</summary>
+    private async Task SetUpOlderClusterAsync(string variable)
+    {
+        var old = Path.Combine(_paths.Shared, "old.deb");
+        File.Copy(Environment.GetEnvironmentVariable(variable)!, old, overwrite: true);
+        const string release = """
+            export GNUPGHOME=$(mktemp -d)
+            trap 'gpgconf --kill all; rm -rf "$GNUPGHOME"' EXIT
+            gpg --quiet --batch --passphrase '' --quick-generate-key test@example.org ed25519 sign never
+            rm -rf "$2"; "$1/ops/release" --key test@example.org --out "$2" "$3"
+            """;
+        using (var making = Process.Start("sh", ["-ec", release, "release", ReleasedVersion.Repository!, AptRepository, Deb]))
+            await making.WaitForExitAsync();
+        await Task.WhenAll(Members.Select(member => AptAsync(member, $"install {old}")));
+        await SetUpAsync();
+    }
+
+    private async Task UpgradeAsync(string member)
+    {
+        var version = $"{Core.Readers.Today}";
+        await _console.ShellAsync(member, $"""
+            cp -r {AptRepository} /srv; rm -f /etc/apt/sources.list.d/*
+            echo 'deb [signed-by=/srv/release/actorha.gpg] file:/srv/release stable main' >/etc/apt/sources.list
+            """);
+        await AptAsync(member, "update");
+        await AptAsync(member, "install actorha");
+        await _site.AwaitAsync($"{member} to run {version}", async () =>
+            (await _site.SiteAsync(Members[0]))?.Members is { } all && all.All(m => m.Word is not null)
+            && all.Any(m => (m.Name, m.Version) == (member, version)), Generous);
+        await _site.AwaitReadyAsync(Say, Generous);
     }
 
     private async Task SetUpAsync()
