@@ -111,7 +111,7 @@ public static class ClusterConfigReader
         var hosts = ReadHosts(cluster, devices, timers);
         var witnesses = ReadWitnesses(cluster, hosts);
         var entries = cluster.NamedEntries("vms", Reference.Template("vm"));
-        var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts));
+        var vms = entries.ToImmutableSortedDictionary(e => new VmName(e.Name), e => VmReader.Read(e.Section, hosts, doubts));
         PlacementKeys.Check(entries, vms, hosts);
         SharedDisks.Look(entries, doubts);
         SharedPorts.Look(entries, doubts);

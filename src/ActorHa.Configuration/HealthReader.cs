@@ -13,12 +13,18 @@ internal static class HealthReader
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Hour = TimeSpan.FromHours(1), Day = TimeSpan.FromDays(1);
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static HealthConfig? Read(Section vm, bool isContainer)
+    /// <summary>Hosts scan their hypervisors this often, so a shorter task can begin and end between two scans.</summary>
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
+
+    public static HealthConfig? Read(Section vm, bool isContainer, Doubts doubts)
     {
         if (vm.Optional("health", Reference.Template("health")) is not { } section) return null;
         var probes = ImmutableSortedDictionary.CreateBuilder<string, ProbeConfig>(StringComparer.Ordinal);
         foreach (var (name, probe) in section.NamedEntries("probes", _ => Reference.Template("probe")))
+        {
             probes[name] = ReadProbe(probe, isContainer);
+            WarnIfTooQuick(probe, probes[name], doubts);
+        }
         if (probes.Count > MostProbes) section.Violate("probes", $"{probes.Count} probes", $"at most {MostProbes}");
         var health = new HealthConfig
         {
@@ -89,6 +95,18 @@ internal static class HealthReader
             Grace = section.Duration("grace", TimeSpan.Zero, Day),
             Misses = section.Integer("misses", 1, 1000),
         };
+    }
+
+    private static void WarnIfTooQuick(Section section, ProbeConfig probe, Doubts doubts)
+    {
+        var failsAfter = probe.Interval * probe.Misses;
+        if (failsAfter > ScanInterval) return;
+        doubts.Warn(
+            section.Origin,
+            section.Path,
+            $"a probe that fails after {Units.Print(failsAfter)}",
+            $"misses × interval of more than {Units.Print(ScanInterval)}",
+            "a short task of the hypervisor, such as a snapshot, could make a healthy guest count as failed");
     }
 
     private static string? AsEndpoint(string text)

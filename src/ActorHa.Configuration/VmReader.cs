@@ -15,7 +15,7 @@ internal static class VmReader
     private static readonly string[] Drivers = ["qemu", "libvirt", .. ProxmoxKind.All.Select(kind => kind.Driver)];
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts)
+    public static VmConfig Read(Section section, ImmutableSortedDictionary<MemberName, HostConfig> hosts, Doubts doubts)
     {
         var driver = section.Word("driver", Drivers) ?? "";
         var definition = ReadDefinition(section, driver, out var told);
@@ -31,7 +31,7 @@ internal static class VmReader
             Definition: definition)
         {
             MemoryIsTold = ProxmoxKind.Of(driver) is not null && section.Value("memory") is null,
-            Health = HealthReader.Read(section, isContainer: driver == ProxmoxKind.Container.Driver),
+            Health = HealthReader.Read(section, isContainer: driver == ProxmoxKind.Container.Driver, doubts),
             Preemptible = section.Boolean("preemptible"),
             OnGuestShutdown =
                 section.OneOf("on-guest-shutdown", ("restart", GuestShutdownPolicy.Restart), ("stay-off", GuestShutdownPolicy.StayOff)),

@@ -46,6 +46,16 @@ public sealed class HealthReaderTests
         "vms.mail.health.probes.x: tcp a:1, every 10s, timeout 5s, grace 5m, 12 misses → tcp a:2",
         Assert.Single(ConfigDiff.Between(Read("probes.x.tcp = \"a:1\"").Whole(), Read("probes.x.tcp = \"a:2\"").Whole())));
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(6, false)]
+    public void A_probe_that_fails_within_five_seconds_is_accepted_with_a_warning(int misses, bool warns)
+    {
+        var read = Read($"probes.x {{ guest-agent = yes, interval = 1s, misses = {misses} }}");
+        Assert.Equal(misses, HealthOf(read).Probes["x"].Misses);
+        Assert.Equal(warns, read.Doubts.Warnings.Any(warning => warning.Key == "cluster.vms.mail.health.probes.x"));
+    }
+
     private static HealthConfig HealthOf(ClusterConfigResult read) => read.Whole().Vms[new("mail")].Health!;
 
     private static ClusterConfigResult Read(string health) => ClusterConfigReader.Parse($$"""
