@@ -53,7 +53,7 @@ public static class Bench
             if (options.Viewers > 0) Progress(viewers.Summary);
             result = result with { Clean = (await running.Lab.RefereeAsync()).Clean };
             if (options.Json) await output.WriteLineAsync(JsonSerializer.Serialize<object>(result, Indented));
-            else await output.WriteAsync($"{result.ToText()}referee: {(result.Clean ? "no VM ran twice" : "A VM RAN TWICE, OR NEVER WROTE")}\n");
+            else await output.WriteAsync($"{result.ToText()}referee: {(result.Clean ? "no VM ran twice" : "FAILED")}\n");
             return result.Clean ? 0 : 1;
         }
         finally

@@ -22,7 +22,8 @@ public sealed class RefereeService : IAsyncDisposable
         _paths = paths;
         _serial = new SerialRecorder(paths.Dir);
         foreach (var vm in SiteFiles.Vms) _serial.Listen(vm);
-        _disks = SiteFiles.Vms.Except(unwatchedDisks).ToDictionary(vm => vm, vm => new DiskSampler(Path.Combine(paths.Shared, $"{vm}.img")));
+        _disks = SiteFiles.Vms.Except(unwatchedDisks)
+            .ToDictionary(vm => vm, vm => new DiskSampler(Path.Combine(paths.Shared, $"{vm}.img")));
     }
 
     /// <summary>The verdict on all that was seen so far.</summary>
