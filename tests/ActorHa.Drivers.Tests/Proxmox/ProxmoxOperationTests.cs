@@ -36,25 +36,23 @@ public sealed class ProxmoxOperationTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_new_agent_on_a_slow_host_waits_to_learn_who_stopped_a_vm_but_later_searches_do_not_wait()
+    public async Task A_search_on_a_slow_host_is_incomplete_and_a_later_one_says_who_stopped_the_vm()
     {
         await using var cluster = new StandInCluster(true, Node);
         var vm = cluster.Add(Node, Hooked);
         cluster.OwnHook(Node, vm);
         await StartAsync(cluster.Agent(Node, [vm]), vm, 7);
         cluster.Do(Node, "api", "ann@pve", "stop", vm.Id);
-        cluster.IsShuttingDown = () =>
-        {
-            // The injected fault: systemctl blocks for longer than the 500 ms that a search usually waits.
-            Thread.Sleep(TimeSpan.FromSeconds(1));
-            return false;
-        };
-
+        var answer = new TaskCompletionSource<bool>();
+        // The injected fault: systemctl blocks until the test lets it answer.
+        cluster.IsShuttingDown = () => answer.Task.Result;
         var agent = cluster.Agent(Node, [vm]);
+
+        var whileBlocked = await SearchOnceAsync(agent, vm.Vm);
+        answer.SetResult(false);
+
+        Assert.True(whileBlocked.IsIncomplete);
         Assert.Equal("ann@pve", (await ActivityAsync(agent, vm.Vm)).EndedBy?.User);
-        // A supervisor ignores a search that began before it did, so the second may be the first that counts.
-        Assert.Equal("ann@pve", (await ActivityAsync(agent, vm.Vm)).EndedBy?.User);
-        await ActivityAsync(agent, vm.Vm, activity => activity is { IsBusy: true, EndedBy: null });
     }
 
     [NeedsTheory(StandInCluster.Programs, root: true)]
