@@ -16,7 +16,7 @@ public sealed class ForecastMapperTests
         [
             new(older.Value, "0.4.0", "", report),
             new(witness.Value, "0.5.0", "", report with { SilentVoters = [host.Value] }),
-        ]);
+        ], []);
 
         var facts = ForecastMapper.Facts(ClusterState.Empty, site, [older, host, witness]);
 

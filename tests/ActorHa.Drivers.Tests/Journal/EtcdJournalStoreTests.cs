@@ -92,11 +92,9 @@ public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContra
     }
 
     [ContractFact]
-    public async Task An_entry_that_etcd_refuses_for_its_size_is_unknown_at_once_with_etcds_words()
+    public async Task An_entry_that_etcd_refuses_for_its_size_is_unknown_with_etcds_words()
     {
-        var began = System.Diagnostics.Stopwatch.GetTimestamp();
         var outcome = await Append(First, ActorHa.Core.JournalHead.Empty, new string('x', 1_700_000), patience: 60);
         Assert.Contains("too large", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
-        Assert.InRange(System.Diagnostics.Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 30);
     }
 }

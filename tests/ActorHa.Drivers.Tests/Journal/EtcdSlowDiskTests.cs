@@ -47,6 +47,7 @@ public sealed class EtcdSlowDiskTests(ITestOutputHelper output)
     }
 
     [NeedsFact("etcd strace")]
+    [Trait("Length", "Long")]
     public async Task With_a_host_dead_entries_come_through_a_disk_that_needs_a_second()
     {
         // As the unit has them: a vote, too, needs a sync, and one that comes after the candidate's time-out is lost.

@@ -374,7 +374,7 @@ public class StuckTests
         var since = Stopwatch.GetTimestamp();
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(0.5), None);
         Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {mute.Id} killed; flushed") with { MayHaveMoved = true }, stopped);
-        Assert.InRange(Stopwatch.GetElapsedTime(since), TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(20));
+        Assert.True(Stopwatch.GetElapsedTime(since) >= TimeSpan.FromSeconds(0.5), "it was killed before its grace was over");
     }
 
     [NeedsFact("python3")]

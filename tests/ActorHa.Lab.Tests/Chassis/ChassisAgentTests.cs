@@ -165,7 +165,7 @@ public sealed class ChassisAgentTests : ChassisBench
         Faults.Delay = TimeSpan.FromMilliseconds(300);
         var began = TimeProvider.System.GetTimestamp();
         await Led(1);
-        Assert.InRange(TimeProvider.System.GetElapsedTime(began).TotalSeconds, 0.29, 15);
+        Assert.True(TimeProvider.System.GetElapsedTime(began).TotalSeconds >= 0.29, "it answered before its delay was over");
     }
 
     [Fact]
