@@ -66,7 +66,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
             Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk"
                 : world.Member(at).Mind is { } mind ? DiskClaims.Lacks(mind.State, mind.View, vm) : null,
             SilentVoters = SilentVotersOf(world, member),
-            SilentVotersOf = other => Reports(world, world.Member(other), member) ? SilentVotersOf(world, world.Member(other)) : null,
+            SilentVotersOf = other => ReportOf(world, world.Member(other)),
             Snapshot = (at, vm) => world.Member(at).Mind?.View.Storage.GetValueOrDefault(vm)?.Replication?.Snapshot,
             // As the other hosts report it: none checks its own fence device.
             FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
@@ -85,8 +85,12 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
     }
 
-    private static bool Reports(WorldModel world, SimMember member, SimMember to) =>
-        member is { Mind: not null, Machine.Runs: true } && world.Network.Linked(member, to);
+    /// <summary>A member names the voters that it does not reach in its pulses, which need the quorum.</summary>
+    private static List<MemberName>? ReportOf(WorldModel world, SimMember member)
+    {
+        if (member is not { Mind.View.Quorate: true, Machine.Runs: true }) return null;
+        return SilentVotersOf(world, member) is [_, ..] silent ? silent : null;
+    }
 
     private static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
     {
@@ -107,10 +111,12 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
     private void KeepsTheForecast()
     {
         if (plan.Aftermath == Aftermath.ForecastWithDamage) Damage();
-        var askable = Hosts.Append(world.Admin).Where(member => member.Mind is not null).ToList();
         var living = Hosts.FindAll(host => State.Host(host.Name).IsLiving);
-        if (askable.Count == 0 || living.Count == 0) return;
+        if (living.Count == 0) return;
         var victim = Pick(living);
+        // An agent that has started without quorum knows no host yet, and has no forecast for any.
+        var askable = Hosts.Append(world.Admin).Where(member => member.Mind?.State.Host(victim.Name).IsLiving == true).ToList();
+        if (askable.Count == 0) return;
         var forecast = ForecastOf(world, Pick(askable), victim.Name);
         var began = world.Time.Now;
         Kill(victim);

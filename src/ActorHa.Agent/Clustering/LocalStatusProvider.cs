@@ -26,9 +26,6 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     /// <summary>What this host lacks for VMs that it might have to take over.</summary>
     public Func<IReadOnlyDictionary<string, string>?> Lacks { get; set; } = () => null;
 
-    /// <summary>The voters whose etcd member does not respond to this member.</summary>
-    public Func<IReadOnlyList<string>?> SilentVoters { get; set; } = () => null;
-
     /// <summary>The address of its dashboard for other machines.</summary>
     public string? Dashboard { get; set; }
 
@@ -42,7 +39,6 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
             Findings = Findings(),
             Clock = DateTimeOffset.UtcNow,
             Lacks = Lacks(),
-            SilentVoters = SilentVoters(),
             Dashboard = Dashboard,
         };
         return known()?.View is not { } view ? word : word with

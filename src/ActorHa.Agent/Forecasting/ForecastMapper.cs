@@ -12,13 +12,7 @@ public static class ForecastMapper
         var hosts = (site?.Members ?? [])
             .Where(member => member.Word is not null && s.Config.Hosts.ContainsKey(new(member.Name)))
             .ToDictionary(member => member.Name, member => member.Word!);
-        return new(voters) { FenceFault = FenceFault, Lacks = Lacks, SilentVotersOf = SilentVotersOf };
-
-        List<MemberName>? SilentVotersOf(MemberName member)
-        {
-            var report = site?.Members.FirstOrDefault(other => other.Name == member.Value)?.Word;
-            return report?.SilentVoters?.Select(voter => new MemberName(voter)).ToList();
-        }
+        return new(voters) { FenceFault = FenceFault, Lacks = Lacks };
 
         string? Lacks(MemberName host, VmName vm) => hosts.GetValueOrDefault(host.Value)?.Lacks?.GetValueOrDefault(vm.Value);
 

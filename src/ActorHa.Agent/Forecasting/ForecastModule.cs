@@ -16,13 +16,12 @@ public sealed class ForecastModule
     private readonly PeerAlarmExchange _peers;
     private readonly ClusterModule _cluster;
 
-    /// <summary>Lets this member tell the others what it lacks for a failover, and which voters it does not reach.</summary>
+    /// <summary>Lets this host tell the others what it lacks for a failover.</summary>
     public ForecastModule(AgentContext agent, VmModule vms, MonitorModule monitors, HistoryModule history, ClusterModule cluster)
     {
         (_agent, _etcd, _peers, _cluster) = (agent, monitors.Etcd, monitors.PeerAlarms, cluster);
         Past = new FailoverHistory(history.Queries.Find);
         cluster.LocalStatus.Lacks = () => vms.Failover?.Lacks;
-        cluster.LocalStatus.SilentVoters = () => [.. _etcd.Silent.Select(silent => silent.Voter.Value)];
     }
 
     /// <summary>The newest failovers.</summary>
@@ -42,7 +41,8 @@ public sealed class ForecastModule
         if (_agent.ReadModel.Now is not { } now) return new(false, 0, []);
         var facts = ForecastMapper.Facts(now.State, site, _etcd.Voters) with
         {
-            SilentVoters = [.. _etcd.Silent.Select(s => s.Voter)],
+            SilentVoters = [.. _etcd.Unreached],
+            SilentVotersOf = _peers.UnreachedBy,
             Snapshot = _peers.SnapshotOn,
         };
         var times = new FailoverTimes(now.State.Config, Past.Newest(now))

@@ -19,6 +19,7 @@ public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<Memb
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TwoProbes = (2 * Every) + TimeLimit;
     private readonly ConcurrentDictionary<MemberName, long> _answered = new(voters.Select(v => KeyValuePair.Create(v, time.GetTimestamp())));
 
     /// <summary>The members that have an etcd member.</summary>
@@ -27,6 +28,11 @@ public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<Memb
     /// <summary>Who has not answered for long, and for how long.</summary>
     public IEnumerable<(MemberName Voter, TimeSpan For)> Silent =>
         _answered.OrderBy(a => a.Key).Select(a => (a.Key, time.GetElapsedTime(a.Value))).Where(a => a.Item2 > Long);
+
+    /// <summary>
+    /// The voters that have missed two probes in a row. The forecast does not count on them, long before they are an alarm.
+    /// </summary>
+    public IEnumerable<MemberName> Unreached => voters.Where(voter => time.GetElapsedTime(_answered[voter]) > TwoProbes);
 
     /// <summary>What of it needs a person. Of a member that is silent as a whole other alarms tell.</summary>
     public IEnumerable<AlarmDto> Alarms(View view) => Silent

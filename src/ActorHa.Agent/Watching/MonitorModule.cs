@@ -29,6 +29,7 @@ public sealed class MonitorModule
         PeerAlarms = new PeerAlarmExchange(self, () => agent.Alarms.For(AlarmTargets.Peers), time)
         {
             PausedHere = () => vms.Guests.Paused,
+            UnreachedHere = () => Etcd.Unreached,
             DisksHere = () => agent.ReadModel.Now?.View.Storage,
             CopiedHere = () => (agent.Parts.Hypervisor as IMigratesVms)?.Progress,
         };

@@ -48,6 +48,19 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// <summary>What this host knows of the VMs' disks.</summary>
     public Func<IReadOnlyDictionary<VmName, DiskFacts>?> DisksHere { get; init; } = () => null;
 
+    /// <summary>The voters that this member does not reach.</summary>
+    public Func<IEnumerable<MemberName>> UnreachedHere { get; init; } = () => [];
+
+    /// <summary>
+    /// The voters that another member says it does not reach; null if it names none. They travel with the pulses, because one broken link
+    /// can split the management cluster.
+    /// </summary>
+    public IReadOnlyCollection<MemberName>? UnreachedBy(MemberName member)
+    {
+        lock (_door)
+            return _heard.TryGetValue(member, out var note) && time.GetElapsedTime(note.At) < Fresh ? note.Unreached : null;
+    }
+
     /// <summary>The newest snapshot that a host says it has of a replicated VM, without its name; null = none.</summary>
     public ReplicaSnapshot? SnapshotOn(MemberName host, VmName vm)
     {
@@ -81,6 +94,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         if (CopiedHere()?.Take(MostPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
             notes.Add(new Item(Copied: copied));
         if (ReplicasHere() is { Count: > 0 } replicas) notes.Add(new Item(Replicas: replicas));
+        if (UnreachedHere().Select(voter => voter.Value).ToList() is { Count: > 0 } unreached) notes.Add(new Item(Unreached: unreached));
         var text = notes.Count > 0 ? JsonSerializer.SerializeToUtf8Bytes(notes, ApiContract.Json) : [];
         var pulse = new byte[sizeof(long) + text.Length];
         BinaryPrimitives.WriteInt64LittleEndian(pulse, sent.Ticks);
@@ -125,6 +139,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         {
             Copied = items.Find(n => n.Copied is not null)?.Copied,
             Replicas = items.Find(n => n.Replicas is not null)?.Replicas,
+            Unreached = items.Find(n => n.Unreached is not null)?.Unreached!.Select(voter => new MemberName(voter)).ToList(),
         };
     }
 
@@ -147,9 +162,13 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         public IReadOnlyDictionary<string, int>? Copied { get; init; }
 
         public IReadOnlyDictionary<string, DateTimeOffset>? Replicas { get; init; }
+
+        public IReadOnlyList<MemberName>? Unreached { get; init; }
     }
 
-    /// <summary>An alarm, the paused VMs, the progress of migrations, or replicas. Earlier versions skip what has no name.</summary>
+    /// <summary>
+    /// An alarm, the paused VMs, the progress of migrations, replicas, or voters. Earlier versions skip what has no name.
+    /// </summary>
     private sealed record Item(
         string? Name = null,
         string? Because = null,
@@ -157,5 +176,6 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Paused = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, int>? Copied = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Subject = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, DateTimeOffset>? Replicas = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, DateTimeOffset>? Replicas = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Unreached = null);
 }

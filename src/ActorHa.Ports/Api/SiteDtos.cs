@@ -47,10 +47,6 @@ public sealed record OwnWordDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Lacks { get; init; }
 
-    /// <summary>The voters whose etcd member does not respond to it; null before version 0.5.0.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? SilentVoters { get; init; }
-
     /// <summary>The address of its dashboard; null = it has none that other machines can reach.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Dashboard { get; init; }

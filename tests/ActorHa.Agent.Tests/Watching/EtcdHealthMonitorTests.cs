@@ -42,7 +42,11 @@ public sealed class EtcdHealthMonitorTests
                 await Eventually.True(() => probe.Asked == before + 2, "both are asked every 5 s");
             }
         }
-        await Pass(6);
+        await Pass(2);
+        Assert.Empty(sight.Unreached);
+        await Pass(1);
+        Assert.Equal([W], sight.Unreached);
+        await Pass(3);
         Assert.Empty(sight.Silent);
         await Pass(1);
         Assert.Equal([(W, TimeSpan.FromSeconds(35))], sight.Silent);

@@ -41,6 +41,24 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
+    public void The_voters_that_a_member_does_not_reach_are_known_while_it_names_them_and_pulses()
+    {
+        List<MemberName> unreached = [new("rainbowdash")];
+        var here = Notes(Own);
+        var there = new PeerAlarmExchange(Other, () => [], _time) { UnreachedHere = () => unreached };
+        here.Read(Pulse(Other, there.Write(new Instant(1))));
+        Assert.Equal(unreached, here.UnreachedBy(Other));
+        Assert.Empty(here.Alarms);
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Null(here.UnreachedBy(Other));
+
+        unreached.Clear();
+        here.Read(Pulse(Other, there.Write(new Instant(2))));
+        Assert.Null(here.UnreachedBy(Other));
+    }
+
+    [Fact]
     public void A_paused_guest_is_known_to_all_and_is_no_alarm_for_an_earlier_version()
     {
         var (here, mail) = (Notes(Own), new VmName("mail"));
