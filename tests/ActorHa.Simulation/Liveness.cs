@@ -61,11 +61,13 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // It must also stay so, unless an order or a decision that came late, a host that comes back late, the last act of the one that is
             // lost, a watchdog that had not been fed while there was no majority, or what a migration by hand left behind disturbs it: then it becomes well once more.
             var (orders, back, resets, acts, left) = (world.Audit.Orders + world.Audit.Late, Back, Resets, Acts, world.Audit.Left);
+            // The proof of a lost host may turn a wait for memory into one that needs an operator.
+            var provenOff = ProvenOff;
             world.Run(3);
             seconds += 3;
             if (Missing(stays: true) is not { } lost) return;
             if (world.Audit.Orders + world.Audit.Late == orders && Back == back && Resets == resets && Acts == acts
-                && world.Audit.Left == left)
+                && world.Audit.Left == left && ProvenOff == provenOff)
             {
                 world.Audit.Breach("I6", $"it did not stay healthy: {lost}");
                 return;
@@ -253,6 +255,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
         m.Machine.Boot != _boots[m] && m.Machine.Runs && world.Journal.State.Host(m.Name) is { IsFit: true } h && h.Boot == m.Machine.Boot;
 
     private string Back => Names(_others.Where(IsBack));
+
+    private int ProvenOff => Lost.Count(host => !world.Journal.State.Host(host.Name).IsLiving);
 
     /// <summary>Resets by watchdogs so far; that each was right is checked where it happens.</summary>
     private int Resets => world.Members.Sum(m => m.Watchdog.Resets);

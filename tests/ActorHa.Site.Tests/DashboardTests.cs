@@ -1,7 +1,5 @@
-using System.Text.Json;
 using ActorHa.Dashboard.Tests;
 using ActorHa.Lab;
-using ActorHa.Ports.Api;
 using Microsoft.Playwright;
 using Xunit.Abstractions;
 using static Microsoft.Playwright.Assertions;
@@ -92,13 +90,5 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.Locator(".live")).ToContainTextAsync(member);
         return page;
-    }
-
-    /// <summary>The lab's hosts never have room for all VMs, so the command exits with 4.</summary>
-    private async Task<ForecastDto> ForecastAsync()
-    {
-        var command = $"dotnet {Needs.Artifacts}/actorha.dll --timeout 60s forecast --json; [ $? -eq 4 ]";
-        var answer = await Lab.AskAsync("inside", "witness", "bash", "-c", command);
-        return JsonSerializer.Deserialize<ForecastDto>(answer.Text, ApiContract.Json)!;
     }
 }

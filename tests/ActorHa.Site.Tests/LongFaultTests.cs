@@ -61,6 +61,18 @@ public sealed class LongFaultTests(ShippedSite site, ITestOutputHelper output) :
     }
 
     [SiteFact]
+    public async Task The_forecast_knows_a_broken_link_between_the_other_members_even_when_it_splits_the_management_cluster()
+    {
+        async Task<string?> ObstacleAsync() => (await ForecastAsync("applejack")).Hosts.Single(host => host.Host == "applejack").Obstacle;
+        Assert.Null(await ObstacleAsync());
+        Say((await Lab.CutAsync("rainbowdash", "witness")).Text);
+        const string Warning = "rainbowdash does not reach witness, so it would have no quorum";
+        await UntilAsync("the forecast to warn", async () => await ObstacleAsync() == Warning);
+        await HoldsForAsync(TimeSpan.FromSeconds(30), "the forecast warns", async () => await ObstacleAsync() == Warning);
+        await EndAsync();
+    }
+
+    [SiteFact]
     public async Task Case_47_in_maintenance_a_lost_host_is_left_alone_until_it_ends()
     {
         await Site.CommandAsync(ApiContract.Maintenance, new MaintenanceCommand(true, null, "test"));

@@ -162,6 +162,14 @@ public abstract class SiteTests<TSite>(TSite site, ITestOutputHelper output) : I
     protected async Task<SortedDictionary<string, int>> VmProcessesAsync(string host) =>
         new((await Lab.StatusAsync())[host].Processes.Where(p => p.Role.StartsWith("vm:", StringComparison.Ordinal)).ToDictionary(p => p.Role[3..], p => p.Pid));
 
+    /// <summary>The lab's hosts never have room for all VMs, so the command exits with 4.</summary>
+    protected async Task<ForecastDto> ForecastAsync(string member = "witness")
+    {
+        var command = $"dotnet {Needs.Artifacts}/actorha.dll --timeout 60s forecast --json; [ $? -eq 4 ]";
+        var answer = await Lab.AskAsync("inside", member, "bash", "-c", command);
+        return JsonSerializer.Deserialize<ForecastDto>(answer.Text, ApiContract.Json)!;
+    }
+
     protected Task UntilAsync(string what, Func<Task<bool>> condition) => Running.AwaitAsync(what, condition, Generous);
 
     /// <summary>It holds at every look during this time.</summary>

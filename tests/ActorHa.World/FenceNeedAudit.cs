@@ -134,7 +134,7 @@ internal sealed class FenceNeedAudit(WorldModel world)
     private void JudgeASwitchRestart(ClusterState s, SimMember by, SimMember host, Instant decidedAt)
     {
         if (_isCutOffOnMain.GetValueOrDefault(by) is not { } own || _isCutOffOnMain.GetValueOrDefault(host) is not { } its) return;
-        var onSecond = s.Config.Links[Network.Second].Addresses;
+        if (s.Config.Links.GetValueOrDefault(Network.Second)?.Addresses is not { } onSecond) return;
         if (!onSecond.ContainsKey(by.Name) || onSecond.ContainsKey(host.Name)) return;
         var wereCutOffTogether = own.Until - own.Since > Moment && its.Since < own.Until - Moment && its.Until >= own.Until;
         var isInGrace = Now - own.Until < s.Config.Timers.PortGrace * ByTheFastestClock;
