@@ -14,6 +14,8 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
     /// <summary>Plays the fault, leaves it in place, and checks the outcome.</summary>
     public void Play()
     {
+        // One of the faults applies a configuration without the second link.
+        if (State.Config.Links.IsEmpty) return;
         IsolationFaults.Kind.Start(world, fault);
         world.Run(IsolationFaults.Preparation + 1);
         if (world.Hosts.FirstOrDefault(IsCutOff) is not { } host) return;

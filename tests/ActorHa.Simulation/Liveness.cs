@@ -167,6 +167,7 @@ public sealed class Liveness(WorldModel world, Plan plan)
         }
         FollowTheAlarms(s);
         foreach (var m in world.Members.Where(m => m.Machine.Runs)) m.Hypervisor.ResumeWhatPeopleLeftPaused();
+        foreach (var m in world.Members.Where(m => m.Machine.Runs)) SimStorage.AbortCopies(m);
         // Whose disk was missing starts by itself once that is there.
         bool StartsByItself(VmName vm) =>
             s.Vm(vm) is { Wanted: true, GaveUpOn.IsEmpty: false } && _core.Machine.WaitForDisk.Contains(vm);

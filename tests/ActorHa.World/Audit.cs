@@ -153,11 +153,9 @@ public sealed partial class Audit(WorldModel world)
     /// <summary>An append is on its way.</summary>
     internal void Sent(SimMember by, long index)
     {
-        if (_sent[by.Number] != index)
-        {
-            _decidedAt[by.Number] = world.Time.Now;
-            NoteRoom(by);
-        }
+        var isRepeated = _sent[by.Number] == index;
+        if (!isRepeated) _decidedAt[by.Number] = world.Time.Now;
+        NoteRoom(by, isRepeated);
         (_sent[by.Number], _sentAt[by.Number]) = (index, by.Machine.Now);
     }
 

@@ -7,8 +7,14 @@ public sealed partial class Audit
 {
     private readonly bool[] _knewOfScarceRoom = new bool[world.Size];
 
-    /// <summary>An entry is decided: did its writer know that there is little room?</summary>
-    private void NoteRoom(SimMember by) => _knewOfScarceRoom[by.Number] = by.Mind is { View.NearlyFull.Length: > 0 };
+    /// <summary>
+    /// Notes whether the writer of an entry has known that there is little room. An index that is sent again may carry a new entry.
+    /// </summary>
+    private void NoteRoom(SimMember by, bool isRepeated)
+    {
+        var knewBefore = !isRepeated || _knewOfScarceRoom[by.Number];
+        _knewOfScarceRoom[by.Number] = knewBefore && by.Mind is { View.NearlyFull.Length: > 0 };
+    }
 
     /// <summary>I6: what can wait leaves the last room to what keeps VMs running.</summary>
     private void Wasted(SimMember by, JournalEntry entry)

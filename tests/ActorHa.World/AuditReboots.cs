@@ -114,7 +114,9 @@ public sealed partial class Audit
         var isHindered = world.Network.AnyTrouble || member.Lag > TimeSpan.Zero || world.Time.Now - member.Machine.WokeAt < Recently;
         var isolated = world.Member(host);
         var wasCut = world.Network.WasCutWithin(member, isolated, Recently) || world.Network.WasCutWithin(isolated, member, Recently);
-        if (!isHindered && !wasCut)
+        // The heartbeats of a stuck agent repeat what it last knew of its links.
+        var repeatsOldNews = world.Time.Now - isolated.StuckAt < TimeSpan.FromSeconds(2);
+        if (!isHindered && !wasCut && !repeatsOldNews)
             Breach("I9", $"{by} calls {host} isolated, which it reaches on the main link");
     }
 
@@ -209,12 +211,15 @@ public sealed partial class Audit
     {
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
         if (!process.Guest.IsExecuting || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
-        // After a restore, a host that has not reported yet may be running the VM too.
-        if (s.Config.Hosts.Keys.Any(other => s.Host(other).Reported < s.Restored)) return;
+        if (s.Config.Hosts.Keys.Any(MayRunItToo)) return;
         if (Replicas.OnlyHost(s, s.Vm(vm)) is { } newest && newest != host) return;
         // It has appeared between the agent's last search and the entry.
         if (world.Time.Now - process.Guest.StartedAt < TimeSpan.FromMilliseconds(20)) return;
         Breach("I9", $"{host} stops the only copy of {vm}, which a person has started");
+
+        // A host owes a report after a restore, after a change of the VM, and in a search.
+        bool MayRunItToo(MemberName other) =>
+            s.Host(other).Reported < s.Restored || (other != host && Presence.Of(s, vm, other).Reason == PresenceReason.Unanswered);
     }
 
     private static bool MayHave(ClusterState s, MemberName host, VmName vm)

@@ -44,6 +44,7 @@ public static class HandMigration
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;
         var to = destination.Machine.Spawn(vm, marked ? from.Epoch : null, byHand: true, disks: from.Guest.Disks);
         to.Guest.CameByMigration = true;
+        to.Guest.AwaitsHandMigration = true;
         if (end == MigrationEnd.Hangs) return;
         world.Time.After(takes, () => source.Machine.OnRunning(() => destination.Machine.OnRunning(() =>
         {
@@ -53,6 +54,7 @@ public static class HandMigration
             if (end == MigrationEnd.Fails || !source.Machine.Has(from)) { Vanish(world, destination, to); return; }
             world.Say("hand", $"{vm} has been migrated from {source.Name} to {destination.Name}");
             from.Guest.HasMoved = true;
+            to.Guest.AwaitsHandMigration = false;
             world.Audit.Migrated(source, from, destination, to);
             if (end == MigrationEnd.Succeeds) Leave(world, source, from);
             else world.Time.After(Lingers, () => source.Machine.OnRunning(() => Leave(world, source, from)));

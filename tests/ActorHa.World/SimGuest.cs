@@ -50,6 +50,9 @@ public sealed class SimGuest
     /// <summary>It was created as the target of a migration.</summary>
     public bool CameByMigration { get; set; }
 
+    /// <summary>It is the target of a <see cref="HandMigration"/> that has not reached its switch-over.</summary>
+    public bool AwaitsHandMigration { get; set; }
+
     /// <summary>A person's task has created it, and it is that person's to resume.</summary>
     public bool IsLeftToPeople { get; set; }
 

@@ -94,7 +94,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
             IsBusy = HasTask(vm),
             CopiedPercent = process?.Guest.Migration is { IsOurs: true, IsOver: false } migration ? migration.Percent : null,
             CameByMigration = process?.Guest.CameByMigration == true,
-            IsInert = process?.Guest.IsInert == true,
+            IsInert = process?.Guest is { IsInert: true } or { AwaitsHandMigration: true },
             EndedBy = _endedBy.GetValueOrDefault(vm),
             WasMigrated = WasMigrated(vm),
         };

@@ -80,6 +80,16 @@ public sealed class SimStorage(WorldModel world)
         host.Supervisors.DisksChanged(vm);
     }
 
+    /// <summary>People abort the block jobs that they could not end, because the host hung just then.</summary>
+    public static void AbortCopies(SimMember host)
+    {
+        foreach (var process in host.Machine.Processes.Where(process => process.Guest.BlockJob.Length > 0))
+        {
+            process.Guest.BlockJob = "";
+            host.Supervisors.DisksChanged(process.Vm);
+        }
+    }
+
     /// <summary>A host has lost its power while this process ran.</summary>
     internal void Abandon(SimMachine machine, SimProcess process)
     {
