@@ -15,18 +15,10 @@ public sealed partial class Audit
     private readonly Dictionary<VmName, OrderedMove> _moves = [];
     private readonly Dictionary<(VmName Vm, MemberName Host), BootId> _failedOn = [];
 
-    /// <summary>The VM could not be started there, and has been stable elsewhere since. A live migration risks no reboot.</summary>
+    /// <summary>
+    /// The VM could not be started there, nor anywhere else, or is stable elsewhere since. A live migration risks no reboot.
+    /// </summary>
     private readonly HashSet<(VmName Vm, MemberName Host)> _mayGoBackLive = [];
-
-    /// <summary>The host's driver has reported that the VM's disk is missing there.</summary>
-    private readonly HashSet<(VmName Vm, MemberName Host)> _lackedItsDisk = [];
-
-    /// <summary>A driver has looked for the disk of a VM that failed on its host. A disk that is back ends the cause of that.</summary>
-    internal void LookedForDisk(VmName vm, MemberName host, bool isMissing)
-    {
-        if (isMissing) _lackedItsDisk.Add((vm, host));
-        else if (_lackedItsDisk.Remove((vm, host))) _mayGoBackLive.Add((vm, host));
-    }
 
     /// <summary>A driver has found a lasting obstacle to a live migration.</summary>
     internal void CannotMigrate(VmName vm) => _couldNotMigrate.Add(vm);
@@ -80,8 +72,8 @@ public sealed partial class Audit
             case VmAdopted adopted: _failedOn.Remove((adopted.Vm, adopted.Host)); break;
             case VmHandedOver handed: _failedOn.Remove((handed.Vm, handed.Host)); break;
             case VmReleased { GaveUp: true } left: _failedOn[(left.Vm, entry.Who)] = s.Host(entry.Who).Boot; break;
-            // Another VM's start has shown that the hosts were not to blame.
-            case VmTriedAgain again when HasAnotherRecovered(s, again.Vm):
+            // It has failed on every host, so none of them is worse than the others.
+            case VmTriedAgain again:
                 foreach (var host in s.Vm(again.Vm).GaveUpOn) _mayGoBackLive.Add((again.Vm, host));
                 break;
             case VmSteady steady:
@@ -128,14 +120,6 @@ public sealed partial class Audit
         _moves.Clear();
         _stoppedByPerson.Clear();
         _stoppedByPerson.UnionWith(restored.Vms.Keys.Where(vm => !restored.Vm(vm).Wanted));
-    }
-
-    /// <summary>Whether another VM that had failed everywhere has since begun to run on a host where this one has failed.</summary>
-    private static bool HasAnotherRecovered(ClusterState s, VmName vm)
-    {
-        var failed = s.Vm(vm);
-        var recovered = s.Vms.Values.Where(other => other is { Active: true, Tries: > 0 } && other.Since > failed.Since);
-        return recovered.Any(other => other.Owner is { } owner && failed.GaveUpOn.Contains(owner.Host));
     }
 
     private void ForgetFailures(VmName vm)

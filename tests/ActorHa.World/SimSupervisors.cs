@@ -130,7 +130,6 @@ internal sealed class SimSupervisors(WorldModel world, SimMember member)
         if (member.Mind is not { State: var s, View.Lacks: var known }) return;
         var failed = s.Vms.Where(vm => vm.Value is { Wanted: true } && vm.Value.GaveUpOn.Contains(member.Name) && !s.IsOwned(vm.Key));
         var missing = failed.ToImmutableSortedDictionary(vm => vm.Key, vm => member.Machine.Lacks(vm.Key) ? "its disk" : "");
-        foreach (var (vm, what) in missing) world.Audit.LookedForDisk(vm, member.Name, isMissing: what.Length > 0);
         if (missing.Count + known.Missing.Count > 0) member.Tell(new LacksSaid(missing));
     }
 
