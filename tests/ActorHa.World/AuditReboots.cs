@@ -37,6 +37,8 @@ public sealed partial class Audit
             && s.OperationOf(vm) is { Task.Kind: OperationKind.Stop };
         if (s.PhaseOf(vm) != VmPhase.Stopped && !isJustStopped) return;
         if (s.IsStopped || s.Vm(vm).Stray is not null || world.RunsOn(vm.Value).Length > 1) return;
+        // Before the hosts have reported a new VM, its start cannot be told from a process that ran before the order to stop it.
+        if (s.Hosts.Values.Any(host => host.IsLiving && host.Reported < s.Vm(vm).Added)) return;
         // It cannot be told from the process that an open migration has brought.
         if (s.Vm(vm).Operation is { IsMigration: true }) return;
         if (!HasOldOrUsedDisks(process)) _onlyCopies[vm] = process.Guest;

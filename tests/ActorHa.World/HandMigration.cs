@@ -39,6 +39,8 @@ public static class HandMigration
     public static void Begin(WorldModel world, SimMember source, SimMember destination, VmName vm, TimeSpan takes, MigrationEnd end, bool marked)
     {
         if (SimReplication.Of(world, vm) is not null || world.IsContainer(vm)) return;
+        // libvirt runs one migration of a domain at a time.
+        if (world.Outside.IsTaking(source, vm)) return;
         if (source.Machine.Processes.Exists(p => p.Vm == vm && p.Guest is not { BlockJob: "", IsExecuting: true, IsMigrating: false }))
             return;
         if (!destination.Machine.Runs || !source.Machine.Runs || source.Machine.Processes.Find(p => p.Vm == vm) is not { } from || destination.Machine.Processes.Exists(p => p.Vm == vm)) return;

@@ -8,6 +8,7 @@ public sealed class SimOutside(WorldModel world)
     private static readonly TimeSpan CopyBack = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<VmName, OutsideGuest> _guests = [];
+    private readonly HashSet<SimGuest> _leaving = [];
 
     /// <summary>The guests that run there.</summary>
     public IEnumerable<OutsideGuest> Guests => _guests.Values;
@@ -15,15 +16,21 @@ public sealed class SimOutside(WorldModel world)
     /// <summary>Whether the VM runs there.</summary>
     public bool Has(VmName vm) => _guests.ContainsKey(vm);
 
+    /// <summary>Whether the VM is being migrated there from this host.</summary>
+    public bool IsTaking(SimMember source, VmName vm) => source.Hypervisor.ProcessOf(vm) is { } process && _leaving.Contains(process.Guest);
+
     /// <summary>A person migrates a running libvirt domain there. No hook is asked on the source.</summary>
     public void Take(SimMember source, VmName vm, TimeSpan takes)
     {
         if (!source.Machine.Runs || world.DriverOf(vm) != "libvirt" || Has(vm)) return;
         if (source.Hypervisor.ProcessOf(vm) is not { } process || !IsReady(process)) return;
+        if (world.Hosts.Any(host => host.Hypervisor.ProcessOf(vm) is { Guest.AwaitsHandMigration: true })) return;
         if (!source.Hypervisor.Lock(vm, new(OperationKind.Migration, "ann", $"task{++world.TasksBegun}"))) return;
+        _leaving.Add(process.Guest);
         source.Hypervisor.Step("leave", takes, () =>
         {
             source.Hypervisor.Unlock(vm);
+            _leaving.Remove(process.Guest);
             if (!source.Machine.Has(process) || !IsReady(process) || source.Machine.Unkillable.Contains(vm) || Has(vm)) return;
             world.Say("people", $"{vm} has been migrated from {source.Name} to a server outside the cluster");
             _guests[vm] = new(vm, process.Guest, source, source.Machine.Boot) { LeftAt = world.Time.Now };
