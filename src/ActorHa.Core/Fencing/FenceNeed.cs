@@ -15,7 +15,7 @@ internal sealed record FenceNeed(Refusal? WhyNot)
 }
 
 /// <summary>
-/// Rule 27: the one place that says whether a fence is needed. It is asked for each request, before each entry that authorises a power-off,
+/// The one place that says whether a fence is needed. It is asked for each request, before each entry that authorises a power-off,
 /// and for as long as the request is open. It has no timers, so that members whose clocks differ give the same answer.
 /// </summary>
 internal static class FenceNeeds
