@@ -68,7 +68,8 @@ public sealed partial class Audit
     private void StartsInOrder(ClusterState s, VmName vm)
     {
         if (s.Vm(vm).IsOutOfOrder) return;
-        foreach (var other in Silent(s, vm))
+        // A failover's entry assigns further VMs after this start, and they may be what keeps the other one down.
+        foreach (var other in Silent(s, vm).Where(other => !StrictRules.KeepDown(world.Journal.State, other)))
             if (!StrictRules.KeepDown(s, other)) Breach("I10", $"{vm} is started before {other} answers");
     }
 
