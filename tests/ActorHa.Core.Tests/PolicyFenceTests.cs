@@ -67,6 +67,17 @@ public sealed class PolicyFenceTests
     }
 
     [Fact]
+    public void No_host_is_fenced_for_vms_without_failover_whose_home_is_this_one()
+    {
+        var c = Isolated(site =>
+        {
+            foreach (var vm in site.Vms.Keys.ToList()) site.Vms[vm] = site.Vms[vm] with { Failover = false, Hosts = [B, A] };
+        });
+
+        Seeing(c.Later(600)).Decides().ThenNothing("applejack is isolated, and is not fenced");
+    }
+
+    [Fact]
     public void A_move_that_was_just_ordered_gets_time_to_show_progress()
     {
         var c = Isolated().Later(121).Enter(new VmMoveOrdered(Mail, B, "ann"), new VmMovePlanned(Mail, MoveMode.PreferLive, "ann"));

@@ -41,7 +41,9 @@ internal static class FenceNeeds
         var outcomes = Rescue.Of(s, v, host, isAsker);
         // Only the member that asks knows what it lacks for a start, so it asks only for the VMs that it would run itself.
         var started = outcomes.Where(vm => vm.Target is { } target && (!isAsker || target == asker)).Select(vm => vm.Vm);
-        List<VmName> back = [.. started.Where(vm => s.Owns(host, vm) && IsOutOfService(s, v, vm, reason))];
+        // A VM without failover that runs away from its home would start there, but it has not asked for that.
+        var failingOver = started.Where(vm => s.Owns(host, vm) && s.MayMove(vm));
+        List<VmName> back = [.. failingOver.Where(vm => IsOutOfService(s, v, vm, reason))];
         if (back.Count == 0) return None(host, "no VM that is out of service there would run after a fence");
         return FenceNeed.Given with { BringsBack = back, Ends = [.. outcomes.Where(vm => vm.Target is null).Select(vm => vm.Vm)] };
     }

@@ -117,7 +117,9 @@ internal static class IsolationFaults
         switch (obstacle)
         {
             case IsolationObstacle.ShortBackup: BackUp(s, host, 10 + (Limit / 2)); break;
-            case IsolationObstacle.LongBackup or IsolationObstacle.LongBackupWithWatchdogs: BackUp(s, host, Length + 60); break;
+            case IsolationObstacle.LongBackup: BackUp(s, host, Length + 60); break;
+            // It outlasts the wait for a watchdog's proof, or the VM would leave by itself in the end.
+            case IsolationObstacle.LongBackupWithWatchdogs: BackUp(s, host, Length + 180); break;
             case IsolationObstacle.DeviceOnTheCable:
                 BackUp(s, host, Length);
                 host.Machine.BmcIsDead = true;
