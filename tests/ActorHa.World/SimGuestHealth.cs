@@ -81,7 +81,7 @@ public sealed class SimGuestHealth(WorldModel world)
         if (!isLocal && PathCut.Contains(from.Name)) return Silence;
         // A silent copy on another host does not keep the guest from answering.
         foreach (var host in world.Hosts.Where(h => isLocal ? h == from : !BridgeDown.Contains(h.Name)))
-            if (host.Machine.Runs && host.Machine.Processes.Find(p => p.Vm == vm && p.Guest.IsExecuting) is { } process)
+            if (host.Machine.Runs && host.Machine.Processes.Find(p => p.Vm == vm && p.Guest is { IsExecuting: true, AwaitsHandMigration: false }) is { } process)
                 if (Ask(host, process, kind) is var answer && answer != Silence) return answer;
         return Silence;
     }
