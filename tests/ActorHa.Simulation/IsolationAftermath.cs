@@ -74,7 +74,9 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
     {
         var (config, there) = (State.Config.Vms[vm], State.Vm(other).Owner!.Host);
         if (State.Config.Vms[other].Priority >= config.Priority || !config.MayRunOn(there)) return false;
-        var hasOtherReasons = VmRelations.Of(State.Config.Vms).HasPlacementRules(vm) || State.Vm(vm).Replication is not null;
+        // The other VM may have moved with a group that is more important.
+        var rules = VmRelations.Of(State.Config.Vms);
+        var hasOtherReasons = rules.HasPlacementRules(vm) || rules.HasPlacementRules(other) || State.Vm(vm).Replication is not null;
         return !hasOtherReasons && State.Vm(vm).Storage?.Replicas.IsEmpty != false && !world.Member(there).Machine.Lacks(vm);
     }
 }
