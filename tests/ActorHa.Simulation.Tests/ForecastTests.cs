@@ -54,7 +54,7 @@ public sealed class ForecastTests
         world.Run(30);
         first.Machine.PowerOn();
         world.Run(300);
-        var times = new FailoverTimes(variant.Config(), [Last(world)]).Of(AftermathRun.ForecastOf(world, first, second.Name));
+        var times = new FailoverTimes(variant.Config(), [Last(world)]).Of(SimForecast.Of(world, first, second.Name));
 
         second.Machine.PowerOff(fence: false);
         var died = world.Wall;
@@ -87,7 +87,7 @@ public sealed class ForecastTests
         // The VMs of a host that was lost before wait for its locks.
         world.Run(world.Chassis.Silent ? 2 * check : 60 + (size == SiteSize.Two ? 0 : world.Storage.Lease.TotalSeconds));
         var before = world.Journal.State.Config.Vms.Keys.ToDictionary(vm => vm, vm => world.RunsOn(vm.Value).SingleOrDefault());
-        var forecast = AftermathRun.ForecastOf(world, world.Pick([.. world.Members.Where(member => member.Machine.Powered)]), victim.Name);
+        var forecast = SimForecast.Of(world, world.Pick([.. world.Members.Where(member => member.Machine.Powered)]), victim.Name);
 
         var index = world.Journal.State.Index;
         victim.Machine.PowerOff(fence: false);

@@ -56,24 +56,6 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         return own.Next(3) == 0 ? Aftermath.Forecast : Aftermath.ForecastWithDamage;
     }
 
-    /// <summary>The forecast as a member's <c>actorha forecast</c> gives it.</summary>
-    public static HostForecast ForecastOf(WorldModel world, SimMember member, MemberName host) => Forecast.Of(
-        member.Mind!.State,
-        member.Mind.View,
-        host,
-        new([.. world.Members.Where(m => m.IsVoter).Select(m => m.Name)])
-        {
-            Lacks = (at, vm) => world.Member(at).Machine.Lacks(vm) ? "its disk"
-                : world.Member(at).Mind is { } mind ? DiskClaims.Lacks(mind.State, mind.View, vm) : null,
-            SilentVoters = SilentVotersOf(world, member),
-            SilentVotersOf = other => ReportOf(world, world.Member(other)),
-            Snapshot = (at, vm) => world.Member(at).Mind?.View.Storage.GetValueOrDefault(vm)?.Replication?.Snapshot,
-            // As the other hosts report it: none checks its own fence device.
-            FenceFault = of => world.Members.Where(m => m.IsHost && m.Name != of)
-                .Select(m => m.Mind?.View.Protections.GetValueOrDefault(of))
-                .FirstOrDefault(check => check is { Ready: false })?.Detail,
-        });
-
     /// <summary>Plays it, if the site is still well after a pause.</summary>
     public void Play()
     {
@@ -83,19 +65,6 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         if (plan.Aftermath == Aftermath.Isolation) new IsolationAftermath(world, plan.LastFault!, liveness).Play();
         else if (plan.Aftermath != Aftermath.UnprovableFence) KeepsTheForecast();
         else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
-    }
-
-    /// <summary>A member names the voters that it does not reach in its pulses, which need the quorum.</summary>
-    private static List<MemberName>? ReportOf(WorldModel world, SimMember member)
-    {
-        if (member is not { Mind.View.Quorate: true, Machine.Runs: true }) return null;
-        return SilentVotersOf(world, member) is [_, ..] silent ? silent : null;
-    }
-
-    private static List<MemberName> SilentVotersOf(WorldModel world, SimMember member)
-    {
-        bool Responds(SimMember voter) => voter is { EtcdUp: true, Machine.Runs: true } && world.Network.Linked(member, voter);
-        return [.. world.Members.Where(voter => voter.IsVoter && !Responds(voter)).Select(voter => voter.Name)];
     }
 
     /// <summary>Does one or two lasting damages that lose no VM by themselves, and lets every member notice them.</summary>
@@ -117,7 +86,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         // An agent that has started without quorum knows no host yet, and has no forecast for any.
         var askable = Hosts.Append(world.Admin).Where(member => member.Mind?.State.Host(victim.Name).IsLiving == true).ToList();
         if (askable.Count == 0) return;
-        var forecast = ForecastOf(world, Pick(askable), victim.Name);
+        var forecast = SimForecast.Of(world, Pick(askable), victim.Name);
         var began = world.Time.Now;
         Kill(victim);
         VmForecast? Broken() => forecast.Vms.FirstOrDefault(vm =>

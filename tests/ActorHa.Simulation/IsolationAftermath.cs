@@ -38,7 +38,7 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
 
         var left = vms.FindAll(vm => State.IsOwned(vm) && !State.Owns(host.Name, vm));
         var judge = world.Hosts.First(other => other != host && other is { IsConfigured: true, Mind: not null });
-        var forecast = AftermathRun.ForecastOf(world, judge, host.Name);
+        var forecast = SimForecast.Of(world, judge, host.Name);
         if (forecast.Obstacle is not null) return null;
         foreach (var outcome in forecast.Vms.Where(outcome => vms.Contains(outcome.Vm) && IsOrdinary(host, outcome.Vm)))
         {

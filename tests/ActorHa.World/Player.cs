@@ -13,6 +13,7 @@ public sealed class Player
     /// <summary>The bar between what is done and what was said.</summary>
     public const string Bar = "----";
 
+    private readonly ForecastStories _forecasts = new();
     private WorldModel _world = new(seed: 1);
     private int _told;
     private bool _showsBoot;
@@ -68,7 +69,7 @@ public sealed class Player
     private void Do(string line)
     {
         var w = new ScenarioLine(_world, line);
-        if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w)) return;
+        if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
         switch (w[0])
         {
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
@@ -79,6 +80,7 @@ public sealed class Player
             case "power" when w.Is(2, "off", "on"): w.Member.Machine.PowerOff(fence: false); break;
             case "power": w.Member.Machine.PowerOn(); break;
             case "reboot": w.Member.Machine.PowerOff(fence: false); w.Member.Machine.PowerOn(); break;
+            case "clock": w.Member.Machine.WallError = w.Seconds(2); break;
             case "boot-time": _world.BootTime = w.Seconds(1); break;
             case "freeze": w.Member.Machine.Freeze(); break;
             case "thaw": w.Member.Machine.Thaw(); break;

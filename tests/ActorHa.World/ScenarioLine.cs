@@ -51,6 +51,12 @@ internal sealed class ScenarioLine(WorldModel world, string line)
         ? value
         : throw new StoryException($"\"{line}\": \"{text}\" is none of {string.Join(", ", Enum.GetNames<T>())}");
 
+    /// <summary>Fails the story unless what this line expects is so.</summary>
+    public void Expect(bool isMet)
+    {
+        if (!isMet) throw new StoryException($"\"{line}\" is not met\n{string.Join("\n", world.Story)}");
+    }
+
     /// <summary>Nobody knows this command.</summary>
     public StoryException Unknown() => new($"unknown command: {line}");
 }

@@ -29,11 +29,14 @@ internal static class SiteStories
             case "reuse": world.Inventory.Reuse(new(w[2]), w.Member); break;
             case "restore": world.Inventory.Restore(new(w[1])); break;
             case "expect" when w[1] == "unmanaged":
-                Expect(world, w, Unmanaged(world, w, w.MemberAt(2), w[3]).IsRunning == w.Is(4, "runs", "off"));
+                w.Expect(Unmanaged(world, w, w.MemberAt(2), w[3]).IsRunning == w.Is(4, "runs", "off"));
                 break;
             case "expect" when w[1] == "alarm":
                 var alarms = world.Members.SelectMany(m => m.Mind?.Refusals ?? []).Where(refusal => refusal.Alarm);
-                Expect(world, w, alarms.Any(alarm => alarm.Kind?.Name() == w[2]) == w.Is(3, "yes", "no"));
+                w.Expect(alarms.Any(alarm => alarm.Kind?.Name() == w[2]) == w.Is(3, "yes", "no"));
+                break;
+            case "expect" when w[1] == "any-alarm":
+                w.Expect(world.Members.SelectMany(m => m.Mind?.Refusals ?? []).Any(refusal => refusal.Alarm) == w.Is(2, "yes", "no"));
                 break;
             default: return false;
         }
@@ -43,9 +46,4 @@ internal static class SiteStories
     private static UnmanagedGuest Unmanaged(WorldModel world, ScenarioLine w, SimMember host, string name) =>
         world.Inventory.Unmanaged.FirstOrDefault(guest => guest.Host == host && guest.Name == name)
         ?? throw new StoryException($"\"{w.Line}\": {host.Name} has no unmanaged guest {name}");
-
-    private static void Expect(WorldModel world, ScenarioLine w, bool isMet)
-    {
-        if (!isMet) throw new StoryException($"\"{w.Line}\" is not met\n{string.Join("\n", world.Story)}");
-    }
 }

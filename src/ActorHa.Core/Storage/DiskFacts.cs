@@ -14,6 +14,15 @@ public sealed record DiskFacts
     /// <summary>What the disks are, whatever the definition calls them.</summary>
     public ImmutableArray<DiskIdentity> Identities { get; init; } = [];
 
+    /// <summary>The disks that are here, but of which nothing shows that another host has the same data.</summary>
+    public ImmutableArray<DiskDoubt> Doubts { get; init; } = [];
+
+    /// <summary>The disks of the definition that this host does not have at present.</summary>
+    public DiskSet Missing { get; init; } = DiskSet.Empty;
+
+    /// <summary>What else this host would lack for a failover, as the end of "… which lacks"; null = nothing.</summary>
+    public string? Lack { get; init; }
+
     /// <summary>This host's copies of the disks that are replicated.</summary>
     public ImmutableArray<ReplicaCopy> Replicas { get; init; } = [];
 
@@ -32,6 +41,12 @@ public sealed record DiskFacts
 /// <param name="Id">The same under any name, such as a LUN's WWID.</param>
 /// <param name="IsExact">It is also the same on every host that has this disk, so a different ID means a different disk.</param>
 public sealed record DiskIdentity(string Name, string Id, bool IsExact);
+
+/// <summary>A disk that may have other data on another host. See <see cref="VmConfig.SharedDevices"/>.</summary>
+/// <param name="Name">The disk in the definition.</param>
+/// <param name="Reason">Why, after the disk's name: "is a thin volume".</param>
+/// <param name="Remedy">What to change; null = it only has no identity, so an operator can declare it shared.</param>
+public sealed record DiskDoubt(string Name, string Reason, string? Remedy);
 
 /// <summary>A host's copy of a DRBD resource.</summary>
 /// <param name="Resource">Its name.</param>
@@ -54,6 +69,9 @@ public sealed record ReplicaCopy(string Resource)
 
     /// <summary>A write completes only on both copies, and without the link it waits for ActorHa's <c>fence-peer</c> handler.</summary>
     public bool IsGuarded { get; init; }
+
+    /// <summary>DRBD holds its writes back until the <c>fence-peer</c> handler allows them, or the link is back.</summary>
+    public bool IsSuspended { get; init; }
 
     /// <summary>Its state in DRBD's words.</summary>
     public string Detail { get; init; } = "";

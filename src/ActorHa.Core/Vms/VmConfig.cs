@@ -109,6 +109,10 @@ public sealed record VmConfig(
     [Since("0.4.0")]
     public TimeSpan WaitForHost { get; init; }
 
+    /// <summary>Its disks that are the same on all hosts by an operator's word, whatever doubt a host has about them.</summary>
+    [Since("0.5.0")]
+    public ImmutableArray<string> SharedDevices { get; init; } = [];
+
     /// <summary>Whether its list of hosts allows this one.</summary>
     public bool MayRunOn(MemberName host) => Hosts.IsEmpty || Hosts.Contains(host);
 }
