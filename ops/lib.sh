@@ -155,7 +155,7 @@ build() {
 
 # test_program PROJECT PATH…: sets $program to a program of tests/, built anew where one of these paths has changed since.
 test_program() {
-  local project=$repository/tests/$1 log
+  local project=$repository/tests/$1 log began
   shift
   find_dotnet
   program=$project/bin/Release/net10.0/$(basename "$project").dll
@@ -164,11 +164,12 @@ test_program() {
     return
   fi
   printf 'building %s\n' "$(basename "$project")" >&2
-  log=$(mktemp)
+  log=$(mktemp) began=$(date +%s.%N)
   "$dotnet" build "$project" -c Release --nologo -v q -maxcpucount:1 >"$log" 2>&1 ||
     { cat "$log" >&2; rm -f "$log"; fail "$(basename "$project") does not build"; }
   rm -f "$log"
-  touch "$program"
+  # A file that was saved during the build may be missing from it.
+  touch -d "@$began" "$program"
 }
 
 # collect PROJECT: puts together in $artifacts what its build has left. Files are replaced, not written over: a program

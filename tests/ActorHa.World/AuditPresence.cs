@@ -45,6 +45,8 @@ public sealed partial class Audit
         outside.Guest.KnownAt = s.OperationOf(outside.Vm) is { IsMigrating: true, Migration: null } ? world.Time.Now : null;
         // A second copy that people started and took away at once may have come and gone between two scans.
         if (!IsTheOwners(s, outside.Source.Name, process) && outside.Guest.KnownAt is null) _leftUnrecorded.Add(outside.Guest);
+        // See NoteRemoval: the process of a removed VM lives on during maintenance.
+        if (!s.Config.Vms.ContainsKey(outside.Vm)) ForgetDeparture(outside);
     }
 
     private bool Watches(SimMember host)

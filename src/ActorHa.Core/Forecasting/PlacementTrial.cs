@@ -66,7 +66,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         var epoch = _s.LastEpoch;
         foreach (var (vm, target, reason) in plan.Placed)
         {
-            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? Replicas.WhyNeedsBoth(_s, _s.Vm(vm));
+            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? Replicas.WhyNeedsBoth(_s, _s.Vm(vm)) ?? WhySearchWaits(vm);
             if (target is not { } host || inUse is not null)
             {
                 Waits(vm, inUse ?? reason);
@@ -97,6 +97,10 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         }
         return events;
     }
+
+    private string? WhySearchWaits(VmName vm) => Searches.UnwatchedHost(_fenced, v, vm) is { } host
+        ? $"waits until the agent of {host} is back and has searched for it"
+        : null;
 
     private void Waits(VmName vm, string reason)
     {

@@ -38,6 +38,7 @@ public static class Searches
     public static bool IsBriefAfterLoss(ClusterState s, View v, VmName vm) => s.Vm(vm).Search is { } search
         ? !search.Hosts.IsEmpty && v.SinceLearned(search.Index) < TimeSpan.FromMilliseconds(500)
         : IsDue(s, v, vm);
+
     /// <summary>
     /// The search for a VM whose host was lost; none where no third host could have received it by a migration that nobody recorded.
     /// </summary>
@@ -45,16 +46,26 @@ public static class Searches
     {
         if (s.Vm(vm) is not { Owner: { } lost, Search: null } state || s.IsOwned(vm)) return [];
         if (s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return [];
+        if (UnwatchedHost(s, v, vm) is not null) return CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
+        // An agent notices a migration to its host only at its next scan.
         var thirds = s.Derived.Others(v.Self).Where(h => h.Host != lost.Host && h.State.IsLiving).Select(h => h.Host).ToList();
-        // Without an agent that watches it, a migration to there would have gone unnoticed on both sides.
-        if (thirds.Exists(host => v.Peer(host).Verdict is Verdict.AgentSilent or Verdict.Degraded))
-            return CanSearch(s) ? [new VmSearchBegan(vm, AfterMaintenance: false)] : [];
-        // With one, it is noticed only at the next scan.
         var reachable = thirds.FindAll(host => v.HeardOf(v.Peer(host)) > v.HeardOf(v.Peer(lost.Host)) - NoticedWithin);
-        // A host that has booted again was away for longer than that.
-        if (!state.Active || reachable.Count == 0 || s.Host(lost.Host).IsLiving) return [];
+        // A guest that was being stopped may have been migrated just before. A host that has booted again was away for too long.
+        var mayHaveRun = state.Phase is VmPhase.Active or VmPhase.Stopping;
+        if (!mayHaveRun || reachable.Count == 0 || s.Host(lost.Host).IsLiving) return [];
         var search = new VmSearchBegan(vm, AfterMaintenance: false) { Hosts = [v.Self, .. reachable] };
         return s.AllRead(search) ? [new VmExited(vm, state.Epoch, ByGuest: false), search] : [];
+    }
+
+    /// <summary>
+    /// A third host without a working agent, to which the VM of a lost host could have been migrated unnoticed on both sides; null = none.
+    /// </summary>
+    public static MemberName? UnwatchedHost(ClusterState s, View v, VmName vm)
+    {
+        if (s.Vm(vm).Owner is not { } lost || s.IsOwned(vm) || s.Config.Vms.GetValueOrDefault(vm)?.HasOtherStarters != true) return null;
+        foreach (var (host, state) in s.Derived.Others(v.Self))
+            if (host != lost.Host && state.IsLiving && v.Peer(host).Verdict is Verdict.AgentSilent or Verdict.Degraded) return host;
+        return null;
     }
 
     /// <summary>The search that ends a migration. If ActorHa has led it, only its two hosts can have the guest.</summary>
