@@ -66,9 +66,12 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
         return policies.PowerOnAfterFence == PowerOnPolicy.On && State.Host(host.Name).Fences < policies.MaxFences;
     }
 
-    /// <summary>A VM is not sent to a host on which it has failed, although a failover would try that host.</summary>
+    /// <summary>
+    /// A VM is not sent to a host on which it has failed, although a failover would try that host.
+    /// One that may run outside the cluster gets no room kept for it.
+    /// </summary>
     private bool IsOrdinary(SimMember host, VmName vm) =>
-        State.Owns(host.Name, vm) && State.MayMove(vm) && State.Vm(vm) is { GaveUpOn.IsEmpty: true, Left.IsEmpty: true };
+        State.Owns(host.Name, vm) && State.MayMove(vm) && State.Vm(vm) is { GaveUpOn.IsEmpty: true, Left.IsEmpty: true, Outside: null };
 
     private bool HasTakenItsRoom(VmName other, VmName vm)
     {

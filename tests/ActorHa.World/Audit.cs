@@ -242,7 +242,8 @@ public sealed partial class Audit(WorldModel world)
             // A journal that was put back may know the VM as it was before people took it out. Of two copies, one must go.
             case VmStrayFound t
                 when s.Restored == 0 && world.RunsOn(t.Vm.Value).Length < 2
-                    && world.Member(t.Host).Machine.Processes.Exists(p => p.Vm == t.Vm && p.Pid == t.Pid && p.ByRight):
+                    && world.Member(t.Host).Machine.Processes.Exists(
+                        p => p.Vm == t.Vm && p.Pid == t.Pid && p is { ByRight: true, Guest.AwaitsHandMigration: false }):
                 Breach("I2", $"{t.Host} is about to kill {t.Vm}, which was running before the cluster managed it");
                 break;
             case VmStrayFound t:

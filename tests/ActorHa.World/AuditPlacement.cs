@@ -14,6 +14,7 @@ public sealed partial class Audit
             if (config.Priority <= before.Config.Vms[taken.Vm].Priority || !config.Failover) continue;
             if (!state.Wanted || before.IsOwned(vm) || !state.GaveUpOn.Contains(taken.Host)) continue;
             if (before.Config.Policies.Shutdown == ShutdownPolicy.Freeze) continue;
+            if (!NewestData.Of(after, vm, taken.Host).IsYes) continue;
             // Its rules may keep it from that room anyway.
             if (VmRelations.Of(before.Config.Vms).HasPlacementRules(vm)) continue;
             // Preemptible VMs on another host may be making room for it.
