@@ -80,7 +80,8 @@ public sealed class FenceRequestTests
     public void A_member_that_hears_nobody_waits_unless_the_device_reads_off()
     {
         TheSite().Sees(A, Verdict.Silent, 2).Sees(W, Verdict.Silent).Decides().ThenNothing("receives no heartbeats from any member: the fault may be its own");
-        TheSite().Sees(A, Verdict.Silent, 16).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
+        TheSite().Sees(A, Verdict.Silent, 16).Sees(W, Verdict.Silent, 2).Decides().ThenNothing("the fault may be its own");
+        TheSite().Sees(A, Verdict.Silent, 16).Sees(W, Verdict.Silent, 16).Decides().ThenRecords<FenceRequested>();
         TheSite().Sees(A, Verdict.PoweredOff, 2).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
     }
 

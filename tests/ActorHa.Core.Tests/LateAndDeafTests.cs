@@ -258,8 +258,9 @@ public sealed class LateAndDeafTests
             .Sees(v => v with { Started = v.Now - Sec(1000), Peers = v.Peers.SetItem(A, Hears(verdict, null, ever: false) with { LifeLearned = v.Now - Sec(ago) }) });
         Joined(B, Verdict.AgentSilent, 14.9).Decides().ThenRecordsNo<FenceRequested>();
         Joined(B, Verdict.AgentSilent, 15.1).Decides().ThenRecords<FenceRequested>();
-        Joined(B, Verdict.Silent, 14.9).Sees(W, Verdict.Silent).Decides().ThenNothing("rainbowdash receives no heartbeats from any member: the fault may be its own, so it waits");
-        Joined(B, Verdict.Silent, 15.1).Sees(W, Verdict.Silent).Decides().ThenRecords<FenceRequested>();
+        Joined(B, Verdict.Silent, 14.9).Sees(W, Verdict.Silent, 16).Decides()
+            .ThenNothing("rainbowdash receives no heartbeats from any member: the fault may be its own, so it waits");
+        Joined(B, Verdict.Silent, 15.1).Sees(W, Verdict.Silent, 16).Decides().ThenRecords<FenceRequested>();
         Joined(W, Verdict.Silent, 6).Decides().ThenNothing("the surviving host comes first");
         Joined(W, Verdict.Silent, 8).Decides().ThenRecords<FenceRequested>();
     }

@@ -43,7 +43,7 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
         // An "off" reading does not depend on receiving heartbeats.
         if (_readsOff) return null;
         // If no member is heard, the fault is more likely here than on all the others.
-        if (!v.HearsAnyone && v.Now - Heard < _timers.AgentGrace)
+        if (!v.HearsAnyone && v.Now - HeardAnyone < _timers.AgentGrace)
             return Alarm(AlarmKind.Deaf, $"{v.Self} receives no heartbeats from any member: the fault may be its own, so it waits");
         if (h.Refuted.TryGetValue(v.Self, out var refuted))
         {
@@ -81,6 +81,11 @@ internal readonly struct SilentHost(ClusterState s, View v, MemberName host, Hos
 
     /// <summary>When its agent was last known to be running.</summary>
     private Instant Heard => v.HeardOf(peer);
+
+    /// <summary>
+    /// When any agent was last known to be running. That is later than <see cref="Heard"/> if a second link has lasted longer.
+    /// </summary>
+    private Instant HeardAnyone => v.Peers.Values.Select(v.HeardOf).Append(Heard).Max();
 
     /// <summary>Its last sign of life, from its agent or from another process.</summary>
     private Instant Lived => peer.AnsweredAt > Heard ? peer.AnsweredAt.Value : Heard;
