@@ -13,6 +13,7 @@ public static class ClusterDecider
     // only if it reports there what it holds back.
     private static readonly ImmutableArray<(Rule Rule, Modes Modes)> Rules =
     [
+        (DiskFactRules.FollowArrivals, Modes.Protected),
         (MemberRules.Join, Modes.All),
         (HardwareRules.Report, Modes.All),
         (SleepRules.Report, Modes.All),
@@ -100,6 +101,7 @@ public static class ClusterDecider
         (FailureWarnings.Say, Modes.Protected),
         (AffinityWarnings.Say, Modes.Protected),
         (DiskRules.Warn, Modes.Protected),
+        (DataWarnings.Say, Modes.All),
         (ReplicaWarnings.Say, Modes.All),
         (MemberRules.Names, Modes.All),
         (TrustRules.Warn, Modes.All),
@@ -137,7 +139,9 @@ public static class ClusterDecider
                 [new(v.Self.Value, "no configuration has been applied yet: run actorha config apply FILE", AlarmKind.NoConfiguration)]);
         if (!v.Quorate)
         {
-            var because = $"not quorate: no fencing and no VM starts, running VMs keep running; {WayBack(s, v)}";
+            var suspended = string.Join(", ", DataWarnings.Suspended(v));
+            var running = suspended.Length == 0 ? "running VMs keep running" : $"and DRBD has suspended the writes of {suspended}";
+            var because = $"not quorate: no fencing and no VM starts, {running}; {WayBack(s, v)}";
             return new(null, [new(v.Self.Value, because, v.Full ? AlarmKind.EtcdFull : AlarmKind.NotQuorate)]);
         }
         if (Membership.WhyNoMember(s, v) is { } stranger) return new(null, [stranger]);

@@ -16,7 +16,7 @@ internal static class ConfigCommand
             return Decision.Refused($"this is cluster {s.Config.Name}, not {c.Config.Name}");
         var removed = s.Config.Hosts.Keys.Where(host => !c.Config.Hosts.ContainsKey(host)).ToList();
         foreach (var host in removed)
-            if (Membership.WhyNotRemove(s, v, host) is { } why) return Decision.Refused(why);
+            if (Membership.WhyNotRemove(s, v, host, c.Config) is { } why) return Decision.Refused(why);
         // A request against a host that has never joined ends only with its join, or with an operator's confirmation.
         foreach (var (host, h) in s.Derived.Configured)
             if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait");

@@ -22,7 +22,7 @@ internal sealed class Derived(ClusterState state)
     private VmName[]? _followedReplicas;
     private VmName[]? _operated;
     private KeyValuePair<VmName, VmState>[]? _failedGuests;
-    private KeyValuePair<VmName, VmState>[]? _replicated;
+    private VmName[]? _withCopies;
     private KeyValuePair<VmName, VmState>[]? _stopping;
     private KeyValuePair<VmName, VmState>[]? _unstarted;
     private DiskUsers? _disks;
@@ -96,9 +96,14 @@ internal sealed class Derived(ClusterState state)
         && state.PhaseOf(vm.Key) is VmPhase.Active or VmPhase.Stopping
         && state.Config.Vms.GetValueOrDefault(vm.Key)?.Health is not null);
 
-    /// <summary>VMs that are meant to fail over, and have DRBD resources.</summary>
-    public KeyValuePair<VmName, VmState>[] Replicated => _replicated ??= Array.FindAll(Vms, vm =>
-        vm.Value.Storage?.Replicas.IsEmpty == false && state.Config.Vms.GetValueOrDefault(vm.Key)?.Failover == true);
+    /// <summary>Configured VMs of whose disks the hosts may have different copies.</summary>
+    public VmName[] WithCopies => _withCopies ??=
+    [
+        .. from vm in Vms
+           where vm.Value.Storage is { } storage && !(storage.Replicas.IsEmpty && storage.Doubts.IsEmpty && vm.Value.Copies.IsEmpty)
+           where state.Config.Vms.ContainsKey(vm.Key)
+           select vm.Key,
+    ];
 
     /// <summary>See <see cref="ReplicaHosts.AreFollowed"/>. The most important come first.</summary>
     public VmName[] FollowedReplicas => _followedReplicas ??=

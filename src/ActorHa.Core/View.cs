@@ -95,6 +95,9 @@ public sealed record View
     /// <summary>What this host has last found out about the VMs' disks.</summary>
     public ImmutableSortedDictionary<VmName, DiskFacts> Storage { get; init; } = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
 
+    /// <summary>See <see cref="StorageSaid.UnmanagedReplicas"/>.</summary>
+    public DiskFacts UnmanagedReplicas { get; init; } = DiskFacts.None;
+
     /// <summary>What this member's health monitor has found.</summary>
     public GuestsSaid Guests { get; init; } = GuestsSaid.Nothing;
 

@@ -56,6 +56,7 @@ public sealed class JournalLeaves
         new VmClientsRecorded(Mail, [new("nfs", "192.0.2.14:2049", "Linux NFSv4.2 applejack") { IsOfAnyBoot = true }]),
         new VmDelayRecorded(Mail, A, new(TimeSpan.FromSeconds(92), "the lease", "the remedy")),
         new ReplicaRecorded("r0", A, PeerCopy.Current),
+        new VmCopiesReported(Mail, B, new(I(1), new(["LVM-1"]), [new("/dev/md0", "has no ID", null)], [new("r0", false, "Diskless")])),
         new VmReplicationBegan(Mail, A, DateTimeOffset.UnixEpoch), new VmReplicationEnded(Mail), new VmTakeoverDropped(Mail),
         new VmSourceEnded(Mail, new(I(1), false, DateTimeOffset.UnixEpoch) { AcceptedOn = B }), new VmSourceMoved(Mail, B),
         new VmSourceChanged(Mail, B, DateTimeOffset.UnixEpoch, new("run", DateTimeOffset.UnixEpoch), Sec(9)),

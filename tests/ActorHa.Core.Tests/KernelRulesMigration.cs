@@ -144,4 +144,20 @@ public sealed partial class KernelRules
         Assert.Equal([A, B], Searches.AfterMigration(c.State, Mail).Hosts);
         Assert.Equal(new VmSearchBegan(Mail, false), Searches.AfterMigration(c.And(new VmExited(Mail, E(1), false)).State, Mail));
     }
+
+    [Fact]
+    public void Rule_20_a_third_host_searches_for_a_guest_that_was_being_stopped_when_its_host_was_lost()
+    {
+        var c = SiteOf("libvirt").WithThirdHost().And(new VmStopping(Mail, E(1), RunOf(A), "shutdown")).Lost(A).Sees(Ruled.C, Verdict.Alive);
+        Assert.True(Searches.IsDue(c.State, c.View, Mail));
+    }
+
+    [Fact]
+    public void Rule_20_the_forecast_promises_no_failover_that_would_wait_for_a_silent_agent()
+    {
+        var c = SiteOf("libvirt").WithThirdHost().Sees(Ruled.C, Verdict.AgentSilent);
+        var mail = Forecast.Of(c.State, c.View, A, new([A, B, Ruled.C, W])).Vms.Single(vm => vm.Vm == Mail);
+        Assert.Null(mail.Target);
+        Assert.Contains($"the agent of {Ruled.C}", mail.Reason);
+    }
 }

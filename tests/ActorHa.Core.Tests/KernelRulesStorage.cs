@@ -84,7 +84,7 @@ public sealed partial class KernelRules
     {
         var c = OnDrbd(PeerCopy.Current).As(A);
         Looks(c, InSync with { IsPrimary = true, IsGuarded = false }, c.Index).Settle();
-        c.As(W).Decides().ThenSays("mail could not fail over from applejack: its DRBD resource r0 needs", alarm: true);
+        c.As(W).Decides().ThenSays("r0 on rainbowdash can fall behind unnoticed: the resource needs", alarm: true);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed partial class KernelRules
     public void Rule_23_a_vm_is_tied_to_the_last_writer_if_the_other_copy_may_be_older(PeerCopy peer, bool isLost, bool isTied)
     {
         var s = (isLost ? OnDrbd(peer).Lost(A) : OnDrbd(peer)).State;
-        Assert.Equal(isTied, Replicas.OnlyHost(s, s.Vm(Mail)) == A);
+        Assert.Equal(isTied, NewestData.OnlyHost(s, Mail) == A);
     }
 
     [Fact]

@@ -133,8 +133,8 @@ public sealed partial class Audit
                     if (Equals(process.Guest.Disks, configured)) _unreported.Remove(process.Guest);
                 }
                 break;
-            case ReplicaRecorded r when entry.Command == "use copy":
-                world.Storage.Replicas.Find(replica => replica.Name == r.Resource)?.Excuse();
+            case VmStorageRecorded { Storage: { } storage } chosen when entry.Command == "use copy":
+                world.Storage.Accepted(chosen.Vm, storage.Host);
                 break;
             case VmDisksChanged c:
                 foreach (var r in _replacements.Where(r => c.Disks.Has(r.New))) r.IsKnown = true;

@@ -198,7 +198,7 @@ public sealed partial class Audit
         if (world.Member(host).Hypervisor.ProcessOf(vm) is not { } process || _onlyCopies.GetValueOrDefault(vm) != process.Guest) return;
         if (!process.Guest.IsExecuting || HasOldOrUsedDisks(process) || !MayHave(s, host, vm)) return;
         if (s.Config.Hosts.Keys.Any(MayRunItToo)) return;
-        if (Replicas.OnlyHost(s, s.Vm(vm)) is { } newest && newest != host) return;
+        if (!NewestData.Of(s, vm, host).IsYes && !Replicas.HasDiverged(s, vm, host)) return;
         // It has appeared between the agent's last search and the entry.
         if (world.Time.Now - process.Guest.StartedAt < TimeSpan.FromMilliseconds(20)) return;
         Breach("I9", $"{host} stops the only copy of {vm}, which a person has started");
@@ -220,6 +220,9 @@ public sealed partial class Audit
     {
         var (s, disks) = (world.Journal.State, world.Storage.DisksOf(process));
         if (!disks.Equals(world.Storage.Configured(process.Vm)) || s.Vm(process.Vm).Unsettled is not null) return true;
+        // A VM that is being started holds its disks before it has a process.
+        var starting = s.Config.Vms.Keys.Where(vm => vm != process.Vm && s.PhaseOf(vm) == VmPhase.Starting);
+        if (starting.Any(vm => RealNames(world.Storage.Configured(vm)).Intersect(RealNames(disks)).Any())) return true;
         return world.Hosts.SelectMany(host => host.Machine.Processes).Select(other => other.Guest)
             .Concat(world.Inventory.Unmanaged.Select(other => other.Guest))
             .Concat(world.Outside.Guests.Select(other => other.Guest))

@@ -69,7 +69,7 @@ public sealed class Player
     private void Do(string line)
     {
         var w = new ScenarioLine(_world, line);
-        if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
+        if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || StorageStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
         switch (w[0])
         {
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
@@ -140,8 +140,6 @@ public sealed class Player
             case "block-copy": _world.Storage.BeginCopy(w.Member, new VmName(w[2]), w[3]); break;
             case "locks": _world.Storage.Lease = w.Seconds(1); break;
             case "storage-drivers": _world.Storage.HasDrivers = true; break;
-            case "drbd": _world.Storage.Replicas.Add(new(_world, w[1], w.Is(2, "guarded", "plain"))); break;
-            case "replication": _world.Storage.Replicas.ForEach(replica => replica.IsCut = w.Is(1, "cut", "mended")); break;
             case "zfs": ReplicationStories.Play(_world, w); break;
             case "use-copy": _world.Admin.Command(new UseCopy(new(w[2]), w.Member.Name, "operator")); break;
             case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
@@ -293,6 +291,9 @@ public sealed class Player
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;
+                case "shared-devices" when value.Split(':') is [var vm, var disk]:
+                    b.Vms[new(vm)] = b.Vms[new(vm)] with { SharedDevices = [disk] };
+                    break;
                 case "max-data-loss":
                     b.Vms[new("mail")] = b.Vms[new("mail")] with { MaxDataLoss = TimeSpan.FromSeconds(w.Number(value)) };
                     break;

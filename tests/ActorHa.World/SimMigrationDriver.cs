@@ -42,7 +42,7 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
                 Answer(order, CannotStart ? Failed("its disk is missing") : MigrationAnswer.Done);
                 break;
             case MigrationStep.Receive:
-                Later(world.StartTakes(), () => Answer(order, Receive(order, startNumber)));
+                Later(world.StartTakes(), () => Prepare(order, () => Answer(order, Receive(order, startNumber))));
                 break;
             case MigrationStep.Send:
                 Send(order);
@@ -85,10 +85,24 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
     {
         if (Process is not { } process) return world.HostDevices.Contains(vm) ? "it uses a host device" : null;
         var disks = world.Storage.DisksOf(process);
-        if (world.Storage.Replicas.Exists(one => disks.Has(one.Name))) return "its DRBD resource is Primary on one host only";
+        if (world.Storage.Replicas.Exists(one => disks.Has(one.Name) && one.CopyOn(host)?.IsPeerPrimary != true))
+            return "its DRBD resource is Primary on one host only";
         if (world.HostDevices.Contains(vm)) return "it uses a host device";
         var isForeign = order.Driver == "qemu" && !world.Storage.DisksOf(order.Definition).Except(disks).IsEmpty;
         return isForeign ? "its definition has a disk which its process has not" : null;
+    }
+
+    /// <summary>The target asks the cluster about its copies of the disks, as it does before a start.</summary>
+    private void Prepare(MigrationOrder order, Action then)
+    {
+        if (world.Storage.Replicas.Count + world.Storage.Namesakes.Count == 0) then();
+        else host.Storage.Prepare(vm, world.Storage.DisksOf(order.Definition), Prepared);
+
+        void Prepared(AnswerCommand? refusal)
+        {
+            if (refusal is null) then();
+            else Answer(order, Failed(refusal.Because));
+        }
     }
 
     private MigrationAnswer Receive(MigrationOrder order, long startNumber)

@@ -26,6 +26,9 @@ public sealed class SimStorage(WorldModel world)
     /// <summary>The disks that are DRBD resources.</summary>
     public List<SimReplica> Replicas { get; } = [];
 
+    /// <summary>The disks of which each host has its own.</summary>
+    public List<SimNamesake> Namesakes { get; } = [];
+
     /// <summary>The VM that is replicated at intervals; null = none is.</summary>
     public SimReplication? Replication { get; set; }
 
@@ -90,6 +93,14 @@ public sealed class SimStorage(WorldModel world)
         }
     }
 
+    /// <summary>An operator has accepted whatever a host's copies of a VM's disks lack.</summary>
+    internal void Accepted(VmName vm, MemberName host)
+    {
+        var disks = Configured(vm) ?? DiskSet.Empty;
+        foreach (var replica in Replicas.Where(replica => disks.Has(replica.Name))) replica.Audit.Accepted(host);
+        foreach (var namesake in Namesakes.Where(namesake => disks.Has(namesake.Name))) namesake.Audit.Accepted(host);
+    }
+
     /// <summary>A host has lost its power while this process ran.</summary>
     internal void Abandon(SimMachine machine, SimProcess process)
     {
@@ -99,12 +110,16 @@ public sealed class SimStorage(WorldModel world)
 
     /// <summary>What the server calls a host's present boot.</summary>
     internal StorageClient ClientOf(SimMachine machine) =>
-        new("server", machine.Name.Value, NamesBoots ? machine.Boot.Value : "") { IsOfAnyBoot = !NamesBoots };
+        new("server", machine.Name.Value, NamesBoots ? machine.Boot.Value : "")
+        {
+            IsOfAnyBoot = !NamesBoots,
+            Lease = NamesBoots ? TimeSpan.Zero : Lease,
+        };
 
     /// <summary>Drops a client's locks; false if it had none.</summary>
     internal bool Unlock(StorageClient client)
     {
-        var disks = _locks.Where(held => held.Value.By == client).Select(held => held.Key).ToList();
+        var disks = _locks.Where(held => held.Value.By == client with { Lease = held.Value.By.Lease }).Select(held => held.Key).ToList();
         disks.ForEach(disk => _locks.Remove(disk));
         return disks.Count > 0;
     }

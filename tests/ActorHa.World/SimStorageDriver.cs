@@ -16,13 +16,20 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     private SimStorage Storage => world.Storage;
 
     /// <summary>What this host sees of these disks now.</summary>
-    public DiskFacts FactsOf(DiskSet disks) => new()
+    public DiskFacts FactsOf(DiskSet disks)
     {
-        AsOf = member.Mind?.State.Index ?? 0,
-        Identities = [.. disks.Names.Select(disk => new DiskIdentity(disk, SimStorage.IdOf(disk), IsExact: true))],
-        Replicas = [.. ReplicasOf(disks).Select(replica => replica.CopyOn(member)).OfType<ReplicaCopy>()],
-        Clients = Storage.Lease == TimeSpan.Zero ? [] : [Storage.ClientOf(member.Machine)],
-    };
+        var own = Storage.Namesakes.FindAll(namesake => disks.Has(namesake.Name));
+        var shared = disks.Except(new(own.Select(namesake => namesake.Name)));
+        var facts = new DiskFacts
+        {
+            AsOf = member.Mind?.State.Index ?? 0,
+            Identities = [.. shared.Names.Select(disk => new DiskIdentity(disk, SimStorage.IdOf(disk), IsExact: true))],
+            Replicas = [.. ReplicasOf(disks).Select(replica => replica.CopyOn(member)).OfType<ReplicaCopy>()],
+            Clients = Storage.Lease == TimeSpan.Zero ? [] : [Storage.ClientOf(member.Machine)],
+        };
+        if (member.Machine.StorageMissing) return facts with { Missing = disks.Except(shared) };
+        return own.Aggregate(facts, (known, namesake) => namesake.Describe(member, known));
+    }
 
     /// <summary>The agent begins. A look is reported up to two seconds after it was made.</summary>
     internal void Begin()
@@ -37,7 +44,8 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
                 foreach (var replica in ReplicasOf(Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
             if (Storage.Replication is { Vm: var replicated } replication && facts.TryGetValue(replicated, out var its))
                 facts = facts.SetItem(replicated, its with { Replication = new SimReplicationDriver(replication, member).Look() });
-            member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageSaid(facts));
+            var unmanaged = FactsOf(new(Replicas.Unmanaged(s)));
+            member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageSaid(facts) { UnmanagedReplicas = unmanaged });
         });
     }
 
@@ -88,7 +96,7 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
     private void Evict(StorageClient client)
     {
         var machine = world.Member(new(client.Place)).Machine;
-        var lives = machine.Powered && Storage.ClientOf(machine) == client
+        var lives = machine.Powered && Storage.ClientOf(machine).Id == client.Id
             && (!client.IsOfAnyBoot || world.Time.Now - machine.PoweredAt > MountsAfter);
         if (lives && !world.Audit.IsDeclaredOver(machine))
             world.Audit.Breach("I1", $"{member.Name} evicts {machine.Name}, which has power");

@@ -64,8 +64,10 @@ public static class DoctorModule
 
     private static IEnumerable<FindingDto> Delays(ClusterState s, MemberName host) =>
         from vm in s.Config.Vms
-        where vm.Value.Failover && s.Vm(vm.Key).Delays.ContainsKey(host)
-        group vm.Key.Value by s.Vm(vm.Key).Delays[host] into vms
+        let readsOff = s.Config.Hosts.TryGetValue(host, out var config) && !WatchdogProtection.IsAllOf(config)
+        let delay = Evictions.DelayOf(s.Vm(vm.Key), host, host, readsOff)
+        where vm.Value.Failover && delay is not null
+        group vm.Key.Value by delay into vms
         select new FindingDto(
             "storage-delay",
             host.Value,

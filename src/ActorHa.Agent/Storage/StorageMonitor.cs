@@ -24,6 +24,7 @@ public sealed class StorageMonitor(
     private static readonly TimeSpan ReplicasEvery = TimeSpan.FromSeconds(5), OthersEvery = TimeSpan.FromSeconds(60);
 
     private readonly Dictionary<VmName, Look> _looks = [];
+    private readonly UnmanagedReplicaMonitor _unmanaged = new(storage, time);
     private ImmutableSortedDictionary<VmName, DiskFacts> _facts = ImmutableSortedDictionary<VmName, DiskFacts>.Empty;
     private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
     private long _rounds;
@@ -56,7 +57,8 @@ public sealed class StorageMonitor(
         // What could not be found out leaves the last findings standing.
         foreach (var (vm, look) in _looks)
             if (look is { Found: null, Facts.IsCompletedSuccessfully: true }) _facts = _facts.SetItem(vm, look.Found = await look.Facts);
-        if (_facts != before) tell(new(_facts));
+        var hasLooked = await _unmanaged.LookAsync(s, Round, cancel);
+        if (_facts != before || hasLooked) tell(new(_facts) { UnmanagedReplicas = _unmanaged.Facts });
     }
 
     private bool IsOfInterest(ClusterState s, VmName vm) =>
@@ -72,16 +74,19 @@ public sealed class StorageMonitor(
         return facts with { Replication = await replicates.LookAtReplicationAsync(vm, definition, cancel) };
     }
 
-    private static Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)
+    private Subject SubjectOf(ClusterState s, VmName vm, VmConfig config)
     {
         long? replication = ReplicaHosts.AreFollowed(s, vm) ? s.Vm(vm).Replication?.Changed ?? 0 : null;
-        return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication);
+        var hasReported = s.Vm(vm).Copies.ContainsKey(self);
+        return new(new(config.Driver, config.Definition), s.Vm(vm).Since, s.Config.Policies, replication, hasReported);
     }
 
     /// <summary>Of the VMs without replicas or errors, every third round repeats one look, which limits the cost of many.</summary>
     private bool IsDue(Look last, Look? oldest)
     {
-        var isUrgent = last.Subject.Replication is not null || last.Found?.Replicas.IsEmpty == false || last.Facts.Exception is not null;
+        var hasReplicas = last.Subject.Replication is not null || last.Found?.Replicas.IsEmpty == false;
+        var isAmiss = last.Subject.HasReported || last.Found is { Missing.IsEmpty: false } or { Lack: not null };
+        var isUrgent = hasReplicas || isAmiss || last.Facts.Exception is not null;
         return (isUrgent || ReferenceEquals(last, oldest)) && time.GetElapsedTime(last.At) >= (isUrgent ? ReplicasEvery : OthersEvery);
     }
 
@@ -93,7 +98,7 @@ public sealed class StorageMonitor(
     }
 
     /// <summary>When any of this changes, the VM is looked at again at once.</summary>
-    private sealed record Subject(VmDefinition Definition, long Since, Policies Policies, long? Replication);
+    private sealed record Subject(VmDefinition Definition, long Since, Policies Policies, long? Replication, bool HasReported);
 
     private sealed record Look(Subject Subject, long At, Task<DiskFacts> Facts)
     {

@@ -11,9 +11,11 @@ internal static class DiskAccess
         var (s, v, vm, host) = q;
         return kind switch
         {
-            LocalDisk when q.VmState.Pin is { } pin && pin.Host != host =>
+            LocalDisk when q.VmState.Pin is { } pin && !NewestData.OfLocalDisk(q.VmState, host).IsYes =>
                 q.Say(v is null ? $"cannot leave {pin.Host}: {pin.Reason}" : $"has a disk that only {pin.Host} has"),
-            OldCopy when Replicas.OnlyHost(s, q.VmState) is { } newest && newest != host => q.Say($"has its newest data only on {newest}"),
+            OldCopy when NewestData.OfCopies(s, vm, host) is { IsYes: false } data => q.Say($"cannot run on {host}: {data.Reason}"),
+            // A guest that has written to its copy would lose those writes if it were stopped for another copy.
+            UnwrittenCopy when !Replicas.HasDiverged(s, vm, host) => Check(OldCopy, q),
             OutdatedCopy when q.VmState.Replication is { } r && (r.On(host).Outdated is not null || r.Takeover is not null) =>
                 q.Say($"may have newer data on {r.Source} than on {host}"),
             // An operator's own migration can copy whole disks.

@@ -65,6 +65,7 @@ internal enum ObstacleKind
     // DiskAccess: whether the host has the VM's current data.
     LocalDisk,
     OldCopy,
+    UnwrittenCopy,
     OutdatedCopy,
     NoReplica,
     DataElsewhere,

@@ -70,7 +70,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     public static readonly Purpose Adopt = new(
         Subject.Name,
         [
-            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, OldCopy,
+            NotJoined, NotAdmitted, AwaitedReport, NotAllowed, NoMemory, Stray, Search, SearchDue, Migration, LocalDisk, UnwrittenCopy,
             OutdatedCopy, DiskInUse, RequestedDisks,
         ]);
 

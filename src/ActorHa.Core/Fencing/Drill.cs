@@ -105,6 +105,7 @@ internal static class DrillRules
             return $"{other.Key} is already in a drill";
         var there = Presence.Vms(s, host);
         if (there.Count > 0) return $"{host} owns {string.Join(", ", there)}: a drill is for a host without VMs; move or stop them first";
+        if (PowerCommands.WhyNotForData(s, host) is { } data) return data;
         if (!isForced && PowerCommands.WhyNotForGuests(s, host) is { } guests) return guests;
         var isHealthy = s.Host(host).IsFit && v.Peer(host).Verdict == Verdict.Alive;
         return isHealthy ? null : $"{host} is not alive and admitted: a drill needs a healthy host";

@@ -17,7 +17,7 @@ internal static class PowerCommands
         if (owned.Count > 0 && !c.Force)
             return Decision.Refused(
                 $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
-        if (!c.Force && WhyNotForGuests(s, c.Host) is { } guests) return Decision.Refused(guests);
+        if (!c.Force && (WhyNotForData(s, c.Host) ?? WhyNotForGuests(s, c.Host)) is { } guests) return Decision.Refused(guests);
         var request = unneeded?.Number ?? s.LastEpoch.Next();
         Event ordered = unneeded is null
             ? FenceBrake.Requested(s, c.Host, v.Self, FenceReason.Operator, c.Operator)
@@ -63,6 +63,11 @@ internal static class PowerCommands
             return Decision.NotHere($"{v.Self} is not admitted, or has a fence pending: run the command on another member");
         return null;
     }
+
+    /// <summary>Why guests on other hosts would lose their disks with this host's power; null if none would.</summary>
+    public static string? WhyNotForData(ClusterState s, MemberName host) => NewestData.ServedBy(s, host) is [_, ..] vms
+        ? $"{host} has the only complete copy of the disks of {string.Join(", ", vms)}: repair the other copy, or stop them first"
+        : null;
 
     /// <summary>Why cutting a host's power needs <c>--force</c> for the sake of unmanaged guests; null if none runs there.</summary>
     public static string? WhyNotForGuests(ClusterState s, MemberName host) => HostInventory.RunningUnmanaged(s, host) is [_, ..] guests

@@ -62,7 +62,9 @@ public static class Forecast
         var quorum = new QuorumForecast(v, host, facts);
         var noQuorum = quorum.WhyNone(usable);
         var obstacle = noQuorum ?? WhyNoFailover(s, host, usable) ?? whyNoProof;
-        if (obstacle is null) return new(host, null, wait, [.. Outcomes(s, v, host, usable, facts, wait).Select(quorum.Correct)]);
+        var served = NewestData.ServedBy(s, host).Select(vm => new VmForecast(vm, null, $"its only complete copy is on {host}"));
+        if (obstacle is null)
+            return new(host, null, wait, [.. Outcomes(s, v, host, usable, facts, wait).Select(quorum.Correct), .. served]);
         var lost = VmsOf(s, host).Select(vm => new VmForecast(vm, null, WhyTied(s, vm), !s.Config.Vms[vm].Failover));
         // A host that cannot write to the journal stops feeding its watchdog.
         var reset =
@@ -70,13 +72,16 @@ public static class Forecast
             where noQuorum is not null && other != host && s.Host(other).Watchdog is not null
             from vm in VmsOf(s, other)
             select new VmForecast(vm, null, $"the watchdog of {other} resets it without quorum");
-        return new(host, obstacle, null, [.. lost, .. reset]);
+        return new(host, obstacle, null, [.. lost, .. reset.Concat(served).DistinctBy(vm => vm.Vm)]);
     }
 
     /// <summary>What becomes of a host's VMs once it is proven off, if these hosts may get VMs.</summary>
     internal static ImmutableArray<VmForecast> Outcomes(
-        ClusterState s, View v, MemberName host, IReadOnlySet<MemberName> usable, ForecastFacts facts, TimeSpan? wait) =>
-        new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts).Play(VmsOf(s, host));
+        ClusterState s, View v, MemberName host, IReadOnlySet<MemberName> usable, ForecastFacts facts, TimeSpan? wait)
+    {
+        var readsOff = wait is null || WatchdogRules.NeedsTwo(s, host);
+        return new PlacementTrial(Fenced(s, v, host, facts, wait), v, usable, facts) { ReadsOff = readsOff }.Play(VmsOf(s, host));
+    }
 
     private static string WhyTied(ClusterState s, VmName vm) =>
         s.Config.Vms[vm].Failover ? s.Vm(vm).Pin?.Reason ?? "" : "not marked for failover";

@@ -13,6 +13,10 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
     private readonly HashSet<VmName> _displaced = [];
     private readonly ClusterState _fenced = fenced;
     private ClusterState _s = fenced;
+
+    /// <summary>Whether a fence device shows the lost host as off. A watchdog's proof does not.</summary>
+    public bool ReadsOff { get; init; } = true;
+
     /// <summary>What becomes of the lost VMs, and of those that make room for them.</summary>
     public ImmutableArray<VmForecast> Play(IReadOnlyCollection<VmName> lost)
     {
@@ -66,7 +70,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         var epoch = _s.LastEpoch;
         foreach (var (vm, target, reason) in plan.Placed)
         {
-            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? Replicas.WhyNeedsBoth(_s, _s.Vm(vm)) ?? WhySearchWaits(vm);
+            var inUse = DiskAccess.WhyNotFree(_s, v, vm, events) ?? WhySearchWaits(vm);
             if (target is not { } host || inUse is not null)
             {
                 Waits(vm, inUse ?? reason);
@@ -77,7 +81,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
             if (facts.Lacks(host, vm) is not { } missing)
             {
                 var driver = _s.Config.Vms[vm].Capabilities;
-                var delay = _fenced.Vm(vm) is { Owner: { } lost } before ? Evictions.DelayOf(before, lost.Host, host) : null;
+                var delay = _fenced.Vm(vm) is { Owner: { } lost } before ? Evictions.DelayOf(before, lost.Host, host, ReadsOff) : null;
                 Record(new(vm, host, _notes.GetValueOrDefault(vm, delay is null ? "" : $"{delay.Reason} ({delay.Remedy})"))
                 {
                     StorageDelay = (delay?.Length ?? TimeSpan.Zero) + (driver.StartsInPlace ? TimeSpan.Zero : driver.DefinitionsLocked),

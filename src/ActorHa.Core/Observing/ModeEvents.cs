@@ -80,6 +80,7 @@ public sealed record ProtectionEnded(string Operator) : Event
         Destroyed = vm.Destroyed,
         Outside = vm.Outside,
         Storage = vm.Storage,
+        Copies = vm.Copies,
         Delays = vm.Delays,
         Replication = vm.Replication,
         Since = index,

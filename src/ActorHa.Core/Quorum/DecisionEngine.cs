@@ -167,7 +167,7 @@ public sealed partial class DecisionEngine
             case GuestsListed l: _view = _view with { Listed = l }; break;
             case LacksSaid l: _view = _view with { Lacks = _view.Lacks.Looked(l.Missing, now) }; break;
             case FailoverLacksReported l: _view = _view with { FailoverLacks = _view.FailoverLacks.Looked(l.Missing, now) }; break;
-            case StorageSaid d: _view = _view with { Storage = d.Vms }; break;
+            case StorageSaid d: _view = _view with { Storage = d.Vms, UnmanagedReplicas = d.UnmanagedReplicas }; break;
             case GuestsSaid g: _view = _view with { Guests = g }; break;
             case SleepSaid sleep: _view = _view with { CanSleep = sleep.CanSleep }; break;
             case WellSaid w: _view = HostRecovery.HearOwn(_view, w.Well, now) with { Well = w.Well, WhyUnwell = w.Detail }; break;

@@ -13,46 +13,57 @@ public sealed record UseCopy(VmName Vm, MemberName Host, string Operator) : Comm
 public static class DiskClaims
 {
     /// <summary>What this host's newest look at a VM's disks says that it would lack for a start; null = nothing.</summary>
-    public static string? Lacks(ClusterState s, View v, VmName vm) => v.Storage.GetValueOrDefault(vm) is { } facts
-        ? WhichIsOther(s, vm, v.Self, facts)
-            ?? (InUse(s, v, vm, facts) is { } other ? $"a disk of its own ({other.Writer} has {other.Disk} too)" : null)
-        : null;
+    public static string? Lacks(ClusterState s, View v, VmName vm)
+    {
+        if (v.Storage.GetValueOrDefault(vm) is not { } facts) return null;
+        if (facts.Lack is { } lack) return lack;
+        // What the journal knows already has its own alarm, and placement heeds it.
+        if (NewestData.OfDevices(s, vm, v.Self, facts) is { IsYes: false } data && NewestData.OfCopies(s, vm, v.Self).IsYes)
+            return $"the newest data ({data.Reason})";
+        if (WhichIsUnguarded(s, facts) is { } resource) return $"{Replicas.Settings} for the DRBD resource {resource}";
+        return InUse(s, v, vm, facts) is { } other ? $"a disk of its own ({other.Writer} has {other.Disk} too)" : null;
+    }
+
+    /// <summary>A resource that has ActorHa's settings on its writer, but not on this host; null = none.</summary>
+    private static string? WhichIsUnguarded(ClusterState s, DiskFacts facts) => facts.Replicas
+        .Where(copy => copy is { IsInSync: true, IsGuarded: false } && Replicas.Of(s, copy.Resource)?.Peer == PeerCopy.Current)
+        .Select(copy => copy.Resource)
+        .FirstOrDefault();
 
     private static DiskConflict? InUse(ClusterState s, View v, VmName vm, DiskFacts facts) =>
         s.Derived.Disks(v).Conflict(vm, new(facts.Identities.Select(disk => disk.Id)));
-
-    /// <summary>The first of a host's disks that only has the name of the VM's; null = none.</summary>
-    private static string? WhichIsOther(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
-    {
-        if (s.Vm(vm).Storage is not { } used || used.Host == host) return null;
-        return facts.Identities.Where(here => here.IsExact && used.Identities.Any(there => there.Name == here.Name && there.Id != here.Id))
-            .Select(here => $"the {here.Name} that {used.Host} has (its own is another disk of the same name)").FirstOrDefault();
-    }
 
     /// <summary>A temporary refusal is a reason to wait; any other is a failed start.</summary>
     internal static Decision Decide(ClusterState s, View v, ClaimDisks c)
     {
         var (vm, facts, self) = (c.Vm, c.Facts, v.Self);
         if (!s.Config.Vms.ContainsKey(vm)) return Decision.Refused($"there is no VM {vm}");
-        if (WhichIsOther(s, vm, self, facts) is { } other)
-            return Decision.Refused($"{self} lacks {other}; {Replicas.WayOut(vm, self.Value)}");
+        if (NewestData.OfDevices(s, vm, self, facts) is { IsYes: false } data)
+            return Decision.Refused(facts.Missing.IsEmpty ? $"{data.Reason}; {Replicas.WayOut(vm, self.Value)}" : data.Reason);
         if (InUse(s, v, vm, facts) is { } conflict)
             return Decision.Refused($"it {conflict.Reason}", isTemporary: true);
-        // The target of a live migration writes only after the hand-over, and DRBD allows one only between two Primaries.
-        if (!s.Owns(self, vm))
-            return facts.Replicas.All(copy => copy is { IsPrimary: true, IsInSync: true })
-                ? Decision.Already($"{self} has the disks of {vm}")
-                : Decision.Refused($"{self} does not own {vm}", isTemporary: true);
+        if (!s.Owns(self, vm)) return DecideForMigration(s, vm, self, facts);
         foreach (var copy in facts.Replicas)
             if (Replicas.WhyNotUse(s, self, copy) is { } old)
                 return Decision.Refused($"{old} ({Replicas.WayOut(vm, self.Value)})", isTemporary: true);
         List<Event> events =
             [.. facts.Replicas.Select(copy => new ReplicaRecorded(copy.Resource, self, Replicas.PeerOf(s, copy, facts.AsOf)))];
-        var storage = VmStorage.Of(self, facts);
+        var storage = VmStorage.Of(s, vm, self, facts);
         if (!VmStorage.AreAlike(storage, s.Vm(vm).Storage)) events.Add(new VmStorageRecorded(vm, storage));
         if (events.Count == 0 || !s.AllRead(events[0])) return Decision.Already($"{self} has the disks of {vm}");
         var replicas = events.OfType<ReplicaRecorded>().Select(replica => $"; {replica.Sentence}");
         return Decision.Record("claim", $"{self} has the disks of {vm}{string.Concat(replicas)}", events);
+    }
+
+    /// <summary>The target of a live migration writes only after the hand-over, and DRBD allows one only between two Primaries.</summary>
+    private static Decision DecideForMigration(ClusterState s, VmName vm, MemberName self, DiskFacts facts)
+    {
+        if (!facts.Replicas.All(copy => copy is { IsPrimary: true, IsInSync: true }))
+            return Decision.Refused($"{self} does not own {vm}", isTemporary: true);
+        // From the hand-over on, the journal would count on this host's handler.
+        if (WhichIsUnguarded(s, facts) is { } resource)
+            return Decision.Refused($"on {self}, the DRBD resource {resource} needs {Replicas.Settings}");
+        return Decision.Already($"{self} has the disks of {vm}");
     }
 
     /// <summary>It is recorded even if the journal says so already: that keeps a look from before it from counting.</summary>

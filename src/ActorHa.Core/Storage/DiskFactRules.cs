@@ -1,62 +1,97 @@
 namespace ActorHa.Core;
 
-/// <summary>Keeps the journal in step with what the hosts see of the VMs' storage.</summary>
+/// <summary>Keeps the journal in step with what the hosts see of the VMs' storage, in every mode.</summary>
 internal static class DiskFactRules
 {
     /// <summary>Keeps an entry well below the journal's limit.</summary>
     private const int MostPerEntry = 100;
 
-    /// <summary>A host records what has changed, and every member names the VMs that their replicas keep from failing over.</summary>
-    public static Decision? Follow(ClusterState s, View v, Refusals no)
+    /// <summary>
+    /// Any member records that a VM has come to another host with its DRBD resources, since that host may be lost at once.
+    /// </summary>
+    public static Decision? FollowArrivals(ClusterState s, View v, Refusals no)
     {
-        if (s.IsPresentBoot(v) && !ReferenceEquals(s.Derived.RecordedFacts, v.Storage))
-        {
-            var news = v.Storage.Where(vm => s.Config.Vms.ContainsKey(vm.Key)).SelectMany(vm => News(s, v.Self, vm.Key, vm.Value))
-                .DistinctBy(one => one.Sentence).Take(MostPerEntry).ToList();
-            if (news.Count > 0 && s.AllRead(news[0].Event))
-                return Decision.Record("storage", string.Join("; ", news.Select(one => one.Sentence)), news.Select(one => one.Event));
-            s.Derived.RecordedFacts = v.Storage;
-        }
-        foreach (var (vm, state) in Trial.Of(s).Derived.Replicated)
-        {
-            if (state is not { Active: true, Owner.Host: var host } || !s.Host(host).IsLiving) continue;
-            if (s.Derived.Others(host).Any(other => other.State.IsLiving) && Replicas.WhyNoFailover(s, state) is { } why)
-                no.Alarm(AlarmKind.FailoverWouldFail, vm.Value, $"{vm} could not fail over from {host}: {why}");
-        }
+        foreach (var vm in s.Derived.WithCopies)
+            foreach (var resource in s.Vm(vm).Storage!.Replicas.Names)
+                if (Replicas.AfterArrival(s, vm, resource) is { } writer) return Decision.Record("storage", writer.Sentence, writer);
         return null;
     }
 
-    private static IEnumerable<(string Sentence, Event Event)> News(ClusterState s, MemberName self, VmName vm, DiskFacts facts)
+    /// <summary>A host records what has changed.</summary>
+    public static Decision? Follow(ClusterState s, View v, Refusals no)
     {
-        var state = s.Vm(vm);
-        foreach (var copy in facts.Replicas)
-            if (Replicas.News(s, self, copy, facts.AsOf) is { } replica) yield return (replica.Sentence, replica);
+        if (!s.IsPresentBoot(v)) return null;
+        var news = v.UnmanagedReplicas.Replicas.IsEmpty ? [] : ReplicaNews(s, v.Self, v.UnmanagedReplicas, hasGuest: false);
+        if (!ReferenceEquals(s.Derived.RecordedFacts, v.Storage))
+            news = news.Concat(v.Storage.Where(vm => s.Config.Vms.ContainsKey(vm.Key)).SelectMany(vm => News(s, v, vm.Key, vm.Value)));
+        var readable = news.Where(one => s.AllRead(one.Event)).DistinctBy(one => one.Sentence).Take(MostPerEntry).ToList();
+        if (readable.Count > 0)
+            return Decision.Record("storage", string.Join("; ", readable.Select(one => one.Sentence)), readable.Select(one => one.Event));
+        s.Derived.RecordedFacts = v.Storage;
+        return null;
+    }
+
+    private static IEnumerable<(string Sentence, Event Event)> News(ClusterState s, View v, VmName vm, DiskFacts facts)
+    {
+        var (self, state) = (v.Self, s.Vm(vm));
+        foreach (var replica in ReplicaNews(s, self, facts, HasGuest(s, v, vm))) yield return replica;
         if (facts.Delay != state.Delays.GetValueOrDefault(self))
         {
             var delay = facts.Delay is { } d ? $"would wait {Spans.Of(d.Length)}: {d.Reason}" : "would no longer wait for its storage";
             yield return ($"a failover of {vm} from or to {self} {delay}", new VmDelayRecorded(vm, self, facts.Delay));
         }
-        // An operator can accept a copy only of disks that are recorded, and a start that is refused records none.
-        if (state.Waiting is not null && s.Owns(self, vm) && VmStorage.Of(self, facts) is { } found
-            && !found.Replicas.Except(state.Storage?.Replicas ?? DiskSet.Empty).IsEmpty)
-        {
-            var recorded = (state.Storage ?? found) with { Replicas = found.Replicas };
-            yield return ($"{vm} needs the DRBD resource {found.Replicas}", new VmStorageRecorded(vm, recorded));
-            yield break;
-        }
-        // The VM has had another process since, or its process has other disks than the definition that was looked at.
-        if (facts.AsOf < state.Since || state.Writes is not null) yield break;
-        var runs = Trial.Of(s) is var trial && trial.Owns(self, vm) && trial.Vm(vm).Active;
-        var (storage, isLastUser) = (VmStorage.Of(self, facts), state.Storage?.Host == self && !trial.IsOwned(vm));
-        // A disk that is missing, or a DRBD resource that is down, is not one that the VM no longer has.
-        var isComplete = runs || (isLastUser && storage?.Replicas.Equals(state.Storage!.Replicas) == true
-            && storage.Identities.Length >= state.Storage.Identities.Length);
-        if (isComplete && (!VmStorage.AreAlike(storage, state.Storage) || storage?.Host != state.Storage?.Host))
-            yield return ($"{self} has the disks of {vm}", new VmStorageRecorded(vm, storage));
-        if (s.Owns(self, vm) && state.Active && !AreRecorded(state, facts))
-            yield return ($"{vm} has {facts.Clients.Length} storage client(s) on {self}", new VmClientsRecorded(vm, facts.Clients));
+
+        // A report is a comparison with the record, so it waits for the record's next state.
+        if (Record(s, self, vm, facts) is { } record) yield return record;
+        else if (CopyReport.From(s, vm, self, facts) is var report && !report.IsLike(CopyReport.Of(s, vm, self)))
+            yield return (report.Describe(vm, self), new VmCopiesReported(vm, self, report.IsEmpty ? null : report));
+
+        if (!IsOfItsProcess(state, facts) || !s.Owns(self, vm) || !state.Active) yield break;
+        var clients = Evictions.Recordable(s, facts.Clients);
+        var areRecorded = state.Clients is { } known ? known.Owner == state.Owner && known.Clients.SequenceEqual(clients) : clients.IsEmpty;
+        if (!areRecorded) yield return ($"{vm} has {clients.Length} storage client(s) on {self}", new VmClientsRecorded(vm, clients));
     }
 
-    private static bool AreRecorded(VmState vm, DiskFacts facts) =>
-        vm.Clients is { } known ? known.Owner == vm.Owner && known.Clients.SequenceEqual(facts.Clients) : facts.Clients.IsEmpty;
+    private static IEnumerable<(string Sentence, Event Event)> ReplicaNews(ClusterState s, MemberName self, DiskFacts facts, bool hasGuest)
+    {
+        foreach (var copy in facts.Replicas)
+            if (Replicas.News(s, self, copy, facts.AsOf, hasGuest) is { } replica) yield return (replica.Sentence, replica);
+    }
+
+    /// <summary>The process that receives a migration writes nothing.</summary>
+    private static bool HasGuest(ClusterState s, View v, VmName vm) =>
+        v.Vms.GetValueOrDefault(vm) is { Condition: VmCondition.Running, Activity.IsInert: false }
+        && s.Vm(vm).Writes is null
+        && Presence.Of(s, vm, v.Self).Reason != PresenceReason.Migration;
+
+    /// <summary>The new record of what a VM's disks are, and which host has used them last; null = it stays.</summary>
+    private static (string, Event)? Record(ClusterState s, MemberName self, VmName vm, DiskFacts facts)
+    {
+        var (state, storage) = (s.Vm(vm), VmStorage.Of(s, vm, self, facts));
+        // An operator can accept a copy only of disks that are recorded, and a start that is refused records none.
+        var hasNewReplica = storage?.Replicas.Except(state.Storage?.Replicas ?? DiskSet.Empty).IsEmpty == false;
+        if (state.Waiting is not null && s.Owns(self, vm) && hasNewReplica)
+        {
+            var recorded = (state.Storage ?? storage!) with { Replicas = storage!.Replicas };
+            return ($"{vm} needs the DRBD resource {storage.Replicas}", new VmStorageRecorded(vm, recorded));
+        }
+
+        if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, self, vm)) return null;
+        var isRecorded = VmStorage.AreAlike(storage, state.Storage) && storage?.Host == state.Storage?.Host;
+        return isRecorded ? null : ($"{self} has the disks of {vm}", new VmStorageRecorded(vm, storage));
+    }
+
+    /// <summary>
+    /// Otherwise the VM has had another process since, or its process has other disks than the definition that was looked at.
+    /// </summary>
+    private static bool IsOfItsProcess(VmState state, DiskFacts facts) => facts.AsOf >= state.Since && state.Writes is null;
+
+    /// <summary>A guest that people run during maintenance counts before the journal's owner, which may be a host that is down.</summary>
+    private static bool IsLastWriter(ClusterState real, MemberName self, VmName vm)
+    {
+        var s = Trial.Of(real);
+        if (Presence.Hosts(s, vm).Any(other => other != self && Presence.IsReported(s, vm, other))) return false;
+        if (Presence.HasProcess(s, vm, self)) return true;
+        return !s.IsOwned(vm) && (real.Vm(vm).Storage?.Host ?? real.Vm(vm).LastHost) == self;
+    }
 }

@@ -88,10 +88,18 @@ public sealed record StorageClient(string Kind, string Place, string Id)
 {
     /// <summary>The host's next boot has the same ID, so it may be evicted only while the host is known to be off.</summary>
     public bool IsOfAnyBoot { get; init; }
+
+    /// <summary>How long the storage waits for such a client if it is not evicted; zero = not known.</summary>
+    [Since("0.5.0")]
+    public TimeSpan Lease { get; init; }
 }
 
 /// <summary>How long the storage keeps a dead host's locks, and why ActorHa cannot shorten that.</summary>
 public sealed record StorageDelay(TimeSpan Length, string Reason, string Remedy);
 
 /// <summary>This host's newest facts about the VMs' disks.</summary>
-public sealed record StorageSaid(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage;
+public sealed record StorageSaid(ImmutableSortedDictionary<VmName, DiskFacts> Vms) : QuorumMessage
+{
+    /// <summary>Its copies of the resources that <see cref="Replicas.Unmanaged"/> names.</summary>
+    public DiskFacts UnmanagedReplicas { get; init; } = DiskFacts.None;
+}

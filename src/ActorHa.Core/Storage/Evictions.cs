@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace ActorHa.Core;
 
 /// <summary>Rule 24: whose locks a host may take away from a storage server.</summary>
@@ -16,13 +18,33 @@ public static class Evictions
         if (wasPoweredOn || peer.IsHeard || peer.Verdict is Verdict.AgentSilent or Verdict.Contradiction) return [];
         var isJustProven = v.OwnEntries.Contains(h.LastFenced) && v.SinceLearned(h.LastFenced) < StillOffFor;
         var isOff = h.SwitchedOff is not null && !v.IsLate(s.Config.Timers) && (isJustProven || peer.Verdict == Verdict.PoweredOff);
-        return [.. held.Clients.Where(client => isOff || !client.IsOfAnyBoot)];
+        return [.. held.Clients.Where(client => MayEvict(client, isOff))];
     }
 
     /// <summary>The clients that it could evict if it had not just been stalled. They are worth a short wait.</summary>
     public static int CountAfterStall(ClusterState s, View v, VmName vm) => Allowed(s, v with { LateAt = null }, vm).Count;
 
     /// <summary>How long the storage would hold a VM up that fails over between these hosts; null = not at all.</summary>
-    public static StorageDelay? DelayOf(VmState vm, MemberName from, MemberName to) =>
-        new[] { vm.Delays.GetValueOrDefault(from), vm.Delays.GetValueOrDefault(to) }.MaxBy(delay => delay?.Length);
+    /// <param name="vm">The VM.</param>
+    /// <param name="from">The host that is lost.</param>
+    /// <param name="to">The host that takes it.</param>
+    /// <param name="readsOff">A fence device shows the lost host as off.</param>
+    public static StorageDelay? DelayOf(VmState vm, MemberName from, MemberName to, bool readsOff)
+    {
+        var clients = vm.Clients is { } held && held.Owner.Host == from ? held.Clients : [];
+        var lease = clients.Where(client => !MayEvict(client, readsOff)).Aggregate(TimeSpan.Zero, (sum, client) => sum + client.Lease);
+        var unevicted = lease == TimeSpan.Zero ? null : new StorageDelay(
+            lease,
+            $"its storage waits {Spans.Of(lease)} for {from}, because only a fence device shows that a host stays off",
+            $"give {from} a fence device that works, or for NFS set policies.nfs-command");
+        return new[] { vm.Delays.GetValueOrDefault(from), vm.Delays.GetValueOrDefault(to), unevicted }.MaxBy(delay => delay?.Length);
+    }
+
+    /// <summary>The clients as all members can read them.</summary>
+    internal static ImmutableArray<StorageClient> Recordable(ClusterState s, ImmutableArray<StorageClient> clients) =>
+        clients.IsEmpty || s.AllRead(new VmClientsRecorded(default, clients))
+            ? clients
+            : [.. clients.Select(client => client with { Lease = TimeSpan.Zero })];
+
+    private static bool MayEvict(StorageClient client, bool isOff) => isOff || !client.IsOfAnyBoot;
 }

@@ -8,14 +8,40 @@ namespace ActorHa.Core;
 /// <param name="Replicas">The DRBD resources among them.</param>
 public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Identities, DiskSet Replicas)
 {
-    /// <summary>The record that follows from a host's facts; null if there is nothing to know.</summary>
-    internal static VmStorage? Of(MemberName host, DiskFacts facts) => facts.Identities.IsEmpty && facts.Replicas.IsEmpty
-        ? null
-        : new(host, facts.Identities, new(facts.Replicas.Select(copy => copy.Resource)));
+    /// <summary>Those of which nothing shows that another host has the same data.</summary>
+    [Since("0.5.0")]
+    public ImmutableArray<DiskDoubt> Doubts { get; init; } = [];
+
+    /// <summary>
+    /// The record that follows from a host's facts; null if there is nothing to know. A disk that is missing, or a DRBD resource that is
+    /// down, is not one that the VM no longer has, so what was recorded of it stays.
+    /// </summary>
+    internal static VmStorage? Of(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
+    {
+        var before = facts.Missing.IsEmpty ? null : s.Vm(vm).Storage;
+        var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var doubts = DoubtsOf(s, facts).AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
+        var replicas = new DiskSet(facts.Replicas.Select(copy => copy.Resource)).Union(before?.Replicas);
+        return identities.IsEmpty && doubts.IsEmpty && replicas.IsEmpty ? null : new(host, identities, replicas) { Doubts = doubts };
+    }
+
+    /// <summary>Beside a member of 0.4.0 no device can be declared shared, so a doubt would end its failover without a remedy.</summary>
+    internal static ImmutableArray<DiskDoubt> DoubtsOf(ClusterState s, DiskFacts facts) =>
+        facts.Doubts.IsEmpty || s.AllRead(new VmCopiesReported(default, default, null)) ? facts.Doubts : [];
 
     /// <summary>Whether two records name the same disks.</summary>
-    internal static bool AreAlike(VmStorage? a, VmStorage? b) =>
-        a is null || b is null ? a == b : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas);
+    internal static bool AreAlike(VmStorage? a, VmStorage? b) => a is null || b is null
+        ? a == b
+        : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas) && a.Doubts.SequenceEqual(b.Doubts);
+
+    /// <summary>One of these disks that a look has not found; null = none.</summary>
+    internal string? WhichIsMissing(DiskFacts facts)
+    {
+        var lacksAReplica = Replicas.Names.Any(resource => facts.Replicas.All(copy => copy.Resource != resource));
+        return facts.Missing.Names.FirstOrDefault(name => lacksAReplica || IsRecorded(name));
+
+        bool IsRecorded(string name) => Identities.Any(disk => disk.Name == name) || Doubts.Any(disk => disk.Name == name);
+    }
 }
 
 /// <summary>The storage clients of the boot in which a VM ran last, until that boot released it.</summary>
@@ -25,7 +51,7 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
 public sealed record VmClients(Owner Owner, ImmutableArray<StorageClient> Clients, long Index);
 
 /// <summary>What is known of a DRBD resource. Read it with <see cref="Replicas.Of"/>.</summary>
-/// <param name="Writer">The host that was last allowed to write.</param>
+/// <param name="Writer">The host that was last allowed to write, or seen writing.</param>
 /// <param name="Peer">The state of the other copy.</param>
 /// <param name="Index">The entry that recorded it.</param>
 public sealed record ReplicaState(MemberName Writer, PeerCopy Peer, long Index);
@@ -44,6 +70,14 @@ public enum PeerCopy
 
     /// <summary>It alone has every completed write, because the writer's disk has failed.</summary>
     Newer,
+
+    /// <summary>Both copies were in sync after the last guest had stopped, so a power failure changes nothing.</summary>
+    [Since("0.5.0")]
+    Same,
+
+    /// <summary>A guest ran on the writer's copy although that was not known to be the newest. Each may have writes of its own.</summary>
+    [Since("0.5.0")]
+    Diverged,
 }
 
 /// <summary>See <see cref="VmState.Storage"/>.</summary>
@@ -84,11 +118,15 @@ public sealed record ReplicaRecorded(string Resource, MemberName Writer, PeerCop
         s with { Replicas = s.Replicas.SetItem(Resource, new(Writer, Peer, index)) };
 
     /// <summary>For an entry's explanation.</summary>
-    internal string Sentence => $"{Writer} writes to the DRBD resource {Resource}, " + Peer switch
+    internal string Sentence => Peer switch
     {
-        PeerCopy.Current => "whose other copy is up to date",
-        PeerCopy.Unguarded => "whose other copy could fall behind unnoticed",
-        PeerCopy.Newer => "but only to the other copy: its own disk has failed",
-        _ => "whose other copy is outdated",
+        PeerCopy.Same => $"the DRBD resource {Resource} is not in use, and both copies have every write",
+        PeerCopy.Diverged => Replicas.Divergence(Resource, Writer),
+        PeerCopy.Current => Writes("whose other copy is up to date"),
+        PeerCopy.Unguarded => Writes("whose other copy could fall behind unnoticed"),
+        PeerCopy.Newer => Writes("but only to the other copy: its own disk has failed"),
+        _ => Writes("whose other copy is outdated"),
     };
+
+    private string Writes(string how) => $"{Writer} writes to the DRBD resource {Resource}, {how}";
 }

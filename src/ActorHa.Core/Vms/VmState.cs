@@ -179,6 +179,13 @@ public sealed record VmState
     [Since("0.4.0")]
     public VmStorage? Storage { get; init; }
 
+    /// <summary>
+    /// What the hosts have found unexpected in their copies of its disks. Ask <see cref="NewestData"/> what follows from it.
+    /// </summary>
+    [Since("0.5.0")]
+    public ImmutableSortedDictionary<MemberName, CopyReport> Copies { get; init; } =
+        ImmutableSortedDictionary<MemberName, CopyReport>.Empty;
+
     /// <summary>The clients that hold locks for it; null = none is known. Read it with <see cref="Evictions.Allowed"/>.</summary>
     [Since("0.4.0")]
     public VmClients? Clients { get; init; }

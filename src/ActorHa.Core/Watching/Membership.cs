@@ -47,7 +47,11 @@ internal static class Membership
     public static bool HasMembers(ClusterState s) => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Any(s.Agents.ContainsKey);
 
     /// <summary>Why a host may not be removed; null = it may. That needs a proof, or its own report that it has no VM.</summary>
-    public static string? WhyNotRemove(ClusterState s, View v, MemberName host)
+    /// <param name="s">The state.</param>
+    /// <param name="v">The view.</param>
+    /// <param name="host">The host.</param>
+    /// <param name="next">The configuration without it.</param>
+    public static string? WhyNotRemove(ClusterState s, View v, MemberName host, ClusterConfig next)
     {
         // Nobody knows what it runs under the lost entries (rule 16).
         if (HostReports.IsAwaited(s, s.Host(host)))
@@ -61,6 +65,12 @@ internal static class Membership
             if (presence.IsThere == false || (presence.Reason == PresenceReason.Unguarded && isHeard)) continue;
             var wayOut = presence.IsThere == true ? "move or stop that first" : "wait until it has, or is proven off";
             return $"{host} is missing from the file but still {presence.Describe(vm)}: {wayOut}";
+        }
+        foreach (var vm in next.Vms.Keys)
+        {
+            if (NewestData.OnlyHost(s, vm) != host) continue;
+            var wayOut = s.Vm(vm).Pin is null ? $"first move it ({Replicas.WayOut(vm, "HOST")})" : "first move that disk, or remove it too";
+            return $"{host} is missing from the file but alone has the newest data of {vm}: {wayOut}";
         }
         return null;
     }

@@ -35,6 +35,31 @@ public sealed class StorageMonitorTests
         Assert.Contains("vm149", _asked);
     }
 
+    [Fact]
+    public async Task A_disk_that_is_missing_is_looked_for_as_often_as_a_replica()
+    {
+        foreach (var vm in Plain.Append("missing")) Define(vm, "");
+        await RoundsAsync(30);
+        await RoundsAsync(30);
+        Assert.Equal(10, _asked.Count(vm => vm == "missing"));
+    }
+
+    [Fact]
+    public async Task A_recorded_resource_is_followed_until_a_configured_vm_has_it()
+    {
+        _state = _state with { Replicas = _state.Replicas.SetItem("r0", new(Self, PeerCopy.Outdated, 1)) };
+        Define("mail", "");
+        await RoundsAsync(6);
+        Assert.Equal(2, _asked.Count(name => name == "r0"));
+        Assert.Equal("r0", Assert.Single(_told!.UnmanagedReplicas.Replicas).Resource);
+
+        _state = _state with { Vms = _state.Vms.SetItem(new("mail"), new() { Storage = new(Self, [], new(["r0"])) }) };
+        Define("mail", "");
+        await RoundsAsync(6);
+        Assert.DoesNotContain("r0", _asked);
+        Assert.Empty(_told.UnmanagedReplicas.Replicas);
+    }
+
     private void Define(string vm, string definition)
     {
         var config = new VmConfig(0, 64, true, [], 3, default, default, "", "") { Definition = definition };
@@ -57,11 +82,20 @@ public sealed class StorageMonitorTests
         public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
         {
             asked.Add(vm.Value);
-            return Task.FromResult(vm.Value == "replicated" ? new DiskFacts { Replicas = [new("r0")] } : DiskFacts.None);
+            return Task.FromResult(vm.Value switch
+            {
+                "replicated" => new DiskFacts { Replicas = [new("r0")] },
+                "missing" => new DiskFacts { Missing = new(["/a.img"]) },
+                _ => DiskFacts.None,
+            });
         }
 
         public void Use(IStorageAuthority authority) => throw new NotSupportedException();
 
-        public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel)
+        {
+            asked.Add(resource);
+            return Task.FromResult<ReplicaCopy?>(new(resource));
+        }
     }
 }

@@ -15,11 +15,23 @@ public enum StorageKind
     /// <summary>A server that tells a host's boots apart.</summary>
     Ceph,
 
+    /// <summary>Each host has its own file under the name of the first VM's disk.</summary>
+    LocalFile,
+
+    /// <summary>The same with a device that has no identity.</summary>
+    LocalDevice,
+
     /// <summary>The first two VMs are on DRBD, with ActorHa's handler.</summary>
     Drbd,
 
     /// <summary>The same without the handler.</summary>
     PlainDrbd,
+
+    /// <summary>With the handler, and both hosts may be Primary.</summary>
+    DrbdTwoPrimaries,
+
+    /// <summary>The same without the handler.</summary>
+    PlainDrbdTwoPrimaries,
 
     /// <summary>The first VM has local disks that are replicated at intervals.</summary>
     Zfs,
@@ -50,34 +62,47 @@ internal static class StorageFaults
             s.After(at += s.UpTo(9), () => s.World.Storage.Replicas.ForEach(replica => replica.IsCut = isCut));
         }
         s.After(at + s.UpTo(14), () => s.PowerOff(s.Pick(s.World.Hosts)));
-        s.AtTheEnd(() => Mend(s.World));
+        s.AtTheEnd(() => MendLink(s.World));
     });
 
     private static readonly FaultKind SecondName = Script.Kind("a disk under a second name", Class, s =>
     {
         var (before, other) = (s.Config, s.Pick([.. s.Config.Vms.Keys]));
         if (other == s.Vm || s.World.Storage.DisksOf(before.Vms[other].Definition).Names is not [var disk, ..]) return;
-        if (s.World.Storage.Replicas.Count > 0) return;
+        if (s.World.Storage.Replicas.Count + s.World.Storage.Namesakes.Count > 0) return;
         s.Apply(
             before with { Vms = before.Vms.SetItem(s.Vm, before.Vms[s.Vm] with { Definition = SimStorage.Definition([$"{disk}~2"]) }) });
         s.After(1, () => s.EndGuest());
         s.AtTheEnd(() => s.Apply(before));
     });
 
-    public static readonly ImmutableArray<FaultKind> All = [Cut, CutThenLost, Flapping, SecondName];
+    private static readonly ImmutableArray<FaultKind> OfReplicas = [Cut, CutThenLost, Flapping, .. CopyFaults.OfReplicas];
+
+    public static readonly ImmutableArray<FaultKind> All = [.. OfReplicas.Union(CopyFaults.OfNamesakes), SecondName];
+
+    private static readonly StorageKind[] Shared = [StorageKind.Nfs, StorageKind.Ceph];
+
+    private static readonly StorageKind[] OfTwoHosts =
+    [
+        .. Shared, StorageKind.LocalFile, StorageKind.LocalDevice, StorageKind.Drbd, StorageKind.Drbd, StorageKind.Drbd,
+        StorageKind.PlainDrbd, StorageKind.DrbdTwoPrimaries, StorageKind.DrbdTwoPrimaries, StorageKind.PlainDrbdTwoPrimaries,
+    ];
 
     /// <summary>A third of the sites have drivers, and get one or two of these faults.</summary>
     public static Plan Add(Plan plan, Random own)
     {
         if (own.Next(3) > 0) return plan;
-        StorageKind[] kinds = plan.Variant.Size == SiteSize.Two && plan.Variant.Lease == 0
-            ? [StorageKind.Nfs, StorageKind.Ceph, StorageKind.Drbd, StorageKind.Drbd, StorageKind.Drbd, StorageKind.PlainDrbd]
-            : [StorageKind.Nfs, StorageKind.Ceph];
+        var kinds = plan.Variant.Size == SiteSize.Two && plan.Variant.Lease == 0 ? OfTwoHosts : Shared;
         var kind = kinds[own.Next(kinds.Length)];
         var isReplicated = kind >= StorageKind.Drbd;
+        var among = kind switch
+        {
+            >= StorageKind.Drbd => OfReplicas,
+            >= StorageKind.LocalFile => CopyFaults.OfNamesakes,
+            _ => [SecondName],
+        };
         var faults = Enumerable.Range(0, 1 + own.Next(2)).Select(_ => new Fault(
-            own.NextDouble() * 100, (isReplicated ? All[own.Next(3)] : SecondName)
-                .Name, own.Next(2), 20 + (own.NextDouble() * 50), own.Next(1 << 20)));
+            own.NextDouble() * 100, among[own.Next(among.Length)].Name, own.Next(2), 20 + (own.NextDouble() * 60), own.Next(1 << 20)));
         return plan with
         {
             Variant = plan.Variant with { Storage = kind, Lease = isReplicated ? 0 : Math.Max(plan.Variant.Lease, 30) },
@@ -90,16 +115,32 @@ internal static class StorageFaults
     {
         (world.Storage.HasDrivers, world.Storage.NamesBoots) = (kind != StorageKind.None, kind == StorageKind.Ceph);
         if (kind >= StorageKind.Zfs) world.Storage.Replication = new(world, new("vm0"));
-        else if (kind >= StorageKind.Drbd)
-            world.Storage.Replicas.AddRange(
-                Enumerable.Range(0, 2).Select(i => new SimReplica(world, $"disk{i}", kind == StorageKind.Drbd)));
+        else if (kind >= StorageKind.Drbd) world.Storage.Replicas.AddRange([Resource("disk0"), Resource("disk1")]);
+        else if (kind >= StorageKind.LocalFile) world.Storage.Namesakes.Add(new(world, "disk0", hasId: kind == StorageKind.LocalFile));
+
+        SimReplica Resource(string disk) => new(world, disk, isGuarded: kind is StorageKind.Drbd or StorageKind.DrbdTwoPrimaries)
+        {
+            AllowsTwoPrimaries = kind >= StorageKind.DrbdTwoPrimaries,
+        };
     }
 
-    public static void Mend(WorldModel world) => world.Storage.Replicas.ForEach(replica => replica.IsCut = false);
+    /// <summary>Repairs the links, disks and settings of all DRBD resources.</summary>
+    public static void Mend(WorldModel world)
+    {
+        MendLink(world);
+        foreach (var replica in world.Storage.Replicas)
+        {
+            replica.WithoutHandler.Clear();
+            foreach (var host in world.Hosts) replica.Attach(host);
+        }
+    }
 
-    private static void CutLink(Script s)
+    /// <summary>Cuts the replication link until the fault ends.</summary>
+    public static void CutLink(Script s)
     {
         s.World.Storage.Replicas.ForEach(replica => replica.IsCut = true);
-        s.AtTheEnd(() => Mend(s.World));
+        s.AtTheEnd(() => MendLink(s.World));
     }
+
+    private static void MendLink(WorldModel world) => world.Storage.Replicas.ForEach(replica => replica.IsCut = false);
 }

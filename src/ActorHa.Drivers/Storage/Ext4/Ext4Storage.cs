@@ -33,7 +33,7 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
             if (path is null) wait += MmpBlock.UsualWait;
             else if (BlockOf(path, vm.Pid) is not { } block) continue;
             else if (!policies.ClearMmp) wait += block.Wait;
-            else facts = facts with { Clients = facts.Clients.Add(new(Kind, name, OwnName) { IsOfAnyBoot = true }) };
+            else facts = facts with { Clients = facts.Clients.Add(new(Kind, name, OwnName) { IsOfAnyBoot = true, Lease = block.Wait }) };
         }
 
         if (wait == TimeSpan.Zero) return facts;

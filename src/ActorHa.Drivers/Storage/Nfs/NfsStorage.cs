@@ -65,7 +65,7 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
 
         var name = mount.OwnerName(system) ?? throw new IOException("mount it with vers=4.1 or later, or set policies.nfs-command");
         return NfsClientRestart.IsPossible(mount.Server, name)
-            ? [new(ByRestart, $"{mount.Server}", name) { IsOfAnyBoot = true }]
+            ? [new(ByRestart, $"{mount.Server}", name) { IsOfAnyBoot = true, Lease = mount.Lease + UntilNextTry }]
             : throw new IOException("set policies.nfs-command, because the server lets no host speak for another");
     }
 

@@ -1,0 +1,49 @@
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>A disk of which each host has its own under the same name, such as a local file or a ZFS volume.</summary>
+public sealed class SimNamesake
+{
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
+
+    private readonly WorldModel _world;
+    private readonly bool _hasId;
+    private SimMember? _lastWriter;
+
+    /// <param name="world">The world.</param>
+    /// <param name="name">The disk in a definition.</param>
+    /// <param name="hasId">The drivers find an ID for it.</param>
+    public SimNamesake(WorldModel world, string name, bool hasId)
+    {
+        (_world, Name, _hasId, Audit) = (world, name, hasId, new(world, name));
+        world.Time.After(Step, Tick);
+    }
+
+    /// <summary>The disk in a definition.</summary>
+    public string Name { get; }
+
+    /// <summary>It is one device after all, which has no ID.</summary>
+    public bool IsShared { get; init; }
+
+    internal AuditCopies Audit { get; }
+
+    /// <summary>What a host's drivers find out about it.</summary>
+    internal DiskFacts Describe(SimMember host, DiskFacts facts) => _hasId
+        ? facts with { Identities = facts.Identities.Add(new(Name, $"{Name} of {host.Name}", IsExact: true)) }
+        : facts with { Doubts = facts.Doubts.Add(new(Name, "is a device without an identity", Remedy: null)) };
+
+    private void Tick()
+    {
+        foreach (var host in _world.Hosts.Where(host => host.Machine.Runs && !IsShared))
+        {
+            var process = host.Machine.Processes.Find(process => process.Guest.IsExecuting && _world.Storage.DisksOf(process).Has(Name));
+            if (process is null || _lastWriter == host) continue;
+            if (_lastWriter is not null) Audit.WroteToAnOldCopy(host, process);
+            else if (process.Definition.Length == 0) Audit.OnlyItsAgentSees(host, process);
+            _lastWriter = host;
+        }
+        Audit.Tick(Step, areAlike: false);
+        _world.Time.After(Step, Tick);
+    }
+}
