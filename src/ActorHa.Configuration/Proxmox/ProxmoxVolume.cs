@@ -6,6 +6,9 @@ public static class ProxmoxVolume
     /// <summary>The last part of a volume's ID or a dataset's name. A linked clone's ID names its base image first.</summary>
     public static string NameOf(string volume) => volume.Split(':', 2)[^1].Split('/')[^1];
 
+    /// <summary>The device of a volume on LINSTOR (<c>get_dev_path</c> in its plugin). Its resource's name lacks the VM's ID.</summary>
+    public static string DrbdDeviceOf(string volume) => $"/dev/drbd/by-res/{NameOf(volume).Split('_')[0]}/0";
+
     /// <summary>Whether Proxmox takes a volume for this VM's. It goes by the name alone.</summary>
     public static bool BelongsTo(string id, string volume) =>
         NameOf(volume).Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == id;

@@ -71,11 +71,16 @@ public sealed partial class HostHypervisor : IUsesStorage
         return await _storage.WhyNotLiveAsync(() => PartsOf(vm, definition)) is { } why ? new(MigrationOutcome.Impossible, why) : null;
     }
 
-    private VmStorageParts PartsOf(VmName vm, VmDefinition definition)
+    private string? UnmountedShare(IGuestDefinitions backend, VmName vm, string definition) =>
+        _storage.Folders.Unmounted(PartsOf(backend, vm, definition));
+
+    private VmStorageParts PartsOf(VmName vm, VmDefinition definition) => PartsOf(Of(definition.Driver), vm, definition.Text);
+
+    private static VmStorageParts PartsOf(IGuestDefinitions? backend, VmName vm, string definition)
     {
         try
         {
-            return Of(definition.Driver)?.StorageOf(vm, definition.Text) ?? VmStorageParts.None;
+            return backend?.StorageOf(vm, definition) ?? VmStorageParts.None;
         }
         catch (FormatException)
         {

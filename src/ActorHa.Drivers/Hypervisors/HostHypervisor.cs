@@ -57,7 +57,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _runtimes = [_table, .. _backends.Select(one => one.Runtime).OfType<IGuestRuntime>()];
         _search = new(() => Adopt(each => each.Scan()), () => Adopt(each => each.ScanLikely(IsWatched)), kernel.SearchPatience);
-        _inspector = new VmInspector(_backends, kernel.SearchPatience);
+        _inspector = new VmInspector(_backends, kernel.SearchPatience, UnmountedShare);
         _inventory = new GuestInventory(_backends);
         _storage = new HostStorage(new StorageSystem(), options.Say);
         _migrations = new LiveMigrations(options.Migration, options.Qemu.RuntimeDirectory, this) { PrepareAsync = PrepareMigrationAsync };

@@ -7,7 +7,9 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <summary>What hypervisors say of VMs without starting them: by configurations of their own, and what a start would lack.</summary>
 /// <param name="backend">All of them.</param>
 /// <param name="patience">With one look at what a start would lack: storage may hang.</param>
-internal sealed class VmInspector(IReadOnlyList<IGuestDefinitions> backend, TimeSpan patience)
+/// <param name="unmounted">Names a share that a definition needs, and that is not mounted.</param>
+internal sealed class VmInspector(
+    IReadOnlyList<IGuestDefinitions> backend, TimeSpan patience, Func<IGuestDefinitions, VmName, string, string?> unmounted)
 {
     /// <summary>libvirt's first look at a QEMU takes seconds.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
@@ -58,12 +60,12 @@ internal sealed class VmInspector(IReadOnlyList<IGuestDefinitions> backend, Time
         }
 
         string? Check() =>
-            one.Lacks(vm, order.Definition) is { Length: > 0 } lacks ? $"the target lacks {lacks}" : one.WhyNoStart(vm, order.Definition);
+            Lacks(one, vm, order.Definition) is { Length: > 0 } lacks ? $"the target lacks {lacks}" : one.WhyNoStart(vm, order.Definition);
     }
 
     internal async Task<string> LacksAsync(IGuestDefinitions one, VmName vm, string definition, CancellationToken cancel)
     {
-        _wanted[vm] = () => one.Lacks(vm, definition);
+        _wanted[vm] = () => Lacks(one, vm, definition);
         try
         {
             return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).Ask().WaitAsync(patience, cancel);
@@ -73,4 +75,7 @@ internal sealed class VmInspector(IReadOnlyList<IGuestDefinitions> backend, Time
             return "storage that answers";
         }
     }
+
+    private string Lacks(IGuestDefinitions one, VmName vm, string definition) =>
+        one.Lacks(vm, definition) is { Length: > 0 } lacks ? lacks : unmounted(one, vm, definition) ?? "";
 }

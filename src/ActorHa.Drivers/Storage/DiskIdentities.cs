@@ -6,20 +6,41 @@ namespace ActorHa.Drivers.Storage;
 /// <summary>Finds out what a file or a block device is, whatever its name.</summary>
 internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
 {
-    /// <summary>File systems that only one host can have mounted.</summary>
-    private static readonly string[] Local = ["ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "tmpfs"];
+    private readonly DeviceStack _stack = new(system);
 
-    public DiskFacts Check(VmStorageParts vm, DiskFacts facts) =>
-        facts with { Identities = [.. facts.Identities, .. vm.Paths.Select(Of).OfType<DiskIdentity>()] };
+    public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
+    {
+        foreach (var path in vm.Paths)
+        {
+            if (system.Resolve(path) is not { } real)
+            {
+                facts = facts.WithMissing(path);
+                continue;
+            }
+            var identity = Of(path, real);
+            if (identity is not null) facts = facts with { Identities = facts.Identities.Add(identity) };
+            facts = facts.With(DoubtByStack(path, real));
+            if (identity is null && NeedsIdentity(real)) facts = facts.With(new(path, "has no ID that would tell it from a copy", null));
+        }
+        foreach (var (name, path) in vm.OfHypervisor)
+            if (system.Resolve(path) is { } real) facts = facts.With(DoubtByStack(name, real));
+        return facts;
+    }
 
     /// <summary>Null if the path is missing, or nothing tells its disk from others.</summary>
-    public DiskIdentity? Of(string path)
+    public DiskIdentity? Of(string path) => system.Resolve(path) is { } real ? Of(path, real) : null;
+
+    /// <summary>DRBD's devices are judged by their resources, and the other two hold no data.</summary>
+    private static bool NeedsIdentity(string real) => !DeviceStack.IsDrbdNode(real) && real is not ("/dev/null" or "/dev/zero");
+
+    private static bool IsDevice(string real) =>
+        real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal);
+
+    private DiskIdentity? Of(string path, string real)
     {
-        if (system.Resolve(path) is not { } real) return null;
         if (system.DeviceOf(real) is { } device) return OfDevice(device) is { } id ? new(path, PlainText.Short(id), IsExact: true) : null;
-        if (real.StartsWith("/dev/", StringComparison.Ordinal) && !real.StartsWith("/dev/shm/", StringComparison.Ordinal)) return null;
-        if (Mount.Of(system, real) is not { } mount) return null;
-        if (Local.Contains(mount.Type)) return FileOwner.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
+        if (IsDevice(real) || Mount.Of(system, real) is not { } mount) return null;
+        if (mount.IsLocal) return FileOwner.Identify(real) is { } file ? new(path, file, IsExact: true) : null;
         // Two hosts may reach one server by different addresses.
         var source = mount["addr"] is { } server && mount.Type is "nfs" or "nfs4"
             ? $"{server}:{mount.Source[(mount.Source.IndexOf(':', mount.Source.IndexOf(']') + 1) + 1)..]}"
@@ -27,23 +48,31 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
         return new(path, $"{source}/{Path.GetRelativePath(mount.Place, real)}", IsExact: false);
     }
 
+    /// <summary>What lies below a DRBD device is one host's copy, and is meant to be.</summary>
+    private DiskDoubt? DoubtByStack(string disk, string real)
+    {
+        if (system.DeviceOf(real) is { } device) return DeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));
+        return !IsDevice(real) && Mount.Of(system, real) is { } mount ? _stack.DoubtAbout(disk, mount) : null;
+    }
+
     /// <summary>Null for a device that may be the same as one with another ID, such as DRBD's.</summary>
     private string? OfDevice(string name)
     {
         var folder = $"/sys/class/block/{name}";
-        if (system.Read($"{folder}/partition") is { } number)
-            return OfDevice(Path.GetFileName(Path.GetDirectoryName(system.Resolve(folder))) ?? "") is { } whole
-                ? $"{whole} part {number}"
-                : null;
+        if (system.Read($"{folder}/partition") is { } number) return Below(name) is { } whole ? $"{whole} part {number}" : null;
         if (system.Read($"{folder}/dm/uuid") is not { } uuid)
             return (system.Read($"{folder}/device/wwid") ?? system.Read($"{folder}/wwid")) is { Length: > 0 } wwid ? wwid : null;
         if (uuid.StartsWith("LVM-", StringComparison.Ordinal)) return uuid;
-        var below = system.List($"{folder}/slaves").Select(OfDevice).FirstOrDefault(id => id is not null);
-        return uuid.Split('-')[0] switch
+        if (Below(name) is not { } below) return null;
+        return uuid.Split('-') switch
         {
-            "mpath" => below,
-            ['p', 'a', 'r', 't', .. var part] when below is not null => $"{below} part {part}",
+            ["mpath", ..] => below,
+            [['p', 'a', 'r', 't', .. var part], ..] => $"{below} part {part}",
+            // A LUKS header says where the data is. A logical volume below it would not be refreshed, so it may have old extents.
+            ["CRYPT", "LUKS1" or "LUKS2", ..] when !below.StartsWith("LVM-", StringComparison.Ordinal) => $"{below} decrypted",
             _ => null,
         };
     }
+
+    private string? Below(string name) => _stack.PartsOf(name).Select(OfDevice).FirstOrDefault(id => id is not null);
 }

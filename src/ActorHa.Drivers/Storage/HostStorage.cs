@@ -3,6 +3,7 @@ using ActorHa.Core;
 using ActorHa.Drivers.Storage.Ceph;
 using ActorHa.Drivers.Storage.Drbd;
 using ActorHa.Drivers.Storage.Ext4;
+using ActorHa.Drivers.Storage.Folders;
 using ActorHa.Drivers.Storage.Lvm;
 using ActorHa.Drivers.Storage.Nfs;
 using ActorHa.Ports;
@@ -33,14 +34,19 @@ internal sealed class HostStorage
     public HostStorage(StorageSystem system, Action<string> say)
     {
         (_say, _evicted) = (say, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
-        (Lvm, Drbd) = (new(system, say), new(system));
+        (Lvm, Drbd, Folders) = (new(system), new(system), new(system));
         // A new kind of storage is a folder, and an entry here.
-        _kinds = [new DiskIdentities(system), Lvm, Drbd, new NfsStorage(system), new CephStorage(system), new Ext4Storage(system, Lvm)];
+        _kinds =
+        [
+            new DiskIdentities(system), Folders, Lvm, Drbd, new NfsStorage(system), new CephStorage(system), new Ext4Storage(system, Lvm),
+        ];
     }
 
     public LvmStorage Lvm { get; }
 
     public DrbdStorage Drbd { get; }
+
+    public FolderStorage Folders { get; }
 
     /// <summary>Null = nothing is prepared, evicted or released.</summary>
     public IStorageAuthority? Authority { get; set; }
@@ -66,7 +72,7 @@ internal sealed class HostStorage
         try
         {
             var (parts, facts) = await StepAsync(vm, () => Prepare(vm, disks(), authority), cancel);
-            if (parts.IsEmpty) return null;
+            if (parts.IsEmpty && facts.Doubts.IsEmpty) return null;
             if (await authority.ClaimAsync(vm, facts).WaitAsync(cancel) is { Accepted: false } refusal)
             {
                 await ReleaseAsync(vm, () => parts, cancel);
@@ -74,7 +80,8 @@ internal sealed class HostStorage
             }
 
             isAllowed = true;
-            if (facts.Replicas.Any(copy => !copy.IsPrimary)) await StepAsync(vm, () => Each(kind => kind.Open(facts)), cancel);
+            var isClosed = facts.Replicas.Any(copy => !copy.IsPrimary) || !facts.Doubts.IsEmpty;
+            if (isClosed) await StepAsync(vm, () => Each(kind => kind.Open(parts, facts)), cancel);
             return null;
         }
         catch (Exception e) when (e is IOException or TimeoutException)

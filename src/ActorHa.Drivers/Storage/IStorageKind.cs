@@ -1,6 +1,7 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage.Ext4;
+using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Storage;
 
@@ -10,7 +11,7 @@ namespace ActorHa.Drivers.Storage;
 /// </summary>
 internal interface IStorageKind
 {
-    /// <summary>Adds what a start must know: identities and replicas.</summary>
+    /// <summary>Adds what a start must know: identities, replicas, doubts, and what this host lacks.</summary>
     /// <exception cref="IOException">That is not known.</exception>
     DiskFacts Check(VmStorageParts vm, DiskFacts facts) => facts;
 
@@ -25,7 +26,7 @@ internal interface IStorageKind
 
     /// <summary>Makes the disks writable, after the cluster has allowed the start on these facts.</summary>
     /// <exception cref="IOException">Not yet.</exception>
-    void Open(DiskFacts facts)
+    void Open(VmStorageParts vm, DiskFacts facts)
     {
     }
 
@@ -61,6 +62,15 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
 
     /// <summary>The file systems that this host mounts for it.</summary>
     public IReadOnlyList<Ext4Volume> FileSystems { get; init; } = [];
+
+    /// <summary>The shared disks that its hypervisor prepares itself, by their names there. They are only looked at.</summary>
+    public IReadOnlyList<(string Name, string Path)> OfHypervisor { get; init; } = [];
+
+    /// <summary>The folders that it gets from this host.</summary>
+    public IReadOnlyList<HostFolder> Folders { get; init; } = [];
+
+    /// <summary>Where its hypervisor mounts shares.</summary>
+    public IReadOnlyList<string> MountPoints { get; init; } = [];
 
     /// <summary>Its process on this host; 0 = none.</summary>
     public int Pid { get; init; }

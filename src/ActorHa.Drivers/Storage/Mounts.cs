@@ -9,10 +9,18 @@ namespace ActorHa.Drivers.Storage;
 /// <param name="Options">Those of the file system.</param>
 internal sealed partial record Mount(string Place, string Type, string Source, string[] Options)
 {
+    /// <summary>Its device or export, without a folder.</summary>
+    public string Device { get; private init; } = "";
+
+    /// <summary>Only one host can have it mounted.</summary>
+    public bool IsLocal => Type is "ext2" or "ext3" or "ext4" or "xfs" or "btrfs" or "zfs" or "f2fs" or "tmpfs";
+
+    /// <summary>Whether a path is a folder, or lies below it.</summary>
+    public static bool Holds(string folder, string path) => folder == "/" || $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
+
     /// <summary>The mount that holds a path without symbolic links.</summary>
     public static Mount? Of(StorageSystem system, string path) =>
-        All(system).Where(mount => mount.Place == "/" || $"{path}/".StartsWith($"{mount.Place}/", StringComparison.Ordinal))
-            .Reverse().MaxBy(mount => mount.Place.Length);
+        All(system).Where(mount => Holds(mount.Place, path)).Reverse().MaxBy(mount => mount.Place.Length);
 
     /// <summary>The value of an option; null if it has none.</summary>
     public string? this[string option] =>
@@ -26,7 +34,10 @@ internal sealed partial record Mount(string Place, string Type, string Source, s
         foreach (var line in (system.Read("/proc/self/mountinfo") ?? "").Split('\n'))
             if (line.Split(" - ", 2) is [var left, var right]
                 && left.Split(' ') is [_, _, _, var root, var place, ..] && right.Split(' ') is [var type, var source, var options])
-                yield return new(Unescape(place), type, Unescape(source.TrimEnd('/') + root.TrimEnd('/')), options.Split(','));
+                yield return new(Unescape(place), type, Unescape(source.TrimEnd('/') + root.TrimEnd('/')), options.Split(','))
+                {
+                    Device = Unescape(source),
+                };
     }
 
     [GeneratedRegex(@"\\[0-3][0-7]{2}")]

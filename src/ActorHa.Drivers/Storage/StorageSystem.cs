@@ -26,6 +26,9 @@ internal class StorageSystem
             ? Directory.GetFileSystemEntries(folder).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)
             : [];
 
+    /// <summary>Whether a path is a folder that has nothing in it.</summary>
+    public virtual bool IsEmptyFolder(string path) => Directory.Exists(path) && !Directory.EnumerateFileSystemEntries(path).Any();
+
     /// <summary>A path without symbolic links; null if there is no such file.</summary>
     public virtual string? Resolve(string path) => FileOwner.Resolve(path);
 

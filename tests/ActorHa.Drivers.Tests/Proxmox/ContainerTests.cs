@@ -5,6 +5,7 @@ using ActorHa.Drivers.Hypervisors.Proxmox;
 using ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 using ActorHa.Drivers.Tests.Backends;
 using ActorHa.Drivers.Tests.Qemu;
+using ActorHa.Drivers.Tests.Storage;
 using ActorHa.Ports;
 using ActorHa.ProxmoxStandIn;
 using ActorHa.Testing;
@@ -142,6 +143,27 @@ public sealed class ContainerTests
         await agent.GuestAsync(ct.Id, guest => guest is { IsRunning: true, Vm: null, Driver: "proxmox-lxc" });
         Assert.True((await agent.StopAsync(ct.Vm, TimeSpan.Zero, None)).Drained);
         Assert.Equal("status: running", cluster.Call(A, "pct", "status", ct.Id).Said);
+    }
+
+    [NeedsFact(Needs + " mount", root: true)]
+    public async Task It_does_not_start_on_the_folder_of_a_storage_that_is_not_mounted()
+    {
+        await using var cluster = new StandInCluster(true, A);
+        var papers = Directory.CreateDirectory($"{cluster.Dir}/papers").FullName;
+        var (ct, agent) = Add(cluster, $"mp0: {papers},mp=/out,shared=1");
+        cluster.Write("storage.cfg", $"dir: nas\n\tpath {cluster.Dir}\n\tshared 1\n\nnfs: papers\n\tpath {papers}\n");
+        foreach (var folder in new[] { papers, cluster.RootOf(ct.Id) }) Directory.CreateDirectory(cluster.OptionsOf(A).HostRoot + folder);
+        agent.Use(new ScriptedHost());
+        var (definition, lack) = (new VmDefinition("proxmox-lxc", ct.Id), $"the share at {papers} (it is not mounted)");
+
+        Assert.Equal(lack, await agent.LacksAsync(ct.Vm, definition, None));
+        Assert.Contains(lack, (await agent.StartAsync(Order(ct), None)).Detail);
+        Assert.Equal("status: stopped", cluster.Call(A, "pct", "status", ct.Id).Said);
+
+        Programs.Run("mount", "-t", "tmpfs", "papers", papers);
+        var afterwards = await agent.LacksAsync(ct.Vm, definition, None);
+        Programs.Run("umount", "-l", papers);
+        Assert.Equal("", afterwards);
     }
 
     [Fact]

@@ -210,6 +210,19 @@ public sealed class PrerequisitesTests : IDisposable
             Missing("hugepages: 1024", "affinity: 4,8-9"));
     }
 
+    [Fact]
+    public void The_devices_of_shared_disks_and_the_hosts_folders_are_given_to_the_storage_drivers()
+    {
+        Write("/etc/pve/mapping/directory.cfg", "papers\n\tmap node=hosta,path=/srv/a\n\tmap node=hostb,path=/srv/b\n");
+        var file = Read(
+            "scsi0: mirror:pm-0a1b2c3d_101", "scsi1: san:a", "scsi2: ocfs:101/a.raw", "scsi3: /dev/drbd0,shared=1", "scsi4: nas:101/a.raw",
+            "scsi5: unmarked:a", "virtiofs0: papers", "mp0: /mnt/pve/away,mp=/out,shared=1", "mp1: /srv/own,mp=/own");
+        Assert.Equal(
+            ["/dev/drbd/by-res/pm-0a1b2c3d/0", "/dev/shared/a", "/srv/ocfs/images", "/dev/drbd0"],
+            ProxmoxDisks.OnDevices(file, _files.Storages()).Select(disk => disk.Path));
+        Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], new Prerequisites(_files, Self, _root).Folders(file));
+    }
+
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
 
     private List<string> Missing(params string[] lines) => [.. new Prerequisites(_files, Self, _root).Missing("101", Read(lines))];

@@ -1,8 +1,8 @@
-using ActorHa.Drivers.Storage.Lvm;
+using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Tests.Storage;
 
-/// <summary>What a disk is, whatever its name; and logical volumes.</summary>
+/// <summary>What a disk is, whatever its name, and when another host may have other data under that name.</summary>
 public sealed class DiskIdentityTests
 {
     private readonly ScriptedHost _host = new();
@@ -16,6 +16,7 @@ public sealed class DiskIdentityTests
         _host.HasDevice("/dev/mapper/san1", "dm-1", ("dm/uuid", "part1-mpath-31"), ("slaves/dm-0", ""));
         var facts = await _host.LookAsync("/dev/sdb", "/dev/disk/by-path/other", "/dev/mapper/san", "/dev/mapper/san1");
         Assert.Equal(["naa.1", "naa.1", "naa.1", "naa.1 part 1"], facts.Identities.Select(disk => disk.Id).Order());
+        Assert.Empty(facts.Doubts);
     }
 
     [Fact]
@@ -33,20 +34,56 @@ public sealed class DiskIdentityTests
     }
 
     [Theory]
-    [InlineData("/dev/vms/mail", "vms/mail")]
-    [InlineData("/dev/mapper/my--vms-mail--0", "my-vms/mail-0")]
-    [InlineData("/dev/mapper/mpatha", null)]
-    [InlineData("/dev/disk/by-id", null)]
-    [InlineData("/srv/vms/mail", null)]
-    public void A_logical_volume_is_known_by_either_path(string path, string? name) => Assert.Equal(name, LvmStorage.NameOf(path));
+    [InlineData("/dev/zvol/tank/mail", "zd0", "")]
+    [InlineData("/dev/md/mail", "md127", "")]
+    [InlineData("/dev/loop3", "loop3", "")]
+    [InlineData("/dev/mapper/mail", "dm-1", "CRYPT-PLAIN-mail")]
+    public async Task A_device_without_an_identity_is_in_doubt_until_an_operator_declares_it(string path, string device, string uuid)
+    {
+        _host.HasDevice("/dev/sdb", "sdb", ("device/wwid", "naa.1"));
+        _host.HasDevice(path, device, uuid == "" ? [("slaves/sdb", "")] : [("slaves/sdb", ""), ("dm/uuid", uuid)]);
+        var facts = await _host.LookAsync(path);
+        Assert.Empty(facts.Identities);
+        Assert.Equal([(path, null)], facts.Doubts.Select(doubt => (doubt.Name, doubt.Remedy)));
+    }
+
+    /// <summary>The UUID has the form of <c>dm_prepare_uuid</c> in cryptsetup's libdevmapper.c.</summary>
+    [Theory]
+    [InlineData("device/wwid", "naa.1", "naa.1 decrypted")]
+    [InlineData("dm/uuid", "LVM-abcd", null)]
+    [InlineData("size", "8", null)]
+    public async Task LUKS_has_an_identity_only_on_a_LUN(string file, string text, string? id)
+    {
+        _host.HasDevice("/dev/below", "below", (file, text));
+        _host.HasDevice("/dev/mapper/mail", "dm-1", ("dm/uuid", "CRYPT-LUKS2-0a1b-mail"), ("slaves/below", ""));
+        var facts = await _host.LookAsync("/dev/mapper/mail");
+        Assert.Equal((id, id is null), (facts.Identities.SingleOrDefault()?.Id, facts.Doubts.Length == 1));
+    }
+
+    [Theory]
+    [InlineData("ext4 /dev/drbd0", "lies on drbd0")]
+    [InlineData("ocfs2 /dev/drbd0", "lies on drbd0")]
+    [InlineData("xfs /dev/mapper/vms-images", "lies on drbd0")]
+    [InlineData("ext4 /dev/zd0p1", "ZFS volume")]
+    [InlineData("zfs tank/vms", "is on ZFS")]
+    public async Task A_file_that_is_copied_below_its_file_system_is_in_doubt(string mounted, string reason)
+    {
+        _host.HasDevice("/dev/drbd0", "drbd0");
+        _host.HasDevice("/dev/zd0p1", "zd0p1");
+        _host.HasDevice("/dev/mapper/vms-images", "dm-0", ("dm/uuid", "LVM-abcd"), ("slaves/drbd0", ""));
+        _host.Files["/proc/self/mountinfo"] = $"2 1 0:9 / /srv rw - {mounted} rw";
+        _host.Paths["/srv/a.img"] = "/srv/a.img";
+        var doubt = Assert.Single((await _host.LookAsync("/srv/a.img")).Doubts);
+        Assert.Contains(reason, doubt.Reason);
+        Assert.NotNull(doubt.Remedy);
+        Assert.Single((await _host.LookAsync(new VmStorageParts([], []) { OfHypervisor = [("nas:a", "/srv/a.img")] })).Doubts);
+    }
 
     [Fact]
-    public async Task An_inactive_volume_is_activated_and_an_active_one_refreshed()
+    public async Task A_path_that_is_not_there_is_missing_and_in_no_doubt()
     {
-        _host.HasDevice("/dev/vms/old", "dm-0", ("dm/uuid", "LVM-abef"), ("dm/name", "vms-old"));
-        _host.Outputs["lvs"] = "  vms/new a-b c-d\n  vms/old a-b e-f\n";
-        Assert.Equal(["LVM-abcd", "LVM-abef"], (await _host.LookAsync("/dev/vms/new", "/dev/vms/old")).Identities.Select(disk => disk.Id));
-        Assert.Null(await _host.PrepareAsync("/dev/vms/new", "/dev/vms/old"));
-        Assert.Equal(["lvchange --activate y -- vms/new", "lvchange --refresh -- vms/old", "claim"], _host.Steps[1..]);
+        _host.Paths["/dev/null"] = "/dev/null";
+        var facts = await _host.LookAsync("/srv/a.img", "/dev/vms/gone", "/dev/null");
+        Assert.Equal(("/dev/vms/gone, /srv/a.img", 0), ($"{facts.Missing}", facts.Doubts.Length));
     }
 }

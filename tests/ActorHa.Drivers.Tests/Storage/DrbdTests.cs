@@ -1,3 +1,4 @@
+using ActorHa.Drivers.Storage;
 using ActorHa.Drivers.Storage.Drbd;
 
 namespace ActorHa.Drivers.Tests.Storage;
@@ -7,6 +8,16 @@ public sealed class DrbdTests
 {
     private const string Disk = "/dev/drbd/by-res/mail/0", Handler = "/bin/sh -c /usr/lib/actorha/drbd-fence-peer\n";
     private const string Guarded = "  protocol C; # default\n  fencing resource-and-stonith;\n";
+
+    private const string TwoPrimaries = "  allow-two-primaries yes;\n";
+
+    private const string TieBreaker = """
+        exists connection name:mail conn-name:witness connection:Connected role:Secondary
+        exists peer-device name:mail conn-name:witness volume:0 peer-disk:Diskless peer-client:yes resync-suspended:no
+
+        """;
+
+    private static readonly VmStorageParts OnLinstor = new([], []) { OfHypervisor = [("mirror:mail", Disk)] };
 
     private readonly ScriptedHost _host = new();
 
@@ -48,6 +59,7 @@ public sealed class DrbdTests
     {
         Has(Status("Primary", "Connected", "UpToDate", "UpToDate"), options, handler);
         Assert.Equal(isGuarded, Assert.Single((await _host.LookAsync(Disk)).Replicas).IsGuarded);
+        Assert.Equal(isGuarded, _host.Storage.Drbd.CopyOf("mail")!.IsGuarded);
     }
 
     [Theory]
@@ -83,10 +95,80 @@ public sealed class DrbdTests
     [Theory]
     [InlineData("majority", 0)]
     [InlineData("off", 1)]
+    [InlineData("1", 1)]
     public async Task A_resource_with_a_quorum_of_its_own_is_left_to_DRBD(string quorum, int replicas)
     {
         Has(Status("Secondary", "Connected", "UpToDate", "UpToDate", isNine: true), $"  quorum {quorum};\n{Guarded}");
-        Assert.Equal(replicas, (await _host.LookAsync(Disk)).Replicas.Length);
+        var facts = await _host.LookAsync(Disk);
+        Assert.Equal((replicas, 0), (facts.Replicas.Length, facts.Doubts.Length));
+    }
+
+    [Theory]
+    [InlineData("majority", "", "Connected", "UpToDate", "a tie-breaker")]
+    [InlineData("2", "", "Connected", "UpToDate", "a tie-breaker")]
+    [InlineData("majority", "Diskless peer-client:yes", "Connected", "UpToDate", null)]
+    [InlineData("majority", "UpToDate peer-client:no", "Connected", "UpToDate", null)]
+    [InlineData("all", "UpToDate peer-client:no", "Connected", "UpToDate", "a tie-breaker")]
+    [InlineData("majority", "Diskless peer-client:yes", "Connected", "Inconsistent", "an up-to-date and")]
+    [InlineData("majority", "Diskless peer-client:yes", "Connecting", "UpToDate", "an up-to-date and")]
+    public async Task A_host_that_could_not_write_after_its_peers_death_says_so(
+        string quorum, string third, string link, string disk, string? lack)
+    {
+        var witness = third == "" ? "" : TieBreaker.Replace("Diskless peer-client:yes", third);
+        Has(witness + Status("Secondary", link, disk, "UpToDate", isNine: true), $"  quorum {quorum};\n");
+        foreach (var facts in new[] { await _host.LookAsync(Disk), await _host.LookAsync(OnLinstor) })
+            Assert.Equal((lack, 0), (facts.Lack?[..(lack?.Length ?? 0)], facts.Doubts.Length));
+    }
+
+    [Fact]
+    public async Task A_hypervisors_resource_without_quorum_is_in_doubt_and_the_cluster_is_asked_before_a_start()
+    {
+        Has(Status("Secondary", "Connected", "UpToDate", "UpToDate", isNine: true), "  quorum off;\n");
+        var facts = await _host.LookAsync(OnLinstor);
+        Assert.Equal(("mirror:mail", 0), (Assert.Single(facts.Doubts).Name, facts.Replicas.Length));
+        _host.AllowsStart = false;
+        Assert.NotNull(await _host.PrepareAsync(OnLinstor));
+        Assert.DoesNotContain("drbdadm primary mail", _host.Steps);
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(TwoPrimaries, true)]
+    public async Task With_a_quorum_a_vm_moves_live_only_if_two_primaries_are_allowed(string option, bool isLive)
+    {
+        Has(TieBreaker + Status("Primary", "Connected", "UpToDate", "UpToDate", isNine: true), $"  quorum majority;\n{option}");
+        Assert.Equal(isLive, await _host.Storage.WhyNotLiveAsync(() => new([Disk], [])) is null);
+    }
+
+    [Fact]
+    public async Task A_device_whose_resource_is_down_is_missing()
+    {
+        _host.Paths["/dev/drbd3"] = "/dev/drbd3";
+        var facts = await _host.LookAsync("/dev/drbd3");
+        Assert.Equal(("/dev/drbd3", 0), ($"{facts.Missing}", facts.Doubts.Length));
+    }
+
+    [Theory]
+    [InlineData("no", false)]
+    [InlineData("fencing", true)]
+    [InlineData("user,no-data", true)]
+    public void A_copy_is_suspended_for_any_reason(string reason, bool isSuspended)
+    {
+        var status = Status("Primary", "Connecting", "UpToDate", "DUnknown").Replace(" suspended:no", $" suspended:{reason}");
+        Assert.Equal(isSuspended, Assert.Single(DrbdStatus.Parse(status)).Copy.IsSuspended);
+    }
+
+    /// <summary>One that is not suspended may have writes of its own, which DRBD can be set to discard from a Secondary.</summary>
+    [Theory]
+    [InlineData("fencing", false, "drbdadm secondary mail, drbdadm connect mail")]
+    [InlineData("fencing", true, "drbdadm secondary mail")]
+    [InlineData("no", false, "")]
+    public async Task The_second_primary_is_demoted_and_connected_only_while_it_is_suspended(string reason, bool isOpen, string steps)
+    {
+        Has(Status("Primary", "StandAlone", "UpToDate", "DUnknown").Replace(" suspended:no", $" suspended:{reason}"), TwoPrimaries);
+        if (isOpen) _host.Outputs["drbdadm secondary"] = null;
+        Assert.Null(await _host.Storage.ReleaseAsync(ScriptedHost.Vm, () => new([Disk], []), CancellationToken.None));
+        Assert.Equal(steps, string.Join(", ", _host.Steps.Where(step => !step.StartsWith("drbdsetup", StringComparison.Ordinal))));
     }
 
     private static string Status(string role, string link, string disk, string peer, bool isNine = false) => $"""

@@ -12,7 +12,7 @@ public sealed class MultiMountTests : IDisposable
     private static readonly Policies Clears = new() { ClearMmp = true };
 
     private readonly string _image = Path.GetTempFileName();
-    private readonly Ext4Storage _storage = new(new(), new(new(), _ => { }));
+    private readonly Ext4Storage _storage = new(new(), new(new()));
 
     private VmStorageParts Parts => VmStorageParts.None with { Pid = 1, FileSystems = [new("nas:a", _image)] };
 

@@ -40,6 +40,8 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
 
     public override string? Resolve(string path) => Paths.GetValueOrDefault(path);
 
+    public override bool IsEmptyFolder(string path) => !List(path).Any();
+
     public override IEnumerable<string> List(string folder) => Files.Keys
         .Where(file => file.StartsWith($"{folder}/", StringComparison.Ordinal)).Select(file => file[(folder.Length + 1)..].Split('/')[0]);
 
@@ -66,8 +68,11 @@ internal sealed class ScriptedHost : StorageSystem, IStorageAuthority
         foreach (var (file, text) in files.Append(("dev", "1:1"))) Files[$"/sys/class/block/{name}/{file}"] = text;
     }
 
-    public Task<DiskFacts> LookAsync(params string[] paths) => Storage.LookAsync(Vm, () => new(paths, []), CancellationToken.None);
+    public Task<DiskFacts> LookAsync(params string[] paths) => LookAsync(new VmStorageParts(paths, []));
 
-    public Task<StorageObstacle?> PrepareAsync(params string[] paths) =>
-        Storage.PrepareAsync(Vm, () => new(paths, []), CancellationToken.None);
+    public Task<DiskFacts> LookAsync(VmStorageParts vm) => Storage.LookAsync(Vm, () => vm, CancellationToken.None);
+
+    public Task<StorageObstacle?> PrepareAsync(params string[] paths) => PrepareAsync(new VmStorageParts(paths, []));
+
+    public Task<StorageObstacle?> PrepareAsync(VmStorageParts vm) => Storage.PrepareAsync(Vm, () => vm, CancellationToken.None);
 }

@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
@@ -7,6 +8,13 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <param name="libvirt">A connection, opened when it is first needed; null where the daemon is known not to answer.</param>
 internal sealed class DomainNeeds(HostNeeds needs, Func<LibvirtConnection?> libvirt)
 {
+    /// <summary>The host's folders that the guest mounts.</summary>
+    internal static IEnumerable<HostFolder> Folders(XElement domain) =>
+        from source in domain.Elements("devices").Elements("filesystem").Elements("source")
+        let path = Of(source, "dir")
+        where path is ['/', ..]
+        select new HostFolder(path);
+
     /// <summary>Looks for all of it.</summary>
     /// <exception cref="IOException">libvirt does not answer.</exception>
     internal void Check(XElement domain)

@@ -10,8 +10,9 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public VmStorageParts StorageOf(VmName vm, string definition)
     {
-        var disks = VmDisks.Of(vm, Driver, definition);
-        return VmStorageParts.Of(disks, () => RbdImage.InDomain(DomainText.Read(definition, vm, _host, Epoch.None))) with { KeyOf = KeyOf };
+        var domain = DomainText.Read(definition, vm, _host, Epoch.None);
+        var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InDomain(domain));
+        return parts with { KeyOf = KeyOf, Folders = [.. DomainNeeds.Folders(domain)] };
     }
 
     private string? KeyOf(RbdImage image)

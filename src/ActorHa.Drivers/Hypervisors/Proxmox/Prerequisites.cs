@@ -1,11 +1,12 @@
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
+using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
 /// What a VM would lack at its next start on this host, pending changes included. It reads small files and asks whether paths exist.
-/// Volumes on block storage (LVM, Ceph RBD, iSCSI, DRBD) are not looked for: only their own tools can list them.
+/// Volumes on block storage (LVM, Ceph RBD, iSCSI, DRBD) are not looked for here: only their own tools can list them.
 /// </summary>
 /// <param name="files">Proxmox VE's configuration.</param>
 /// <param name="self">This host.</param>
@@ -31,6 +32,15 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
             OfProcessors(file.NextValue("affinity")),
         ];
         return missing.OfType<string>().Distinct();
+    }
+
+    /// <summary>The folders of this host that it gets at its next start.</summary>
+    /// <exception cref="IOException">The cluster's files cannot be read.</exception>
+    internal IEnumerable<HostFolder> Folders(VmFile file)
+    {
+        var bound = file.NextDrives.Where(d => d.IsBindMount).Select(d => new HostFolder(d.Volume, d.Value.Is("shared")));
+        var mapped = file.Next("virtiofs").SelectMany(share => MapsHere("directory", share.Value.Main("dirid"))).Select(map => map["path"]);
+        return bound.Concat(mapped.OfType<string>().Select(path => new HostFolder(path)));
     }
 
     private string? OfDrive(Drive drive, VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
@@ -112,10 +122,15 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
         return host.Equals("spice", StringComparison.OrdinalIgnoreCase) || HasUsb(host) ? null : $"USB device {host} ({device.Label})";
     }
 
-    private string? OfMapping(string kind, string name, string label)
+    private List<ProxmoxValue> MapsHere(string kind, string name)
     {
         var lines = files.Sections($"mapping/{kind}.cfg").Where(s => s.Id == name).SelectMany(s => s.Settings).Where(s => s.Key == "map");
-        var here = lines.Select(line => new ProxmoxValue(line.Value)).Where(map => map["node"] == files.NodeOf(self)).ToList();
+        return [.. lines.Select(line => new ProxmoxValue(line.Value)).Where(map => map["node"] == files.NodeOf(self))];
+    }
+
+    private string? OfMapping(string kind, string name, string label)
+    {
+        var here = MapsHere(kind, name);
         if (here.Count == 0) return $"{kind} mapping {name} for this node ({label})";
         bool IsPresent(ProxmoxValue map) => kind switch
         {

@@ -16,10 +16,15 @@ internal abstract partial class ProxmoxBackend
     public virtual VmStorageParts StorageOf(VmName vm, string definition)
     {
         var storages = _files.Storages();
-        if (!storages.Values.Any(storage => storage.Type == "rbd") || _files.Find(definition) is not { } file) return VmStorageParts.None;
+        if (_files.Find(definition) is not { } file) return VmStorageParts.None;
         var images = file.AllDrives.Where(drive => drive.IsWritable && !drive.MayShare)
             .Select(
                 drive => storages.GetValueOrDefault(drive.Storage ?? "")?.RbdImageOf(drive.Volume.Split(':', 2)[^1], _options.Directory));
-        return new([], [.. images.OfType<RbdImage>()]);
+        return new([], [.. images.OfType<RbdImage>()])
+        {
+            OfHypervisor = [.. ProxmoxDisks.OnDevices(file, storages)],
+            Folders = [.. _prerequisites.Folders(file)],
+            MountPoints = [.. storages.Values.Select(storage => storage.MountPoint).OfType<string>()],
+        };
     }
 }

@@ -37,6 +37,23 @@ internal static class ProxmoxDisks
         }
     }
 
+    /// <summary>The shared disks whose devices this node may have, each with its device or its storage's folder.</summary>
+    internal static IEnumerable<(string Name, string Path)> OnDevices(VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        foreach (var drive in file.AllDrives.Where(d => d.IsWritable && IsShared(d, storages)))
+        {
+            var path = storages.GetValueOrDefault(drive.Storage ?? "") switch
+            {
+                null => drive.Volume,
+                { Type: "drbd" } => ProxmoxVolume.DrbdDeviceOf(drive.Volume),
+                { VolumeGroup: { } group } => $"/dev/{group}/{ProxmoxVolume.NameOf(drive.Volume)}",
+                { Type: "dir" or "btrfs" } storage => storage.FolderOf("images"),
+                _ => null,
+            };
+            if (path is not null) yield return (drive.Volume, path);
+        }
+    }
+
     /// <summary>A logical volume is active only where its VM runs. On another node, any active one of its group stands for it.</summary>
     private static string? ActiveVolume(string group, string name)
     {

@@ -126,8 +126,12 @@ internal sealed class QemuBackend : IHypervisorBackend
     }
 
     /// <inheritdoc/>
-    public VmStorageParts StorageOf(VmName vm, string definition) => VmStorageParts.Of(
-        VmDisks.Of(vm, Driver, definition), () => RbdImage.InArguments(CommandLine.Build(PlanOf(vm, default), definition)));
+    public VmStorageParts StorageOf(VmName vm, string definition)
+    {
+        var arguments = CommandLine.Build(PlanOf(vm, default), definition);
+        var parts = VmStorageParts.Of(VmDisks.Of(vm, Driver, definition), () => RbdImage.InArguments(arguments));
+        return parts with { Folders = [.. QemuNeeds.Folders(arguments)] };
+    }
 
     /// <inheritdoc/>
     public void KeepHouse(VmProcess process) => VmLog.Shorten(PlanOf(process.Vm, default).Log, _options.LogLimit);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorHa.Drivers.Hypervisors.Processes;
+using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
@@ -8,6 +9,14 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 /// <param name="ownDirectory">The VM's runtime directory, which each start creates.</param>
 internal sealed class QemuNeeds(HostNeeds needs, string ownDirectory)
 {
+    /// <summary>The host's folders that the guest mounts.</summary>
+    internal static IEnumerable<HostFolder> Folders(IReadOnlyList<string> arguments) =>
+        from pair in arguments.Zip(arguments.Skip(1))
+        where pair.First is "-fsdev" or "-virtfs" or "--fsdev" or "--virtfs"
+        let path = Keys(pair.Second).GetValueOrDefault("path")
+        where path is ['/', ..]
+        select new HostFolder(path);
+
     /// <summary>Looks for all of it.</summary>
     internal void Check(IReadOnlyList<string> arguments)
     {

@@ -8,6 +8,15 @@ namespace ActorHa.Drivers.Storage.Drbd;
 /// <param name="CanHaveQuorum">It is DRBD 9.</param>
 internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Devices, bool CanHaveQuorum)
 {
+    /// <summary>The number of nodes that are meant to have a copy.</summary>
+    public int Copies { get; private init; }
+
+    /// <summary>The number of nodes that are meant to have none, such as a tie-breaker.</summary>
+    public int Clients { get; private init; }
+
+    /// <summary>This host is one of those.</summary>
+    public bool IsClient { get; private init; }
+
     /// <summary>Reads all resources.</summary>
     public static List<DrbdStatus> Parse(string text) =>
         [.. text.Split('\n').Select(line => line.Split(' ', StringSplitOptions.TrimEntries))
@@ -27,10 +36,18 @@ internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Device
             IsUpToDate = disks is ["UpToDate"],
             IsPeerUpToDate = links is ["Connected"] && peers.Count > 0 && peers.TrueForAll(peer => peer["peer-disk"] == "UpToDate"),
             IsPeerPrimary = States("connection", "role").Contains("Primary"),
+            IsSuspended = States("resource", "suspended").Exists(reason => reason is not ("no" or "")),
             Detail = PlainText.Short($"{string.Join('/', disks)}, {role} and {(links is ["Connected"] ? "connected" : "not connected")}"),
         };
-        return new(
-            copy, [.. States("device", "minor").Select(minor => $"drbd{minor}")], all["device"].Any(device => device["quorum"] != ""));
+        var isClient = States("device", "client") is ["yes"];
+        var copies = peers.DistinctBy(peer => peer["conn-name"]).Count() + (isClient ? 0 : 1);
+        var devices = States("device", "minor").ConvertAll(minor => $"drbd{minor}");
+        return new(copy, devices, all["device"].Any(device => device["quorum"] != ""))
+        {
+            Copies = copies,
+            Clients = all["connection"].Count() + 1 - copies,
+            IsClient = isClient,
+        };
 
         List<string> States(string kind, string key) => [.. all[kind].Select(line => line[key]).Distinct()];
     }

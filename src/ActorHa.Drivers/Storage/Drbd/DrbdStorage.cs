@@ -5,7 +5,7 @@ namespace ActorHa.Drivers.Storage.Drbd;
 
 /// <summary>
 /// DRBD devices that VMs have as disks. Which copy may be written is decided by the cluster; see <see cref="Replicas"/>. A resource with
-/// DRBD 9's own quorum is left to DRBD.
+/// DRBD 9's own quorum is promoted by DRBD, and only checked here.
 /// </summary>
 internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
 {
@@ -15,12 +15,17 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     private readonly AnswerCache<Settings> _settings = new(system.Time, TimeSpan.FromSeconds(30), TimeSpan.Zero);
 
     /// <summary>This host's copy of any resource; null = it has none.</summary>
-    public ReplicaCopy? CopyOf(string resource) => All().Find(one => one.Copy.Resource == resource)?.Copy;
+    public ReplicaCopy? CopyOf(string resource) => All().Find(one => one.Copy.Resource == resource) is { } one ? CopyOf(one) : null;
 
-    public DiskFacts Check(VmStorageParts vm, DiskFacts facts) => facts with
+    public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
     {
-        Replicas = [.. Of(vm).Select(one => one.Copy with { IsGuarded = one.Copy.IsInSync && SettingsOf(one).IsGuarded })],
-    };
+        var own = Find(vm.Paths);
+        foreach (var (path, one) in own)
+            facts = one is null ? facts.WithMissing(path) : facts.WithLack(QuorumOf(one)?.Lack);
+        foreach (var (path, one) in Find(vm.OfHypervisor.Select(disk => disk.Path)))
+            if (one is not null) facts = Judge(vm.OfHypervisor.First(disk => disk.Path == path).Name, one, facts);
+        return facts with { Replicas = [.. Resources(own).Where(IsFollowed).Select(CopyOf)] };
+    }
 
     /// <summary>While both copies are connected and nobody writes, DRBD itself vouches for this one.</summary>
     public void Prepare(VmStorageParts vm)
@@ -33,7 +38,7 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     /// If the dead peer still counts as Primary, the first call finds out that it is gone, runs the handler, and has then used up its tries
     /// (<c>drbd_set_role</c> in Linux's drbd_nl.c).
     /// </summary>
-    public void Open(DiskFacts facts)
+    public void Open(VmStorageParts vm, DiskFacts facts)
     {
         foreach (var copy in facts.Replicas.Where(copy => !copy.IsPrimary))
         {
@@ -42,27 +47,62 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
         }
     }
 
-    /// <summary>Two Primaries are so on purpose. Another guest may have another volume of the resource open.</summary>
+    /// <summary>Another guest may have another volume of the resource open.</summary>
     public void Release(VmStorageParts vm)
     {
         var own = vm.Paths.Select(system.DeviceOf).ToList();
-        foreach (var one in Of(vm).Where(one => one.Copy.IsPrimary && !SettingsOf(one).AllowsTwoPrimaries))
+        foreach (var one in Of(vm).Where(one => one.Copy.IsPrimary))
         {
+            if (SettingsOf(one).AllowsTwoPrimaries)
+            {
+                if (one.Copy.IsSuspended) Reconnect(one.Copy.Resource);
+                continue;
+            }
             var result = system.Run(Timeout, ["drbdadm", "secondary", one.Copy.Resource]);
             if (one.Devices.All(own.Contains)) StorageSystem.Checked("drbdadm", result);
         }
     }
 
-    public string? WhyNotLive(VmStorageParts vm) => Of(vm).Where(one => !one.Copy.IsPeerPrimary)
+    /// <summary>With a quorum of its own, DRBD promotes the target when QEMU opens the device there.</summary>
+    public string? WhyNotLive(VmStorageParts vm) => Resources(Find(vm.Paths))
+        .Where(one => IsFollowed(one) ? !one.Copy.IsPeerPrimary : !SettingsOf(one).AllowsTwoPrimaries)
         .Select(one => $"its DRBD resource {one.Copy.Resource} is Primary on one host only").FirstOrDefault();
 
-    private List<DrbdStatus> Of(VmStorageParts vm)
+    private static IEnumerable<DrbdStatus> Resources(List<(string Path, DrbdStatus? Resource)> disks) =>
+        disks.Select(disk => disk.Resource).OfType<DrbdStatus>().Distinct();
+
+    /// <summary>ActorHa does not promote a hypervisor's own resource, so only DRBD's quorum keeps an old copy from being used.</summary>
+    private DiskFacts Judge(string disk, DrbdStatus one, DiskFacts facts) => QuorumOf(one) is { } quorum
+        ? facts.WithLack(quorum.Lack)
+        : facts.With(new(
+            disk,
+            "is on DRBD without quorum, so a copy can fall behind unnoticed",
+            "add a third node as a diskless tie-breaker, and set quorum majority"));
+
+    /// <summary>
+    /// Two Primaries are so on purpose, but DRBD resynchronises no Primary. A suspended copy has completed no write without the other,
+    /// so that loses nothing. DRBD refuses to demote a device that is open, and to connect one that is still trying by itself.
+    /// </summary>
+    private void Reconnect(string resource)
     {
-        var devices = vm.Paths.Select(system.DeviceOf).Where(device => device?.StartsWith("drbd", StringComparison.Ordinal) == true)
-            .ToList();
-        return devices.Count == 0
-            ? []
-            : All().FindAll(one => one.Devices.Any(devices.Contains) && !(one.CanHaveQuorum && SettingsOf(one).HasQuorum));
+        if (system.Run(Timeout, ["drbdadm", "secondary", resource]).ExitCode == 0) system.Run(Timeout, ["drbdadm", "connect", resource]);
+    }
+
+    private ReplicaCopy CopyOf(DrbdStatus one) => one.Copy with { IsGuarded = one.Copy.IsInSync && SettingsOf(one).IsGuarded };
+
+    private DrbdQuorum? QuorumOf(DrbdStatus one) => one.CanHaveQuorum ? DrbdQuorum.Of(SettingsOf(one).Quorum, one) : null;
+
+    private bool IsFollowed(DrbdStatus one) => QuorumOf(one) is null;
+
+    /// <summary>The resources of a VM about which the cluster decides.</summary>
+    private IEnumerable<DrbdStatus> Of(VmStorageParts vm) => Resources(Find(vm.Paths)).Where(IsFollowed);
+
+    /// <summary>The paths that lead to DRBD devices, each with its resource. A device's node can outlast a resource that is down.</summary>
+    private List<(string Path, DrbdStatus? Resource)> Find(IEnumerable<string> paths)
+    {
+        var disks = paths.Select(path => (Path: path, Real: system.Resolve(path) ?? "")).Where(disk => DeviceStack.IsDrbdNode(disk.Real));
+        var all = new Lazy<List<DrbdStatus>>(All);
+        return [.. disks.Select(disk => (disk.Path, all.Value.Find(one => one.Devices.Contains(Path.GetFileName(disk.Real)))))];
     }
 
     private List<DrbdStatus> All() => DrbdStatus.Parse(system.Ask(Timeout, "drbdsetup", "events2", "--now", "all"));
@@ -75,7 +115,7 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
         bool IsEverywhere(string option, string value) => options[option].Any() && options[option].All(each => each == value);
         var isGuarded = IsEverywhere("protocol", "C") && IsEverywhere("fencing", "resource-and-stonith")
             && Handler().IsMatch(system.Run(Timeout, ["drbdadm", "--dry-run", "fence-peer", one.Copy.Resource]).Output);
-        return new(isGuarded, options["quorum"].Any(quorum => quorum != "off"), IsEverywhere("allow-two-primaries", "yes"));
+        return new(isGuarded, options["quorum"].FirstOrDefault(), IsEverywhere("allow-two-primaries", "yes"));
     });
 
     [GeneratedRegex(@"^\s*([a-z-]+)\s+([^\s;]+);", RegexOptions.Multiline)]
@@ -84,5 +124,5 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     [GeneratedRegex(@"\A/bin/sh -c /\S*/drbd-fence-peer\s*\z")]
     private static partial Regex Handler();
 
-    private sealed record Settings(bool IsGuarded, bool HasQuorum, bool AllowsTwoPrimaries);
+    private sealed record Settings(bool IsGuarded, string? Quorum, bool AllowsTwoPrimaries);
 }

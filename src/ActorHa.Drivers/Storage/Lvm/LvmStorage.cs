@@ -3,42 +3,46 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Storage.Lvm;
 
-/// <summary>Logical volumes on a LUN that all hosts have. A host knows nothing of what another has created or resized.</summary>
+/// <summary>Logical volumes on a LUN that all hosts have. A host knows nothing of what another has created, moved or resized.</summary>
 /// <param name="system">This host.</param>
-/// <param name="say">Hears sentences for the log.</param>
-internal sealed partial class LvmStorage(StorageSystem system, Action<string> say) : IStorageKind
+internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30), ListHolds = TimeSpan.FromSeconds(20);
 
     /// <summary>Folders under /dev that look like a volume group's.</summary>
     private static readonly string[] NoGroups = ["disk", "drbd", "rbd", "md", "shm", "block", "zvol"];
 
-    private readonly AnswerCache<Dictionary<string, string>> _volumes = new(system.Time, ListHolds, ListHolds);
+    private readonly AnswerCache<Dictionary<string, LogicalVolume>> _volumes = new(system.Time, ListHolds, ListHolds);
+    private readonly DeviceStack _stack = new(system);
 
     /// <summary>Whether a start would activate what is missing at this path.</summary>
-    public bool IsInactive(string path) => InactiveId(path) is not null;
+    public bool IsInactive(string path) => InactiveName(path) is { } name && TryFind(name) is not null;
 
     public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
     {
-        var inactive = from path in vm.Paths let id = InactiveId(path) where id is not null select new DiskIdentity(path, id, true);
-        return facts with { Identities = [.. facts.Identities.Concat(inactive).OrderBy(disk => disk.Name, StringComparer.Ordinal)] };
+        foreach (var path in vm.Paths)
+        {
+            if (ActiveName(path) is { } active)
+            {
+                facts = Find(active) is { } listed
+                    ? Judge(path, listed, facts)
+                    : facts.WithLack($"the physical volumes of {path} (it is still active there, but lvs does not list it)");
+            }
+            else if (InactiveName(path) is { } inactive && TryFind(inactive) is { } volume)
+            {
+                var identities = facts.Identities.Add(new(path, volume.Id, IsExact: true));
+                facts = Judge(path, volume, facts with { Identities = identities, Missing = facts.Missing.Except(new([path])) });
+            }
+        }
+        foreach (var (disk, path) in vm.OfHypervisor)
+            if (NameOf(path) is { } name && TryFind(name) is { } volume) facts = Judge(disk, volume, facts);
+        return facts with { Identities = [.. facts.Identities.OrderBy(disk => disk.Name, StringComparer.Ordinal)] };
     }
 
-    public void Prepare(VmStorageParts vm)
-    {
-        List<string> active = [.. vm.Paths.Select(ActiveName).OfType<string>()];
-        List<string> inactive = [.. vm.Paths.Where(path => system.Resolve(path) is null).Select(NameOf).OfType<string>()];
-        if (inactive.Count > 0) system.Ask(Timeout, ["lvchange", "--activate", "y", "--", .. inactive]);
-        try
-        {
-            if (active.Count > 0) system.Ask(Timeout, ["lvchange", "--refresh", "--", .. active]);
-        }
-        catch (IOException e) when (e is not StorageTimeoutException)
-        {
-            // It matters only after a resize, and the volume is usable.
-            say($"{string.Join(", ", active)} could not be refreshed: {e.Message}");
-        }
-    }
+    /// <summary>A volume that only one host may have active waits for <see cref="Open"/>.</summary>
+    public void Prepare(VmStorageParts vm) => Activate([.. vm.Paths.Where(path => !IsForOneHost(path))]);
+
+    public void Open(VmStorageParts vm, DiskFacts facts) => Activate([.. vm.Paths.Where(IsForOneHost)]);
 
     /// <summary><c>VG/LV</c> for <c>/dev/VG/LV</c> and <c>/dev/mapper/VG-LV</c>; null for any other path.</summary>
     internal static string? NameOf(string path) => path.Split('/') switch
@@ -49,17 +53,39 @@ internal sealed partial class LvmStorage(StorageSystem system, Action<string> sa
         _ => null,
     };
 
+    private DiskFacts Judge(string disk, LogicalVolume volume, DiskFacts facts) => facts
+        .With(volume.DoubtAs(disk))
+        .With(_stack.DoubtAbout(disk, volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>()))
+        .WithLack(volume.IsPartial ? $"a physical volume of {disk}" : null);
+
+    /// <summary>An active volume keeps the extents that it had here, even after another host has moved its data elsewhere.</summary>
+    private void Activate(List<string> paths)
+    {
+        List<string> active = [.. paths.Select(ActiveName).OfType<string>()];
+        List<string> inactive = [.. paths.Select(InactiveName).OfType<string>()];
+        if (inactive.Count > 0) system.Ask(Timeout, ["lvchange", "--activate", "y", "--", .. inactive]);
+        if (active.Count > 0) system.Ask(Timeout, ["lvchange", "--refresh", "--", .. active]);
+    }
+
+    /// <exception cref="IOException">LVM does not say.</exception>
+    private bool IsForOneHost(string path) => (ActiveName(path) ?? InactiveName(path)) is { } name && Find(name)?.DoubtAs(path) is not null;
+
     private string? ActiveName(string path) =>
         system.DeviceOf(path) is { } device && system.Read($"/sys/class/block/{device}/dm/uuid") is ['L', 'V', 'M', '-', ..]
             ? NameOf($"/dev/mapper/{system.Read($"/sys/class/block/{device}/dm/name")}")
             : null;
 
-    /// <summary>The ID that the device mapper would give it.</summary>
-    private string? InactiveId(string path)
+    private string? InactiveName(string path) => NameOf(path) is { } name && system.Resolve(path) is null ? name : null;
+
+    /// <exception cref="IOException">LVM does not say.</exception>
+    private LogicalVolume? Find(string name) => _volumes.Get("", List).GetValueOrDefault(name);
+
+    /// <summary>For a path that may only look like a volume's, on a host that may have no LVM.</summary>
+    private LogicalVolume? TryFind(string name)
     {
         try
         {
-            return NameOf(path) is { } name && system.Resolve(path) is null ? _volumes.Get("", List).GetValueOrDefault(name) : null;
+            return Find(name);
         }
         catch (IOException)
         {
@@ -67,15 +93,8 @@ internal sealed partial class LvmStorage(StorageSystem system, Action<string> sa
         }
     }
 
-    private Dictionary<string, string> List()
-    {
-        Dictionary<string, string> volumes = [];
-        var lines = system.Ask(Timeout, "lvs", "--noheadings", "--options", "lv_full_name,vg_uuid,lv_uuid").Split('\n');
-        foreach (var line in lines)
-            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var name, var group, var volume])
-                volumes[name] = $"LVM-{(group + volume).Replace("-", "", StringComparison.Ordinal)}";
-        return volumes;
-    }
+    private Dictionary<string, LogicalVolume> List() =>
+        LogicalVolume.Parse(system.Ask(Timeout, "lvs", "--noheadings", "--options", LogicalVolume.Columns));
 
     [GeneratedRegex(@"^((?:[^-]|--)+)-((?:[^-]|--)+)\z")]
     private static partial Regex Mapped();

@@ -35,7 +35,7 @@ internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files,
         // What lies below DRBD is always held by it, and LINSTOR calls that RESOURCE_00000.
         bool IsOwn(string name) => names.Contains(name) || (ProxmoxVolume.BelongsTo(id, name) && !name.Contains('_'));
         var named = system.List("/sys/class/block").Where(device => VolumeOn(device) is { } name && IsOwn(name));
-        var linked = drives.Select(d => d.IsPath ? d.Volume : $"/dev/drbd/by-res/{ProxmoxVolume.NameOf(d.Volume).Split('_')[0]}/0")
+        var linked = drives.Select(d => d.IsPath ? d.Volume : ProxmoxVolume.DrbdDeviceOf(d.Volume))
             .Select(system.DeviceOf).OfType<string>();
         if (named.Concat(linked).FirstOrDefault(IsMounted) is { } mounted) return $"its volume on /dev/{mounted} is still mounted";
         return file is null ? null : Flush(file);

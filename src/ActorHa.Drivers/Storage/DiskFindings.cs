@@ -1,0 +1,14 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Storage;
+
+/// <summary>How the kinds of storage add to the facts. The first finding stands, so a message lasts as long as its cause.</summary>
+internal static class DiskFindings
+{
+    public static DiskFacts With(this DiskFacts facts, DiskDoubt? doubt) =>
+        doubt is null || facts.Doubts.Any(known => known.Name == doubt.Name) ? facts : facts with { Doubts = facts.Doubts.Add(doubt) };
+
+    public static DiskFacts WithLack(this DiskFacts facts, string? lack) => facts with { Lack = facts.Lack ?? lack };
+
+    public static DiskFacts WithMissing(this DiskFacts facts, string disk) => facts with { Missing = facts.Missing.Union(new([disk])) };
+}

@@ -1,0 +1,68 @@
+using ActorHa.Core;
+
+namespace ActorHa.Drivers.Storage.Folders;
+
+/// <summary>A folder of the host that a guest uses.</summary>
+/// <param name="Path">Where it is on the host.</param>
+/// <param name="MayBeShared">False if the guest stays on its host because of it.</param>
+internal sealed record HostFolder(string Path, bool MayBeShared = true);
+
+/// <summary>Folders that guests get from their host. An unmounted share leaves a folder, and a guest would write to that.</summary>
+internal sealed class FolderStorage(StorageSystem system) : IStorageKind
+{
+    public DiskFacts Check(VmStorageParts vm, DiskFacts facts)
+    {
+        if (Unmounted(vm) is { } share) return facts.WithLack(share);
+        // Nothing says where this host should have mounted a share, as when it was never set up here.
+        foreach (var folder in vm.Folders.Where(folder => folder.MayBeShared && IsEmptyAndLocal(folder.Path)))
+            facts = facts.With(new(folder.Path, "is an empty local folder", "mount its share there, or list it in shared-devices"));
+        return facts;
+    }
+
+    public void Prepare(VmStorageParts vm)
+    {
+        if (Unmounted(vm) is { } share) throw new IOException($"this host lacks {share}");
+    }
+
+    /// <summary>The first share that should hold one of the folders and is not mounted, as the end of "… lacks"; null = none.</summary>
+    public string? Unmounted(VmStorageParts vm)
+    {
+        if (vm.Folders.Count == 0) return null;
+        var named = vm.MountPoints.Concat(InFstab()).Concat(InUnits());
+        var points = named.Select(point => point.TrimEnd('/')).Where(point => point.StartsWith('/')).ToList();
+        foreach (var folder in vm.Folders.Select(folder => folder.Path))
+        {
+            var real = system.Resolve(folder) ?? folder;
+            var above = points.Where(point => Mount.Holds(point, folder) || Mount.Holds(point, real));
+            if (above.FirstOrDefault(point => !IsMounted(point, real)) is { } point) return $"the share at {point} (it is not mounted)";
+        }
+        return null;
+    }
+
+    /// <summary>Another file system between the mount point and the folder makes the mount point irrelevant.</summary>
+    private bool IsMounted(string point, string folder)
+    {
+        var real = system.Resolve(point) ?? point;
+        return Mount.Of(system, real)?.Place == real || Mount.Holds(real, Mount.Of(system, folder)?.Place ?? "/");
+    }
+
+    private IEnumerable<string> InFstab() =>
+        from line in (system.Read("/etc/fstab") ?? "").Split('\n')
+        let fields = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
+        where fields is [not ['#', ..], _, ..]
+        select Mount.Unescape(fields[1]);
+
+    private IEnumerable<string> InUnits() =>
+        from unit in system.List("/etc/systemd/system")
+        where unit.EndsWith(".mount", StringComparison.Ordinal)
+        from line in (system.Read($"/etc/systemd/system/{unit}") ?? "").Split('\n')
+        let setting = line.Split('=', 2, StringSplitOptions.TrimEntries)
+        where setting is ["Where", _]
+        select setting[1];
+
+    private bool IsEmptyAndLocal(string folder) =>
+        system.Resolve(folder) is { } real
+        && Mount.Of(system, real) is { IsLocal: true } mount
+        && mount.Place != real
+        && system.IsEmptyFolder(real);
+}
