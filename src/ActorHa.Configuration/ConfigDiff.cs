@@ -129,6 +129,7 @@ public static class ConfigDiff
         ("failback", YesNo(v.Failback)), ("failback-after", Units.Print(v.FailbackAfter)), ("failback-restart", YesNo(v.FailbackRestart)),
         ("max-data-loss", v.MaxDataLoss is { } loss ? Units.Print(loss) : "none"),
         ("mixed-disks", YesNo(v.MixedDisks)), ("wait-for-host", Units.Print(v.WaitForHost)),
+        ("shared-devices", v.SharedDevices.IsEmpty ? "none" : string.Join(", ", v.SharedDevices)),
         ("driver", v.Driver),
         .. HealthReader.Show(v.Health),
     ];

@@ -33,6 +33,7 @@ internal static class VmReader
             MemoryIsTold = ProxmoxKind.Of(driver) is not null && section.Value("memory") is null,
             Health = HealthReader.Read(section, isContainer: driver == ProxmoxKind.Container.Driver, doubts),
             Preemptible = section.Boolean("preemptible"),
+            SharedDevices = [.. section.Texts("shared-devices").Select(disk => disk.Text).Distinct()],
             OnGuestShutdown =
                 section.OneOf("on-guest-shutdown", ("restart", GuestShutdownPolicy.Restart), ("stay-off", GuestShutdownPolicy.StayOff)),
             OnHypervisorStop =

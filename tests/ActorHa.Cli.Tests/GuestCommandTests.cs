@@ -106,6 +106,24 @@ public sealed class GuestCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_the_hosts_have_found_against_its_disks_needs_a_confirmation()
+    {
+        Vm("105", "web");
+        files["proxmox/105/new"] = files["proxmox/105/new"] with { Warnings = ["web would not fail over"] };
+        var (code, text, _) = await Run.Plain(agent, "vm", "add", "web");
+        Assert.Equal((ExitCodes.Bad, true), (code, text.Contains("warning: web would not fail over")));
+    }
+
+    [Fact]
+    public async Task Disks_are_declared_shared_as_a_list()
+    {
+        var (code, text, _) = await Run.Plain(agent, "vm", "set", "mail", "shared-devices=/dev/md/a,san:vm-101-disk-0");
+        Assert.Equal((ExitCodes.Ok, true), (code, text.Contains("vms.mail.shared-devices: none → /dev/md/a, san:vm-101-disk-0")));
+        Assert.Equal(["/dev/md/a", "san:vm-101-disk-0"], AppliedConfig.Vms[new("mail")].SharedDevices.ToArray());
+        Assert.Contains(new("cluster.vms.mail.shared-devices", new(0, 5, 0)), ClusterConfigReader.Parse(Applied.Text).NewKeys);
+    }
+
+    [Fact]
     public async Task A_new_guest_under_the_id_of_a_destroyed_vm_is_not_added()
     {
         Vm("101", "web");
@@ -175,19 +193,22 @@ public sealed class GuestCommandTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Join_offers_its_hosts_domains_with_one_question_and_only_names_them_without_a_terminal(bool isPerson)
+    public async Task Join_offers_its_hosts_running_domains_with_one_question_and_only_names_them_without_a_terminal(bool isPerson)
     {
         var root = Directory.CreateTempSubdirectory("actorha-");
         var folder = root.CreateSubdirectory("etc/libvirt/qemu").FullName;
-        await File.WriteAllTextAsync($"{folder}/wiki.xml", "<domain type='kvm'><name>wiki</name><memory>65536</memory></domain>");
+        foreach (var name in new[] { "wiki", "stopped" })
+            await File.WriteAllTextAsync($"{folder}/{name}.xml", $"<domain type='kvm'><name>{name}</name><memory>65536</memory></domain>");
+        await File.WriteAllTextAsync($"{root.CreateSubdirectory("run/libvirt/qemu").FullName}/wiki.pid", "");
         using var said = new StringWriter();
         var terminal = new Terminal { Out = said, Error = said, In = new StringReader("y\n"), InputIsTerminal = isPerson };
         var client = new AgentClient(agent.Socket, TimeSpan.FromMinutes(1));
-        agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki" }] };
+        agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki", Host = "applejack" }] };
         await Guests.DomainOffer.MakeAsync(new(terminal with { Host = new(root.FullName, (_, _) => null) }, client, default), "applejack");
         root.Delete(recursive: true);
-        Assert.Contains("unprotected domains: wiki", said.ToString());
-        if (isPerson) Assert.Equal(["wiki"], Applied.KeepStopped);
+        Assert.Contains("unprotected domains: stopped, wiki", said.ToString());
+        Assert.Contains("actorha vm add --all", said.ToString());
+        if (isPerson) Assert.Equal(["lists", "mail", "wiki"], AppliedConfig.Vms.Keys.Select(vm => vm.Value));
         else Assert.DoesNotContain(agent.Heard, heard => heard.Request.StartsWith("POST", StringComparison.Ordinal));
     }
 

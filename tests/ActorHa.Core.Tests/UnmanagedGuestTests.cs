@@ -48,6 +48,23 @@ public sealed class UnmanagedGuestTests
         Assert.DoesNotContain('\u001b', listed.Guests[0].Name);
     }
 
+    [Theory]
+    [InlineData("libvirt", "web", "1", "overlay", true)]
+    [InlineData("libvirt", "renamed", "1", "overlay", true)]
+    [InlineData("libvirt", "web", "", "overlay", true)]
+    [InlineData("libvirt", "web", "1", "base", false)]
+    [InlineData("libvirt", "web", "2", "overlay", false)]
+    [InlineData("proxmox", "web", "1", "overlay", false)]
+    public void One_whose_definitions_on_two_hosts_name_different_disks_is_not_added(
+        string driver, string id, string identity, string disk, bool isRefused)
+    {
+        var here = new HostGuest(driver, "web", "web") { Identity = "1", Disks = new(["base"]) };
+        var there = here with { Id = id, Identity = identity, Disks = new([disk]) };
+        var why = NewGuests.WhyNotAdd(WithWebOn(A, here).And(new InventoryChanged(B, I(1), [there], [])).State, A, here);
+        Assert.Equal(isRefused, why is not null);
+        if (isRefused) Assert.Contains("on applejack has base, but that on rainbowdash has overlay", why);
+    }
+
     [Fact]
     public void No_vm_starts_on_a_disk_that_one_of_them_writes()
     {

@@ -37,6 +37,14 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         _cluster = room;
     }
 
+    /// <summary>The files from a guest's host, with the warnings of the other hosts too.</summary>
+    public async Task<GuestFilesDto> AskAsync(MemberName host, string key, IEnumerable<MemberName> others)
+    {
+        var answers = await Task.WhenAll(others.Prepend(host).Select(each => AskAsync(each, key)));
+        List<string> warnings = [.. answers.SelectMany(answer => answer.Warnings ?? [])];
+        return answers[0] with { Warnings = warnings.Count > 0 ? warnings : null };
+    }
+
     /// <summary>The files, or why they cannot be had.</summary>
     public async Task<GuestFilesDto> AskAsync(MemberName host, string key)
     {
@@ -68,8 +76,9 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         }
     }
 
+    /// <summary>Warnings are only printed, and a member that is older than they are would check the signature without them.</summary>
     private static byte[] Content(string key, GuestFilesDto files) =>
-        JsonSerializer.SerializeToUtf8Bytes<object[]>([key, files with { Signature = null }], ApiContract.Json);
+        JsonSerializer.SerializeToUtf8Bytes<object[]>([key, files with { Signature = null, Warnings = null }], ApiContract.Json);
 
     private async Task<GuestFilesDto> AnswerAsync(string key)
     {

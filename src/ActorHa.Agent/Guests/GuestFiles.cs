@@ -19,7 +19,7 @@ public sealed class GuestFiles(string proxmox, string libvirt)
     {
         var guest = HostInventory.Unmanaged(s, self).FirstOrDefault(guest => NewGuests.IgnoreEntry(guest) == key);
         if (guest is null || Path.GetFileName(guest.Id) != guest.Id) return Refused($"{self} does not have it");
-        if (NewGuests.WhyNotAdd(guest) is { } why) return Refused(why);
+        if (NewGuests.WhyNotAdd(s, self, guest) is { } why) return Refused(why);
         try
         {
             return guest.Driver switch

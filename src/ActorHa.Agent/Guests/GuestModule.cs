@@ -5,6 +5,7 @@ using ActorHa.Agent.Os;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Hooks;
+using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Guests;
@@ -12,7 +13,7 @@ namespace ActorHa.Agent.Guests;
 /// <summary>Lists all guests of the site, and helps to add those that are not managed.</summary>
 public sealed class GuestModule
 {
-    private static readonly TimeSpan AddWithin = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan AddWithin = TimeSpan.FromMinutes(5), LookWithin = TimeSpan.FromSeconds(3);
 
     private readonly AgentContext _agent;
     private readonly ForecastModule _forecasts;
@@ -23,8 +24,8 @@ public sealed class GuestModule
     {
         (_agent, _forecasts) = (agent, forecasts);
         var (self, files) = (agent.Who.Name, new GuestFiles(agent.Settings.Proxmox.ConfigDir, new LibvirtOptions().DefinitionDirectory));
-        _files = new GuestFileForwarder(self, key =>
-            agent.ReadModel.Now is { } now ? files.Read(now.State, self, key) : GuestFiles.Refused($"{self} has not read the journal yet"))
+        var disks = agent.Parts.Hypervisor is IUsesStorage storage ? new GuestDiskCheck(self, storage, LookWithin) : null;
+        _files = new GuestFileForwarder(self, Read)
         {
             Signing = () => agent.ReadModel.Now?.State.Trust?.Key is { } key ? (agent.Keys, key) : null,
         };
@@ -33,6 +34,13 @@ public sealed class GuestModule
         if (!agent.Who.IsHost) return;
         var job = new NewGuestJob(() => agent.ReadModel.Now, AddAsync, TimeProvider.System, agent.Logs.CreateLogger("guests"));
         agent.Jobs.Add("new guests", job.RunAsync);
+
+        GuestFilesDto Read(string key)
+        {
+            if (agent.ReadModel.Now is not { State: var s }) return GuestFiles.Refused($"{self} has not read the journal yet");
+            var read = files.Read(s, self, key);
+            return disks?.AddWarnings(s, key, read) ?? read;
+        }
     }
 
     /// <summary>Has a guest's host protect it.</summary>
@@ -46,7 +54,13 @@ public sealed class GuestModule
             var forecast = await _forecasts.AnswerAsync();
             return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Page().Vms, forecast) : new([]);
         });
-        server.Show(ApiContract.GuestFiles, async query => await _files.AskAsync(new($"{query["host"]}"), $"{query["key"]}"));
+        server.Show(ApiContract.GuestFiles, async query => await FilesAsync(new($"{query["host"]}"), $"{query["key"]}"));
+    }
+
+    private Task<GuestFilesDto> FilesAsync(MemberName host, string key)
+    {
+        var s = _agent.ReadModel.Now?.State ?? ClusterState.Empty;
+        return _files.AskAsync(host, key, s.Config.Hosts.Keys.Where(other => other != host && s.Host(other).IsLiving));
     }
 
     private async Task<string?> AddAsync(GuestAddRequested request)

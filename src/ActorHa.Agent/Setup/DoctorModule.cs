@@ -1,5 +1,6 @@
 using System.Net.NetworkInformation;
 using ActorHa.Agent.Clustering;
+using ActorHa.Agent.Guests;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Watching;
 using ActorHa.Core;
@@ -46,7 +47,8 @@ public static class DoctorModule
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
-            findings = [.. waiting, .. Delays(state, self), .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
+            var storage = Delays(state, self).Concat(DiskWarnings.OfStoppedVms(state, view));
+            findings = [.. waiting, .. storage, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class AddGuests(Call call, bool yes)
         try
         {
             if (files.Obstacle is { } obstacle) Refuse(guest, obstacle);
-            else warnings[guest] = import.Check(guest, files);
+            else warnings[guest] = [.. import.Check(guest, files), .. files.Warnings ?? []];
         }
         catch (HoconException e)
         {

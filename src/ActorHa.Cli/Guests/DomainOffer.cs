@@ -8,7 +8,8 @@ namespace ActorHa.Cli.Guests;
 
 /// <summary>
 /// <c>actorha join</c> offers its host's libvirt domains; <c>init</c> has found those of Proxmox. They are read from the host's files,
-/// because the journal has no inventory before all members have joined.
+/// because the journal has no inventory before all members have joined. Until then a stopped domain is not added: another host may have a
+/// newer definition of it.
 /// </summary>
 internal static class DomainOffer
 {
@@ -27,14 +28,16 @@ internal static class DomainOffer
             var names = UnprotectedGuests.List([.. found.Keys.Select(guest => guest.Name)]);
             call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unprotected domains: {names}."));
             var add = new AddGuests(call, yes: false) { AlwaysAsks = true };
-            if (call.Terminal.InputIsTerminal && await add.AddAsync(current, known, [.. found.Keys], g => Task.FromResult(found[g])) == 0)
-                return;
+            List<ListedGuestDto> running = [.. found.Keys.Where(guest => guest.Running)];
+            var isOffered = call.Terminal.InputIsTerminal && running.Count > 0;
+            var isAdded = isOffered && await add.AddAsync(current, known, running, guest => Task.FromResult(found[guest])) == 0;
+            if (isAdded && running.Count == found.Count) return;
         }
         catch (Exception e) when (e is BadRequestException or Hocon.HoconException or IOException or UnauthorizedAccessException)
         {
             call.Terminal.Error.WriteLine(Terminal.Plain($"warning: this host's domains were not added: {e.Message}"));
         }
-        call.Terminal.Out.WriteLine("When all members have joined, actorha vm add --all protects them.");
+        call.Terminal.Out.WriteLine("When all members have joined, actorha vm add --all protects the remaining ones.");
     }
 
     private static (HostGuest Guest, GuestFilesDto Files) Read(Call call, string file)
@@ -43,7 +46,7 @@ internal static class DomainOffer
         var guest = new HostGuest("libvirt", name, name)
         {
             Identity = $"{LibvirtDomain.Read(text, out _)?.Uuid}",
-            IsRunning = File.Exists(call.Terminal.Host.At($"/run/libvirt/qemu/{name}.pid")),
+            IsRunning = LibvirtFolder.IsRunning(call.Terminal.Host, file),
             HasSavedMemory = File.Exists(call.Terminal.Host.At($"/var/lib/libvirt/qemu/save/{name}.save")),
         };
         return (guest, new(new Dictionary<string, string> { [Path.GetFileName(file)] = text }, NewGuests.WhyNotAdd(guest)));

@@ -56,6 +56,7 @@ internal static class KeySettings
         if (value.Length == 0) return null;
         if (value[0] is '[' or '{' or '"') return value;
         var items = value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return key == "hosts" || ConfigEdits.KeysWithVms.Contains(key) ? ConfigEdits.List(items) : ConfigEdits.Scalar(value);
+        var isList = key is "hosts" or "shared-devices" || ConfigEdits.KeysWithVms.Contains(key);
+        return isList ? ConfigEdits.List(items) : ConfigEdits.Scalar(value);
     }
 }

@@ -1,4 +1,5 @@
 using ActorHa.Hocon;
+using ActorHa.Hooks;
 
 namespace ActorHa.Cli.Import;
 
@@ -12,6 +13,10 @@ internal static class LibvirtFolder
 
     /// <summary>The definitions that a path means: a file itself, of a folder those that lie in it.</summary>
     public static IEnumerable<string> Definitions(string path) => Directory.Exists(path) ? SourceFolder.Files(path, "*.xml") : [path];
+
+    /// <summary>Whether the domain of one of a host's own definitions runs there.</summary>
+    public static bool IsRunning(Host host, string file) =>
+        File.Exists(host.At($"/run/libvirt/qemu/{Path.GetFileNameWithoutExtension(file)}.pid"));
 
     /// <summary>Whether a file lies where libvirt keeps its definitions.</summary>
     public static bool Has(SourceFile file) => FolderOf(file) is not null;

@@ -4,6 +4,7 @@ using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Hooks;
+using ActorHa.Ports.Api;
 using ActorHa.Setup;
 
 namespace ActorHa.Cli.Setup;
@@ -86,13 +87,19 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     private static ClusterConfig Checked(ClusterConfigResult read) =>
         read.Doubts.Faults.Count > 0 ? throw new HoconException([.. read.Errors, .. read.Doubts.Faults]) : read.Whole();
 
-    /// <summary>A domain is defined on one host, so only this host's are found.</summary>
+    /// <summary>Only this host's are found. The definition of one that does not run here may be one that a migration has left.</summary>
     private static void FindDomains(Host host, Draft draft, ImportReport report)
     {
         var folder = host.At("/etc/libvirt/qemu");
         if (!Directory.Exists(folder)) return;
         var (reader, import) = (new SourceReader(), new LibvirtImport(report, new SecretFiles(null), draft));
-        foreach (var file in LibvirtFolder.Definitions(folder)) import.Read(reader.Read(file));
+        var files = LibvirtFolder.Definitions(folder).ToLookup(file => LibvirtFolder.IsRunning(host, file));
+        foreach (var file in files[true]) import.Read(reader.Read(file));
+        if (files[false].Select(file => Path.GetFileNameWithoutExtension(file)).ToList() is [_, ..] stopped)
+        {
+            var why = "another host may have a newer definition. When all members have joined, run actorha vm add --all";
+            report.LeftOut(new(folder, 1, 1), $"domains that do not run here are left out ({UnprotectedGuests.List(stopped)}): {why}");
+        }
         foreach (var vm in draft.Vms.Where(vm => vm.Placement.Hosts is null).ToList())
         {
             draft.Vms.Remove(vm);

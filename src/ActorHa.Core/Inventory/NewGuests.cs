@@ -43,6 +43,24 @@ public static class NewGuests
         guest.HasSavedMemory ? "it is hibernated, and would lose its saved memory: start it first" : null;
 
     /// <summary>
+    /// The same for a guest of a host's inventory. Adding it keeps that host's definition and removes the others, and nothing shows which
+    /// of two is the newer: a migration leaves one behind, and a snapshot then changes only the other.
+    /// </summary>
+    public static string? WhyNotAdd(ClusterState s, MemberName host, HostGuest guest)
+    {
+        var differences =
+            from other in s.Config.Hosts.Keys
+            where other != host && DriverCapabilities.Of(guest.Driver).DefinesOnOneHost
+            from there in HostInventory.Unmanaged(s, other)
+            where AreOneGuest(guest, there) && !there.Disks.Equals(guest.Disks)
+            select $"its definition on {host} has {DisksOf(guest)}, but that on {other} has {DisksOf(there)}: "
+                + "remove the outdated one with virsh undefine";
+        return WhyNotAdd(guest) ?? differences.FirstOrDefault();
+
+        static string DisksOf(HostGuest one) => one.Disks.IsEmpty ? "no disk" : $"{one.Disks}";
+    }
+
+    /// <summary>
     /// What keeps added VMs stopped. One may have been started since it was last seen, so all hosts search for it, and a copy that they
     /// find is adopted and wanted. In observe mode, <c>protect</c> does the same.
     /// </summary>
@@ -51,4 +69,8 @@ public static class NewGuests
         where !s.IsObserving && c.Config.Vms.ContainsKey(vm) && !s.Vms.ContainsKey(vm)
         from e in new Event[] { new VmWanted(vm, false, c.Operator), new VmSearchBegan(vm, AfterMaintenance: true) }
         select e;
+
+    /// <summary>A guest may have been renamed on one host, and two guests may have the same name.</summary>
+    private static bool AreOneGuest(HostGuest a, HostGuest b) =>
+        a.Identity.Length > 0 && b.Identity.Length > 0 ? (a.Driver, a.Identity) == (b.Driver, b.Identity) : a.Key == b.Key;
 }

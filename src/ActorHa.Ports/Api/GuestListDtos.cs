@@ -47,6 +47,10 @@ public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, st
     /// <summary>Between members whose hosts sign: that of the host which has read the files.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Signature { get; init; }
+
+    /// <summary>What the hosts have found against a failover of its disks; null = nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>Pauses a VM's health checks, or resumes them.</summary>

@@ -15,11 +15,16 @@ public sealed class GuestFileForwarderTests(ITestOutputHelper output)
         await using var bench = new SiteBench(output);
         var files = new GuestFilesDto(new Dictionary<string, string> { ["wiki.xml"] = "<domain>ä</domain>", ["a"] = "" }, null);
         var all = new[] { A, B, W }.ToDictionary(
-            m => m, m => new GuestFileForwarder(m, _ => files) { Signing = () => (new TestKeys("key", IsHost: m != W), "key") });
+            m => m,
+            m => new GuestFileForwarder(m, _ => files with { Warnings = [$"{m}"] })
+            {
+                Signing = () => (new TestKeys("key", IsHost: m != W), "key"),
+            });
         foreach (var (member, forwarder) in all) bench.Start(member, services: forwarder);
         await bench.TogetherAsync(A, B, W);
         Assert.Equal(files.Files, (await AskAsync(B)).Files);
         Assert.Contains("not signed by a host", (await AskAsync(W)).Obstacle);
+        Assert.Equal([$"{A}", $"{B}"], (await all[A].AskAsync(A, "wiki", [B, W])).Warnings);
 
         // A new connection may lose its first message.
         async Task<GuestFilesDto> AskAsync(Core.MemberName member, int tries = 10) =>

@@ -109,11 +109,15 @@ public sealed class InitPlanTests : IDisposable
     }
 
     [Fact]
-    public void With_libvirt_this_hosts_domains_are_found_unless_that_is_declined()
+    public void With_libvirt_this_hosts_running_domains_are_found_unless_that_is_declined()
     {
         _machine.With("/etc/libvirt/qemu/mail.xml", """
             <domain type='kvm'><name>mail</name><uuid>4dea22b3-1d52-d8f3-2516-782e98ab3fa0</uuid><memory unit='MiB'>256</memory></domain>
             """);
+        var stopped = Make(Chassis with { Memory = "8G" });
+        Assert.Empty(stopped.Config.Vms);
+        Assert.Contains(stopped.Notes, note => note.Contains("left out (mail)", StringComparison.Ordinal));
+        _machine.With("/run/libvirt/qemu/mail.pid", "");
         Assert.Equal("libvirt", Make(Chassis with { Memory = "8G" }).Config.Vms[new("mail")].Driver);
         Assert.Empty(Make(Chassis with { NoVms = true }).Config.Vms);
     }

@@ -1,0 +1,30 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Guests;
+
+/// <summary>What a host's look at the disks says against a failover, for guests that raise no alarm: stopped and unmanaged ones.</summary>
+public static class DiskWarnings
+{
+    /// <summary>The findings of <c>actorha doctor</c> for the VMs that have no host.</summary>
+    public static IEnumerable<FindingDto> OfStoppedVms(ClusterState real, View v)
+    {
+        var s = Trial.Of(real);
+        return
+            from vm in v.Storage
+            where s.Config.Vms.ContainsKey(vm.Key) && s.MayMove(vm.Key) && !s.IsOwned(vm.Key)
+            from finding in Of(vm.Key.Value, v.Self, vm.Value, s.Config.Vms[vm.Key].SharedDevices)
+            select finding;
+    }
+
+    /// <summary>Those for one guest, without the disks that an operator has declared shared.</summary>
+    internal static IEnumerable<FindingDto> Of(string guest, MemberName host, DiskFacts facts, IReadOnlyList<string> declared)
+    {
+        const string Declare = "if all hosts reach the same device, list it in the VM's shared-devices";
+        foreach (var doubt in facts.Doubts.Where(doubt => !declared.Contains(doubt.Name)))
+            yield return Finding($"would not fail over: on {host}, {doubt.Name} {doubt.Reason}", doubt.Remedy ?? Declare);
+        if (facts.Lack is { } lack) yield return Finding($"could not fail over to {host}, which lacks {lack}", "see docs/storage.md");
+
+        FindingDto Finding(string problem, string fix) => new("storage", host.Value, IsSerious: false, $"{guest} {problem}", fix);
+    }
+}
