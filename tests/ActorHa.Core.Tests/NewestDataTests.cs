@@ -102,6 +102,14 @@ public sealed class NewestDataTests
     }
 
     [Fact]
+    public void A_writer_that_has_lost_its_disk_and_then_its_link_leaves_the_other_copy_the_newest()
+    {
+        var s = OnDrbd(PeerCopy.Current).State;
+        Assert.Equal(PeerCopy.Newer, Replicas.News(s, A, new("r0") { IsPrimary = true, IsSuspended = true }, s.Index)?.Peer);
+        Assert.Null(Replicas.News(s, A, Alone with { IsPrimary = true, IsSuspended = true }, s.Index));
+    }
+
+    [Fact]
     public void Copies_that_have_diverged_are_unknown_until_they_are_in_sync()
     {
         var s = OnDrbd(PeerCopy.Diverged).State;

@@ -79,7 +79,7 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
         if (State.Config.Vms[other].Priority >= config.Priority || !config.MayRunOn(there)) return false;
         // The other VM may have moved with a group that is more important.
         var rules = VmRelations.Of(State.Config.Vms);
-        var hasOtherReasons = rules.HasPlacementRules(vm) || rules.HasPlacementRules(other) || State.Vm(vm).Replication is not null;
-        return !hasOtherReasons && State.Vm(vm).Storage?.Replicas.IsEmpty != false && !world.Member(there).Machine.Lacks(vm);
+        var hasOtherReasons = rules.HasPlacementRules(vm) || rules.HasPlacementRules(other);
+        return !hasOtherReasons && NewestData.Of(State, vm, there).IsYes && !world.Member(there).Machine.Lacks(vm);
     }
 }

@@ -109,6 +109,12 @@ public sealed class SimReplica
     public void Attach(SimMember host)
     {
         if (SideOf(host) is not { IsDiskless: true } side) return;
+        // A Primary without its peer takes no disk with older data than it has served (drbd_adm_attach). People try again.
+        if (side is { IsPrimary: true, IsConnected: false, HasAllWrites: false })
+        {
+            _world.Time.After(LongestPing, () => Attach(host));
+            return;
+        }
         (side.IsDiskless, side.IsUpToDate) = (false, side.IsConnected || !IsGuarded);
         if (side.IsConnected && !side.HasAllWrites) Synchronise(side);
     }

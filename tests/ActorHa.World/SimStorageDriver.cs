@@ -56,7 +56,8 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
         var (life, isAnswered) = (member.Life, false);
         _used[vm] = disks;
         foreach (var client in Evictions.Allowed(mind.State, mind.View, vm)) Evict(client);
-        var inSync = ReplicasOf(disks).Where(replica => replica.CopyOn(member) is { IsInSync: true, IsPeerPrimary: false });
+        var inSync = ReplicasOf(disks)
+            .Where(replica => replica.CopyOn(member) is { IsInSync: true } copy && (!copy.IsPeerPrimary || replica.AllowsTwoPrimaries));
         Promote([.. inSync], _ =>
         {
             member.Hypervisor.Later(ClaimTimeout, () => Claimed(Wait("no outcome")));

@@ -62,11 +62,10 @@ public static class Replicas
     internal static ReplicaRecorded? News(ClusterState s, MemberName host, ReplicaCopy copy, long asOf, bool hasGuest = false)
     {
         var known = Of(s, copy.Resource);
-        // A suspended copy completes no write until the handler has had its own entry.
-        if (asOf < known?.Index || copy.IsSuspended) return null;
+        if (asOf < known?.Index) return null;
         var peer = PeerOf(s, copy, asOf);
         if (known?.Writer == host) return NewsOfTheWriter(s, known, copy, peer);
-        if (!copy.IsPrimary || known is { Peer: PeerCopy.Diverged }) return null;
+        if (!copy.IsPrimary || copy.IsSuspended || known is { Peer: PeerCopy.Diverged }) return null;
 
         // Between two Primaries that are in sync, the journal says which host has the guest.
         var isWritten = hasGuest && (!copy.IsInSync || UserElsewhere(s, host, copy.Resource) is null);
@@ -103,8 +102,9 @@ public static class Replicas
     private static ReplicaRecorded? NewsOfTheWriter(ClusterState s, ReplicaState known, ReplicaCopy copy, PeerCopy peer)
     {
         if (known.Peer == PeerCopy.Diverged && !copy.IsInSync) return null;
-        var hasLostItsDisk = copy is { IsPrimary: true, IsUsable: false, IsPeerUpToDate: true };
-        var mayWriteAlone = copy.IsPrimary && known.Peer != PeerCopy.Newer;
+        var hasLostItsDisk = copy is { IsPrimary: true, IsUsable: false } && (copy.IsPeerUpToDate || known.Peer == PeerCopy.Current);
+        // A suspended copy completes no write until the handler has had its own entry.
+        var mayWriteAlone = copy is { IsPrimary: true, IsUsable: true, IsSuspended: false } && known.Peer != PeerCopy.Newer;
         if (!hasLostItsDisk && !mayWriteAlone && !copy.IsInSync) return null;
 
         var same = new ReplicaRecorded(copy.Resource, known.Writer, PeerCopy.Same);

@@ -36,7 +36,8 @@ internal static class CopyFaults
         if (s.OneIn(2)) s.After(12 + s.UpTo(20), s.OneIn(2) ? () => s.EndGuest(byGuest: false) : () => s.PowerOff(s.Host));
     });
 
-    private static readonly FaultKind ByHand = Script.Kind("people fail over to another copy by hand", Class, s =>
+    /// <summary>In observe mode, or under maintenance.</summary>
+    public static readonly FaultKind ByHand = Script.Kind("people fail over to another copy by hand", Class, s =>
     {
         var (first, second) = (s.Host, s.OtherHost());
         var isObserving = s.OneIn(2);

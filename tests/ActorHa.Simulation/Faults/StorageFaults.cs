@@ -102,9 +102,12 @@ internal static class StorageFaults
             _ => [SecondName],
         };
         var faults = Enumerable.Range(0, 1 + own.Next(2)).Select(_ => new Fault(
-            own.NextDouble() * 100, among[own.Next(among.Length)].Name, own.Next(2), 20 + (own.NextDouble() * 60), own.Next(1 << 20)));
+            own.NextDouble() * 100, among[own.Next(among.Length)].Name, own.Next(2), 20 + (own.NextDouble() * 60), own.Next(1 << 20)))
+            .ToList();
         return plan with
         {
+            // Protection begins only when all hosts are back.
+            Fate = faults.Exists(fault => fault.Kind == CopyFaults.ByHand.Name) ? Fate.Healed : plan.Fate,
             Variant = plan.Variant with { Storage = kind, Lease = isReplicated ? 0 : Math.Max(plan.Variant.Lease, 30) },
             Faults = [.. plan.Faults.Concat(faults).OrderBy(f => f.At)],
         };
