@@ -36,6 +36,15 @@ public sealed class NewestDataTests
     }
 
     [Fact]
+    public void A_doubt_of_another_host_counts_for_a_vm_whose_own_host_has_nothing_to_record()
+    {
+        var c = Case.TheSite();
+        Looks(c, new() { Doubts = [new("/share", "is an empty local folder", "mount it")] }).Settle();
+        Assert.DoesNotContain(Looks(c.As(A), DiskFacts.None).Settle(), e => e is VmStorageRecorded);
+        c.As(W).Decides().ThenSays("mail could not fail over from applejack: /share is an empty local folder", alarm: true);
+    }
+
+    [Fact]
     public void A_host_that_lacks_a_recorded_disk_is_refused_its_start()
     {
         var c = OnRainbowdash(With(new(A, [Image], DiskSet.Empty)));

@@ -25,7 +25,7 @@ public sealed record CopyReport(
     /// <summary>The report that follows from a look.</summary>
     internal static CopyReport From(ClusterState s, VmName vm, MemberName host, DiskFacts facts)
     {
-        if (s.Vm(vm).Storage is not { } used) return None;
+        if (VmStorage.OrEmpty(s, vm) is not { } used) return None;
         var others =
             from there in used.Identities
             where used.Host != host

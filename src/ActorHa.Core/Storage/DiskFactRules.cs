@@ -43,8 +43,7 @@ internal static class DiskFactRules
 
         // A report is a comparison with the record, so it waits for the record's next state.
         if (Record(s, self, vm, facts) is { } record) yield return record;
-        else if (CopyReport.From(s, vm, self, facts) is var report && !report.IsLike(CopyReport.Of(s, vm, self)))
-            yield return (report.Describe(vm, self), new VmCopiesReported(vm, self, report.IsEmpty ? null : report));
+        else foreach (var report in Report(s, self, vm, facts)) yield return report;
 
         if (!IsOfItsProcess(state, facts) || !s.Owns(self, vm) || !state.Active) yield break;
         var clients = Evictions.Recordable(s, facts.Clients);
@@ -56,6 +55,15 @@ internal static class DiskFactRules
     {
         foreach (var copy in facts.Replicas)
             if (Replicas.News(s, self, copy, facts.AsOf, hasGuest) is { } replica) yield return (replica.Sentence, replica);
+    }
+
+    private static IEnumerable<(string Sentence, Event Event)> Report(ClusterState s, MemberName self, VmName vm, DiskFacts facts)
+    {
+        var report = CopyReport.From(s, vm, self, facts);
+        if (report.IsLike(CopyReport.Of(s, vm, self))) yield break;
+        if (s.Vm(vm).Storage is null && VmStorage.OrEmpty(s, vm) is { } empty)
+            yield return ($"{empty.Host} has the disks of {vm}", new VmStorageRecorded(vm, empty));
+        yield return (report.Describe(vm, self), new VmCopiesReported(vm, self, report.IsEmpty ? null : report));
     }
 
     /// <summary>The process that receives a migration writes nothing.</summary>

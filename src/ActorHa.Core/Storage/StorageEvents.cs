@@ -22,8 +22,14 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
         var identities = facts.Identities.AddRange(before?.Identities.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
         var doubts = DoubtsOf(s, facts).AddRange(before?.Doubts.Where(disk => facts.Missing.Has(disk.Name)) ?? []);
         var replicas = new DiskSet(facts.Replicas.Select(copy => copy.Resource)).Union(before?.Replicas);
-        return identities.IsEmpty && doubts.IsEmpty && replicas.IsEmpty ? null : new(host, identities, replicas) { Doubts = doubts };
+        // Another host's doubt needs a record of who has written last.
+        var isNeeded = !identities.IsEmpty || !doubts.IsEmpty || !replicas.IsEmpty || !s.Vm(vm).Copies.IsEmpty;
+        return isNeeded ? new(host, identities, replicas) { Doubts = doubts } : null;
     }
+
+    /// <summary>The record, or else one without disks that names the VM's last host; null if it has never had one.</summary>
+    internal static VmStorage? OrEmpty(ClusterState s, VmName vm) =>
+        s.Vm(vm).Storage ?? (Trial.Of(s).Vm(vm).LastHost is { } last ? new(last, [], DiskSet.Empty) : null);
 
     /// <summary>Beside a member of 0.4.0 no device can be declared shared, so a doubt would end its failover without a remedy.</summary>
     internal static ImmutableArray<DiskDoubt> DoubtsOf(ClusterState s, DiskFacts facts) =>

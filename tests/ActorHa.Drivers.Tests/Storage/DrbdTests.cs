@@ -140,6 +140,16 @@ public sealed class DrbdTests
         Assert.Equal(isLive, await _host.Storage.WhyNotLiveAsync(() => new([Disk], [])) is null);
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(TwoPrimaries, true)]
+    public void A_copy_beside_a_primary_is_promoted_before_the_claim_only_if_two_are_allowed(string option, bool isPromoted)
+    {
+        Has(Status("Secondary", "Connected", "UpToDate", "UpToDate").Replace("Connected role:Secondary", "Connected role:Primary"), option);
+        _host.Storage.Drbd.Prepare(new([Disk], []));
+        Assert.Equal(isPromoted, _host.Steps.Contains("drbdadm primary mail"));
+    }
+
     [Fact]
     public async Task A_device_whose_resource_is_down_is_missing()
     {
