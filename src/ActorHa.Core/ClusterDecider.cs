@@ -77,7 +77,7 @@ public static class ClusterDecider
         (OperationRules.Relocate, Modes.Normal | Modes.Stopped),
         (VmRules.Take, Modes.Normal | Modes.Maintenance),
         (StartRules.Start, Modes.Normal | Modes.Maintenance),
-        (ReplicationRules.Begin, Modes.Normal | Modes.Stopped),
+        (ReplicationRules.Begin, Modes.Protected),
         (StartOrderRules.Follow, Modes.Normal | Modes.Maintenance),
         (DiskFactRules.Follow, Modes.All),
         (LinkRules.Reconnect, Modes.All),

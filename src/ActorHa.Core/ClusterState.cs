@@ -58,6 +58,10 @@ public sealed record ClusterState
     [Since("0.4.0")]
     public ImmutableSortedDictionary<VmName, GivenBackVm> GivenBack { get; init; } = ImmutableSortedDictionary<VmName, GivenBackVm>.Empty;
 
+    /// <summary>The replicated guests that have left the configuration while a host had unsent writes of them.</summary>
+    [Since("0.5.0")]
+    public ImmutableArray<UnsentWrites> UnsentWrites { get; init; } = [];
+
     /// <summary>DRBD resources by name. Read them with <see cref="Core.Replicas.Of"/>.</summary>
     [Since("0.4.0")]
     public ImmutableSortedDictionary<string, ReplicaState> Replicas

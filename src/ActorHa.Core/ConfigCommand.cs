@@ -21,6 +21,7 @@ internal static class ConfigCommand
         foreach (var (host, h) in s.Derived.Configured)
             if (h is { IsClosed: true, Counts: true }) return Decision.Refused($"{host} is being fenced: wait");
         if (GiveBackRules.WhyNotRelease(s, v, c) is { } busy) return Decision.Refused(busy);
+        if (UnsentWritesRules.WhyNotDrop(s, c.Config) is { } replicating) return Decision.Refused(replicating);
         var disks = new DiskChanges(s, v, c);
         if (disks.Refusal is { } old) return Decision.Refused(old);
         var number = s.ConfigNumber + 1;
@@ -36,10 +37,12 @@ internal static class ConfigCommand
         var released = string.Concat(c.Release.Distinct().Select(vm => GiveBackRules.Note(s, vm)));
         var removals = removed.SelectMany(host => Membership.Removal(s, host));
         var returning = c.Config.Hosts.Keys.Except(s.Config.Hosts.Keys).SelectMany(host => Membership.Forgetting(s, host));
+        var unsent = UnsentWritesRules.Leave(s, v, c.Config);
         return Decision.Record(
             "config apply",
-            $"{c.Operator} applied configuration {number}{released}{disks.Notes}{mode}{guests}",
+            $"{c.Operator} applied configuration {number}{released}{unsent.Note}{disks.Notes}{mode}{guests}",
             [
+                .. unsent.Events,
                 .. returning, .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes,
                 .. removals, .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
             ]);

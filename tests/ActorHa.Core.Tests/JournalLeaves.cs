@@ -62,6 +62,8 @@ public sealed class JournalLeaves
         new VmSourceChanged(Mail, B, DateTimeOffset.UnixEpoch, new("run", DateTimeOffset.UnixEpoch), Sec(9)),
         new VmReplicaReported(Mail, B, new(I(1), ReplicaUse.Move, "too old", null), [new("20270114-120000", new(["pool/kept"]), 7)]),
         new ReplicationStepBegan(Mail, B, RunOf(B), new(ReplicationAction.TakeOver) { Peer = A, RollsBackFrom = DateTimeOffset.MaxValue }),
+        new VmReplicaCompleted(Mail, new(B, I(1), new("run", DateTimeOffset.UnixEpoch))), new VmCopyOutdated(Mail, A, "1", ["101-0"]),
+        new UnsentWritesNoted(new("proxmox", "101", new[] { A }.ToImmutableSortedDictionary(host => host, _ => "1"))),
         new ReplicationStepEnded(Mail, B, "too old"), new KeptCopyGivenUp(Mail, A, "20270114-120000", "ann"),
         new HostSilencesRecorded(A, TimeSpan.FromMilliseconds(500), 1),
         new SigningBegan("key"), new EntryRejected(), new ProofReported(E(5), A, AProof), new RotationRequested("ann", [W]),

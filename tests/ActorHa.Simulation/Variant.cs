@@ -108,7 +108,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
                 Driver = HasContainers && i % 2 == 0 ? "proxmox-lxc" : People is null ? Operations ?? "qemu" : "libvirt",
                 FailbackRestart = HasContainers && i % 4 == 0,
                 Definition = SimStorage.Definition([$"disk{i}"]),
-                MaxDataLoss = i == 0 && Storage >= StorageKind.Zfs ? TimeSpan.FromSeconds(30) : null,
+                MaxDataLoss = i < ReplicationFaults.GuestsOf(Storage) ? TimeSpan.FromSeconds(30) : null,
                 WaitForHost = TimeSpan.FromSeconds(i == 0 && Storage == StorageKind.ZfsAfterAWait ? 25 : 0),
             };
         var room = Roomy ? Vms : Math.Max(2, Vms * 12 / (10 * Size.Count));

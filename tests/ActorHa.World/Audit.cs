@@ -187,7 +187,7 @@ public sealed partial class Audit(WorldModel world)
     {
         Checks++;
         Wasted(sender, entry);
-        world.Storage.Replication?.Audit.Committed(entry);
+        foreach (var guest in world.Storage.Zfs.Guests) guest.Audit.Committed(entry);
         WrittenByMember(before, entry);
         if (entry.Because.Length == 0) Breach("I7", $"entry {entry.Index} has no reason");
         if (entry.Who != sender.Name) Breach("I2", $"{sender.Name} writes in the name of {entry.Who}");

@@ -16,22 +16,43 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
     private readonly HashSet<DateTimeOffset> _gone = [];
     private readonly List<VmSourceChanged> _stated = [];
     private ImmutableSortedSet<DateTimeOffset> _newest = [];
+    private ClusterConfig _config = ClusterConfig.None;
     private bool _isAccepted;
 
     public void Committed(JournalEntry entry)
     {
-        _isAccepted |= entry.Command == "use copy";
-        _stated.AddRange(entry.Events.OfType<VmSourceChanged>());
-        _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Select(e => e.Copy));
+        foreach (var applied in entry.Events.OfType<ConfigurationApplied>())
+        {
+            replication.Configured(_config, applied.Config);
+            _config = applied.Config;
+        }
+
+        _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
+        _stated.AddRange(entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm));
+        _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Where(e => e.Vm == replication.Vm).Select(e => e.Copy));
     }
+
+    /// <summary>A person has chosen the disks for the next start.</summary>
+    public void Accepted() => _isAccepted = true;
+
+    public void Filled(SimMember host) => world.Audit.Breach("I8", $"a new replica of {replication.Vm} fills the pool of {host.Name}");
 
     public void Wrote(SimMember host) => _newest = replication.PoolOf(host).Disks[0]!.Writes;
 
     public void Executes(SimMember host, SimProcess process)
     {
         var (vm, disks) = (process.Vm, replication.PoolOf(host).Disks);
-        var lost = _newest.Except(disks[0]!.Writes.Intersect(disks[1]!.Writes));
-        if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, lost.Max - lost.Min, disks[0]!.Writes.Max == disks[1]!.Writes.Max) is { } why)
+        if (disks is not [{ } first, { } second])
+        {
+            if (!process.ByHand) world.Audit.Breach("I8", $"{vm} starts on {host.Name}, which lacks its disks");
+            return;
+        }
+
+        var lost = _newest.Except(first.Writes.Intersect(second.Writes));
+        // The manual admits that a stated loss is too small by as much as the sender's clock was ahead.
+        var ahead = first.Snapshots[^1].ClockError - host.Machine.WallError;
+        var loss = lost.Max - lost.Min - (ahead > TimeSpan.Zero ? ahead : TimeSpan.Zero);
+        if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, loss, first.Writes.Max == second.Writes.Max) is { } why)
             world.Audit.Breach("I8", $"{vm} starts on {host.Name} without {(lost.Max - lost.Min).TotalSeconds:0} s of its writes, {why}");
         Wrote(host);
         (_isAccepted, _newest) = (false, _newest.Except(lost));
@@ -40,28 +61,40 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
 
     public void Overwritten(SimMember host, int disk, SimVolume old)
     {
-        var copies = world.Hosts.Select(replication.PoolOf).SelectMany(pool => pool.Kept.Values.Append(pool.Disks)).ToList();
-        if (old.Writes.Any(write => !_gone.Contains(write) && copies.TrueForAll(copy => copy[disk]?.Writes.Contains(write) != true)))
+        if (OnlyIn(disk, old).Any(write => !_gone.Contains(write)))
             world.Audit.Breach("I8", $"unsent writes of {replication.Vm} on {host.Name} are overwritten");
     }
 
     public void Discarded(string name, SimVolume?[] copy)
     {
         if (!_givenUp.Contains(name)) world.Audit.Breach("I8", $"the copy {name} is discarded, though nobody has given it up");
-        foreach (var volume in copy) GiveUp(volume);
+        for (var disk = 0; disk < copy.Length; disk++) GiveUp(disk, copy[disk]);
     }
 
     /// <summary>A person has destroyed this volume. What others have of its unsent writes need not be kept either.</summary>
-    public void GiveUp(SimVolume? volume) => _gone.UnionWith(volume?.Writes.Except(_newest) ?? []);
+    public void GiveUp(int disk, SimVolume? volume)
+    {
+        if (volume is null) return;
+        _newest = _newest.Except(OnlyIn(disk, volume));
+        _gone.UnionWith(volume.Writes.Except(_newest));
+    }
 
     public void Tick()
     {
         var (home, s) = (replication.Home, world.Journal.State);
         var works = home is { Mind: { View.Quorate: true, ReadOnly: null } mind, MindStuck: false, Machine.StorageStalls: false }
-            && mind.State.Index == s.Index && s is { Maintenance: null, IsObserving: false, Restored: 0 } && s.Host(home.Name).IsFit
+            && mind.State.Index == s.Index && s is { IsObserving: false, Restored: 0 }
+            && s.Host(home.Name) is { IsLiving: true, IsClosed: false } && s.Config.Vms.ContainsKey(replication.Vm)
             && !world.Journal.Faults.ContainsKey(home.Name);
         foreach (var job in replication.Jobs.Where(job => job.ByPeopleFor is not null))
             job.ByPeopleFor = job.ByPeopleFor >= NoticesWithin ? null : (job.ByPeopleFor + 1) * (works ? 1 : 0);
+    }
+
+    /// <summary>The writes of a volume that has just been destroyed which no other copy has.</summary>
+    private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume)
+    {
+        var copies = world.Hosts.SelectMany(host => replication.PoolOf(host).Copies).ToList();
+        return [.. volume.Writes.Where(write => copies.TrueForAll(copy => copy[disk]?.Writes.Contains(write) != true))];
     }
 
     private string? WhyWrong(VmName vm, TimeSpan loss, bool areOfOneTime)
@@ -69,9 +102,10 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         var s = world.Journal.State;
         // A restore can come between a takeover and its entry.
         if (_stated.Count == 0 && s.Restored == 0) return "and no entry says so";
-        if (_stated is [{ Loss: { } stated }] && stated < loss) return $"but the journal says {stated.TotalSeconds:0} s";
+        if (_stated is [{ Loss: { } stated }] && (stated < loss || stated == TimeSpan.Zero))
+            return $"but the journal says {stated.TotalSeconds:0} s";
         if (_isAccepted) return null;
         if (!areOfOneTime) return "on disks of different times";
-        return loss > s.Config.Vms[vm].MaxDataLoss ? "which is beyond its bound" : null;
+        return loss > s.Config.Vms.GetValueOrDefault(vm)?.MaxDataLoss ? "which is beyond its bound" : null;
     }
 }

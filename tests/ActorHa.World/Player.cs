@@ -70,6 +70,7 @@ public sealed class Player
     {
         var w = new ScenarioLine(_world, line);
         if (HealthStories.Do(_world, w) || SiteStories.Do(_world, w) || StorageStories.Do(_world, w) || _forecasts.Do(_world, w)) return;
+        if (ReplicationStories.Do(_world, w)) return;
         switch (w[0])
         {
             case "hosts": _world = new(seed: 1, size: SizeOf(w)); break;
@@ -140,7 +141,6 @@ public sealed class Player
             case "block-copy": _world.Storage.BeginCopy(w.Member, new VmName(w[2]), w[3]); break;
             case "locks": _world.Storage.Lease = w.Seconds(1); break;
             case "storage-drivers": _world.Storage.HasDrivers = true; break;
-            case "zfs": ReplicationStories.Play(_world, w); break;
             case "use-copy": _world.Admin.Command(new UseCopy(new(w[2]), w.Member.Name, "operator")); break;
             case "local-disk": _world.Storage.Local[new VmName(w[2])] = w.Member.Name; break;
             case "two-votes": _world.TwoVotes = true; break;
@@ -293,6 +293,9 @@ public sealed class Player
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;
                 case "shared-devices" when value.Split(':') is [var vm, var disk]:
                     b.Vms[new(vm)] = b.Vms[new(vm)] with { SharedDevices = [disk] };
+                    break;
+                case "max-data-loss" when value.Split(':') is [var vm, var bound]:
+                    b.Vms[new(vm)] = b.Vms[new(vm)] with { MaxDataLoss = TimeSpan.FromSeconds(w.Number(bound)) };
                     break;
                 case "max-data-loss":
                     b.Vms[new("mail")] = b.Vms[new("mail")] with { MaxDataLoss = TimeSpan.FromSeconds(w.Number(value)) };

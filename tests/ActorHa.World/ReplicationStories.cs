@@ -2,25 +2,62 @@ using ActorHa.Core;
 
 namespace ActorHa.World;
 
-/// <summary>The scenarios' lines that begin with <c>zfs</c>. They are about the VM mail.</summary>
+/// <summary>The commands of stories about ZFS replication. They are about the VM mail, unless they say otherwise.</summary>
 internal static class ReplicationStories
 {
-    public static void Play(WorldModel world, ScenarioLine w)
+    private static readonly VmName Mail = new("mail");
+
+    /// <summary>Executes a command; false if it is about something else.</summary>
+    public static bool Do(WorldModel world, ScenarioLine w)
     {
-        var replication = world.Storage.Replication ??= new(world, new("mail"));
+        var zfs = world.Storage.Zfs;
+        switch (w[0])
+        {
+            case "zfs": Play(world, w, zfs.Replicate(Mail)); break;
+            case "move-file": zfs.Replicate(Mail).MoveByHand(w.Member); break;
+            case "no-receive": zfs.Replicate(Mail).FailsAfter = 0; break;
+            case "no-rollback": zfs.RefusingRollbacks.Add(w.Member); break;
+            case "old-files": zfs.Files.Outweigh(w.Member); break;
+            case "expect" when zfs.Guests is [var mail, ..] && IsMet(world, w, mail) is { } isMet: w.Expect(isMet); break;
+            default: return false;
+        }
+        return true;
+    }
+
+    private static void Play(WorldModel world, ScenarioLine w, SimReplication mail)
+    {
         (world.Storage.HasDrivers, world.Operations) = (true, true);
         switch (w.OneOf<Word>(1))
         {
-            case Word.Works: replication.FailsAfter = null; break;
-            case Word.Fails: replication.FailsAfter = 1; break;
-            case Word.Small: replication.PoolOf(w.MemberAt(2)).IsSmall = true; break;
-            case Word.Enable: replication.Jobs.ForEach(job => job.Switch(on: true, isByPeople: true)); break;
-            case Word.Disable: replication.Jobs.Single(job => job.Target == w.MemberAt(2)).Switch(on: false, isByPeople: true); break;
-            case Word.Discard: world.Admin.Command(new DiscardCopy(replication.Vm, Kept(), "operator")); break;
+            case Word.Works: mail.Mend(); break;
+            case Word.Fails: mail.FailsAfter = 1; break;
+            case Word.Also: mail.Zfs.Replicate(new(w[2])); break;
+            case Word.Small: mail.Zfs.Shrink(w.MemberAt(2)); break;
+            case Word.Enable: mail.Jobs.ForEach(job => job.Switch(on: true, isByPeople: true)); break;
+            case Word.Disable: mail.Jobs.Single(job => job.Target == w.MemberAt(2)).Switch(on: false, isByPeople: true); break;
+            case Word.Discard: world.Admin.Command(new DiscardCopy(mail.Vm, Kept(), "operator")); break;
         }
 
-        string Kept() => world.Hosts.SelectMany(host => replication.PoolOf(host).Kept.Keys).First();
+        string Kept() => world.Hosts.SelectMany(host => mail.PoolOf(host).Kept.Keys).First();
     }
 
-    private enum Word { Works, Fails, Small, Enable, Disable, Discard }
+    /// <summary>Null for an expectation about something else.</summary>
+    private static bool? IsMet(WorldModel world, ScenarioLine w, SimReplication mail)
+    {
+        return w[1] switch
+        {
+            "jobs" => mail.Zfs.Guests.SelectMany(guest => guest.Jobs).All(job => job.IsEnabled == w.Is(2, "enabled", "disabled")),
+            "kept" => mail.PoolOf(w.MemberAt(2)).Kept.Count == (int)w.Number(3),
+            "has-write" => Has(mail.PoolOf(w.MemberAt(2)).Disks, w.Seconds(3)),
+            "write-exists" => world.Hosts.SelectMany(host => mail.PoolOf(host).Copies).Any(copy => Has(copy, w.Seconds(2))),
+            "loss-stated" => world.Audit.Events.GetValueOrDefault(nameof(VmSourceChanged)) > 0 == w.Is(2, "yes", "no"),
+            "source" => world.Journal.State.Vm(mail.Vm).Replication?.Source == w.MemberAt(2).Name,
+            _ => null,
+        };
+
+        bool Has(SimVolume?[] copy, TimeSpan second) =>
+            copy[0]?.Writes.Contains(world.Wall - TimeSpan.FromTicks(world.Time.Now.Ticks) + second) == true;
+    }
+
+    private enum Word { Works, Fails, Also, Small, Enable, Disable, Discard }
 }

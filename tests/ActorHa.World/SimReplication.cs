@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorHa.Core;
 
 namespace ActorHa.World;
@@ -11,25 +10,42 @@ public sealed class SimReplication
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Interval = TimeSpan.FromSeconds(10);
 
+    /// <summary>Proxmox VE's pause after a failed run is longer than the bound of a short schedule.</summary>
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(60);
+
     private readonly WorldModel _world;
     private readonly Dictionary<SimMember, SimPool> _pools;
+    private readonly HashSet<VmName> _names;
+
+    /// <summary>Each host's <c>pve-replication-state.json</c>.</summary>
+    private readonly Dictionary<(SimMember From, SimMember To), DateTimeOffset> _lastRuns = [];
+
+    private SimMember _home;
     private (SimMember Host, BootId Boot)? _lock;
+    private long _ticks;
 
     /// <summary>It begins on the first host, with complete replicas on up to two others.</summary>
-    public SimReplication(WorldModel world, VmName vm)
+    internal SimReplication(WorldModel world, VmName vm, int id)
     {
-        (_world, Vm, Home, Audit) = (world, vm, world.Hosts[0], new(world, this));
+        (_world, Vm, _names, _home, Audit) = (world, vm, [vm], world.Hosts[0], new(world, this));
         _pools = world.Hosts.ToDictionary(host => host, _ => new SimPool());
-        Jobs = [.. world.Hosts.Skip(1).Take(2).Select((host, i) => new SimJob($"100-{i}") { Target = host })];
-        foreach (var host in world.Hosts.Take(3)) Array.Fill(PoolOf(host).Disks, SimVolume.Empty.With(SnapshotNow("100-0")));
+        Jobs = [.. world.Hosts.Skip(1).Take(2).Select((host, i) => new SimJob($"{id}-{i}", Zfs.Files) { Target = host })];
+        foreach (var host in world.Hosts.Take(3)) Array.Fill(PoolOf(host).Disks, SimVolume.Empty.With(SnapshotNow(Jobs[0])));
         world.Time.After(Second, Tick);
     }
 
-    /// <summary>The VM.</summary>
-    public VmName Vm { get; }
+    /// <summary>Its newest name in ActorHa's configuration.</summary>
+    public VmName Vm { get; private set; }
 
-    /// <summary>The host with its configuration. Proxmox VE starts it nowhere else.</summary>
-    public SimMember Home { get; private set; }
+    /// <summary>The host with its configuration, by the files of the hosts that are up. Proxmox VE starts it nowhere else.</summary>
+    public SimMember Home
+    {
+        get
+        {
+            Zfs.Files.Merge();
+            return _home;
+        }
+    }
 
     /// <summary>Its jobs.</summary>
     public List<SimJob> Jobs { get; }
@@ -42,17 +58,44 @@ public sealed class SimReplication
 
     internal AuditReplication Audit { get; }
 
+    internal SimZfs Zfs => _world.Storage.Zfs;
+
     /// <summary>Whether a run holds the VM's migration lock.</summary>
     internal bool IsLocked => _lock is var (host, boot) && host == Home && host.Machine.Powered && host.Machine.Boot == boot;
 
-    /// <summary>A host's pool.</summary>
+    /// <summary>What a host has of it.</summary>
     public SimPool PoolOf(SimMember host) => _pools[host];
 
     /// <summary>Whether the VM is replicated, and Proxmox VE would not start it on this host.</summary>
     public static bool IsElsewhere(WorldModel world, VmName vm, SimMember host) => Of(world, vm) is { } it && it.Home != host;
 
     /// <summary>A VM's replication; null = it has none.</summary>
-    public static SimReplication? Of(WorldModel world, VmName vm) => world.Storage.Replication is { } it && it.Vm == vm ? it : null;
+    public static SimReplication? Of(WorldModel world, VmName vm) => world.Storage.Zfs.Guests.Find(guest => guest._names.Contains(vm));
+
+    /// <summary>A person moves the configuration file, and thereby accepts the loss of whatever that host's disks lack.</summary>
+    public void MoveByHand(SimMember to)
+    {
+        Audit.Accepted();
+        // ActorHa could not have disabled them.
+        foreach (var job in Jobs.Where(job => job.IsEnabled)) job.ByPeopleFor = 0;
+        MoveHome(to);
+    }
+
+    /// <summary>The cause of failing runs is removed, and a person has the jobs run now.</summary>
+    public void Mend()
+    {
+        FailsAfter = null;
+        foreach (var job in Jobs.Where(job => job.Failure is not null)) job.Due = default;
+    }
+
+    /// <summary>Follows a change of its name: the guest stays the same.</summary>
+    internal void Configured(ClusterConfig before, ClusterConfig after)
+    {
+        if (after.Vms.ContainsKey(Vm)) return;
+        var definition = before.Vms.GetValueOrDefault(Vm)?.Definition;
+        foreach (var (name, config) in after.Vms)
+            if (_names.Contains(name) || (config.Definition == definition && !before.Vms.ContainsKey(name))) _names.Add(Vm = name);
+    }
 
     /// <summary>
     /// The end of <c>qm migrate</c>: the target has all data, and gets the configuration. It uses a disabled job too. False = it fails.
@@ -61,9 +104,14 @@ public sealed class SimReplication
     {
         if (source != Home || Jobs.Find(job => job.Target == target) is not { } job || FailsAfter is not null || !Reaches(source, target))
             return false;
-        var snapshot = SnapshotNow(job.Id);
+        var snapshot = SnapshotNow(job);
         for (var disk = 0; disk < 2; disk++)
-            Set(target, disk, PoolOf(source).Disks[disk] = PoolOf(source).Disks[disk]!.With(snapshot), isByPeople);
+        {
+            var sent = PoolOf(source).Disks[disk]!.With(snapshot).Pruned(job.Id);
+            if (!Receive(target, disk, PoolOf(source).Disks[disk] = sent, isByPeople)) return false;
+        }
+
+        _lastRuns[(target, source)] = snapshot.Snapshot.TakenAt;
         MoveHome(target);
         return true;
     }
@@ -71,67 +119,124 @@ public sealed class SimReplication
     /// <summary>The scheduler reverses the job whose target has got the VM (ReplicationState.pm).</summary>
     internal void MoveHome(SimMember to)
     {
-        foreach (var job in Jobs) (job.Target, job.Failure) = (job.Target == to ? Home : job.Target, null);
-        (Home, _lock) = (to, null);
+        Zfs.Files.Write();
+        foreach (var job in Jobs) (job.Target, job.Failure) = (job.Target == to ? _home : job.Target, null);
+        foreach (var job in Jobs.Where(job => job.Due > _world.Time.Now + Interval)) job.Due = default;
+        (_home, _lock) = (to, null);
     }
+
+    /// <summary>Returns what puts its configuration and its jobs back as they are now.</summary>
+    internal Action SaveFiles()
+    {
+        var (home, jobs) = (_home, Jobs.ConvertAll(job => job.Save()));
+        return () =>
+        {
+            if (_home != home) (_home, _lock) = (home, null);
+            jobs.ForEach(restore => restore());
+        };
+    }
+
+    /// <summary>See <see cref="ReplicationJob.LastRun"/>.</summary>
+    internal DateTimeOffset? LastRunOf(SimJob job, SimMember on) =>
+        on == Home && _lastRuns.TryGetValue((on, job.Target), out var time) ? time : null;
 
     /// <summary>Replaces a volume, and checks that no write has gone for good.</summary>
     internal void Set(SimMember host, int disk, SimVolume volume, bool isByPeople = false)
     {
         var old = PoolOf(host).Disks[disk];
         PoolOf(host).Disks[disk] = volume;
-        if (isByPeople) Audit.GiveUp(old);
+        if (isByPeople) Audit.GiveUp(disk, old);
         else if (old is not null) Audit.Overwritten(host, disk, old);
     }
 
     internal bool Reaches(SimMember from, SimMember to) => to.Machine is { Runs: true, Booted: true } && _world.Network.Linked(from, to);
 
-    private ReplicaSnapshot SnapshotNow(string job) => new($"__replicate_{job}_{_world.Wall.ToUnixTimeSeconds()}__", _world.Wall);
-
-    private void Tick()
+    /// <summary>Runs a job. It says nothing if its host is lost meanwhile.</summary>
+    internal void Run(SimJob job, Action? ended = null)
     {
-        _world.Time.After(Second, Tick);
-        if (Home.Machine is not { Runs: true, Booted: true }) return;
-        if (Home.Hypervisor.ProcessOf(Vm) is { Guest.IsExecuting: true }) Write(Home);
-        Audit.Tick();
-        if (!IsLocked && Jobs.Find(job => job.IsEnabled && _world.Time.Now >= job.Due) is { } due) Run(due);
-    }
-
-    private void Write(SimMember host)
-    {
-        var disks = PoolOf(host).Disks;
-        for (var disk = 0; disk < 2; disk++) disks[disk] = disks[disk]! with { Writes = disks[disk]!.Writes.Add(_world.Wall) };
-        Audit.Wrote(host);
-    }
-
-    private void Run(SimJob job)
-    {
-        var (source, target, snapshot, isByPeople) = (Home, job.Target, SnapshotNow(job.Id), job.ByPeopleFor is not null);
-        var sent = Array.ConvertAll(PoolOf(source).Disks, disk => disk!.With(snapshot));
+        var (source, target, snapshot, isByPeople) = (Home, job.Target, SnapshotNow(job), job.ByPeopleFor is not null);
+        var sent = Array.ConvertAll(PoolOf(source).Disks, disk => disk?.With(snapshot));
         (_lock, job.Due) = ((source, source.Machine.Boot), _world.Time.Now + Interval);
         Send(0);
 
         void Send(int disk) => source.Hypervisor.Later(Second / 2, () =>
         {
             // A migration would have waited for the lock.
-            if (Home != source) return;
-            job.Failure = !Reaches(source, target) || FailsAfter == disk ? "the connection is broken" : null;
-            if (job.Failure is null) Set(target, disk, sent[disk], isByPeople);
-            IsBetweenDisks = disk == 0 && job.Failure is null;
-            if (IsBetweenDisks)
-            {
-                Send(1);
-                return;
-            }
-            _lock = null;
-            for (var each = 0; each < 2 && job.Failure is null; each++)
-                PoolOf(source).Disks[each] = sent[each] with { Writes = PoolOf(source).Disks[each]!.Writes };
+            job.Failure = Home == source ? WhyNotSent(disk) : job.Failure;
+            IsBetweenDisks = Home == source && disk == 0 && job.Failure is null;
+            if (IsBetweenDisks) Send(1);
+            else End();
         });
+
+        string? WhyNotSent(int disk)
+        {
+            if (sent[disk] is not { } volume) return "a volume does not exist";
+            if (!Reaches(source, target) || FailsAfter == disk) return "the connection is broken";
+            return Receive(target, disk, volume, isByPeople) ? null : "out of space";
+        }
+
+        void End()
+        {
+            if (Home == source) _lock = null;
+            if (Home == source && job.Failure is null) Complete();
+            else job.Due = _world.Time.Now + PauseAfterFailure;
+            ended?.Invoke();
+        }
+
+        void Complete()
+        {
+            _lastRuns[(source, target)] = snapshot.Snapshot.TakenAt;
+            for (var disk = 0; disk < 2; disk++)
+            {
+                PoolOf(source).Disks[disk] = sent[disk]!.Pruned(job.Id) with { Writes = PoolOf(source).Disks[disk]!.Writes };
+                PoolOf(target).Disks[disk] = PoolOf(target).Disks[disk]?.Pruned(job.Id);
+            }
+        }
+    }
+
+    private bool Receive(SimMember target, int disk, SimVolume volume, bool isByPeople)
+    {
+        var fits = PoolOf(target).Disks[disk] is not null || Zfs.Free(target) > SimZfs.VolumeSize;
+        if (fits) Set(target, disk, volume, isByPeople);
+        else if (!isByPeople) Audit.Filled(target);
+        return fits;
+    }
+
+    private SimSnapshot SnapshotNow(SimJob job)
+    {
+        var error = _home.Machine.WallError;
+        var now = _world.Wall + error;
+        return new(new($"__replicate_{job.Id}_{now.ToUnixTimeSeconds()}__", now), job.Id, error);
+    }
+
+    private void Tick()
+    {
+        _world.Time.After(Second, Tick);
+        if (++_ticks % 30 == 0) ForgetRunsOfOtherHosts();
+        if (Home.Machine is not { Runs: true, Booted: true }) return;
+        if (_names.Any(name => _home.Hypervisor.ProcessOf(name) is { Guest.IsExecuting: true })) Write(_home);
+        Audit.Tick();
+        if (!IsLocked && Jobs.Find(job => job.IsEnabled && _world.Time.Now >= job.Due) is { } due) Run(due);
+    }
+
+    /// <summary>ReplicationState.pm, <c>purge_old_states</c>.</summary>
+    private void ForgetRunsOfOtherHosts()
+    {
+        foreach (var run in _lastRuns.Keys.Where(run => run.From != Home && run.From.Machine is { Runs: true, Booted: true }).ToList())
+            _lastRuns.Remove(run);
+    }
+
+    private void Write(SimMember host)
+    {
+        var disks = PoolOf(host).Disks;
+        if (disks.Contains(null)) return;
+        for (var disk = 0; disk < 2; disk++) disks[disk] = disks[disk]! with { Writes = disks[disk]!.Writes.Add(_world.Wall) };
+        Audit.Wrote(host);
     }
 }
 
 /// <summary>A replication job.</summary>
-public sealed class SimJob(string id)
+public sealed class SimJob(string id, SimClusterFiles files)
 {
     /// <summary>Its name.</summary>
     public string Id => id;
@@ -142,7 +247,7 @@ public sealed class SimJob(string id)
     /// <summary>Whether it runs.</summary>
     public bool IsEnabled { get; private set; } = true;
 
-    /// <summary>For how many seconds ActorHa could have undone that a person has enabled it; null = it answers for the job.</summary>
+    /// <summary>For how many seconds ActorHa could have undone that others have enabled it; null = it answers for the job.</summary>
     internal int? ByPeopleFor { get; set; }
 
     internal Instant Due { get; set; }
@@ -152,33 +257,21 @@ public sealed class SimJob(string id)
     /// <summary>Enables or disables it.</summary>
     public void Switch(bool on, bool isByPeople)
     {
-        if (on != IsEnabled) (IsEnabled, ByPeopleFor, Due) = (on, isByPeople ? 0 : null, default);
+        files.Merge();
+        if (on == IsEnabled) return;
+        files.Write();
+        (IsEnabled, ByPeopleFor, Due) = (on, isByPeople ? 0 : null, default);
     }
-}
 
-/// <summary>What one host has of the VM.</summary>
-public sealed class SimPool
-{
-    /// <summary>Its two disks; null = missing.</summary>
-    public SimVolume?[] Disks { get; } = new SimVolume?[2];
-
-    /// <summary>The copies that were kept, by name.</summary>
-    public SortedDictionary<string, SimVolume?[]> Kept { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>It has no room for a replica beside a kept copy.</summary>
-    public bool IsSmall { get; set; }
-
-    internal ReplicaSnapshot? Common => ReplicaSnapshot.NewestCommon([.. Disks.Select(disk => disk?.Snapshots.Keys.ToList() ?? [])]);
-}
-
-/// <summary>A volume's contents: the times of the writes that it has, now and in each snapshot.</summary>
-public sealed record SimVolume(
-    ImmutableSortedSet<DateTimeOffset> Writes, ImmutableDictionary<ReplicaSnapshot, ImmutableSortedSet<DateTimeOffset>> Snapshots)
-{
-    internal static readonly SimVolume Empty = new([], ImmutableDictionary<ReplicaSnapshot, ImmutableSortedSet<DateTimeOffset>>.Empty);
-
-    internal SimVolume With(ReplicaSnapshot snapshot) => this with { Snapshots = Snapshots.SetItem(snapshot, Writes) };
-
-    internal SimVolume RolledBack(ReplicaSnapshot to) =>
-        new(Snapshots[to], Snapshots.RemoveRange(Snapshots.Keys.Where(snapshot => snapshot.TakenAt > to.TakenAt)));
+    /// <summary>Returns what puts it back as it is now. An agent needs as long to notice that as for a person's change.</summary>
+    internal Action Save()
+    {
+        var saved = (Target, IsEnabled);
+        return () =>
+        {
+            if ((Target, IsEnabled) == saved) return;
+            (Target, IsEnabled) = saved;
+            (ByPeopleFor, Failure, Due) = (0, null, default);
+        };
+    }
 }

@@ -13,18 +13,25 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
     public ReplicationFacts Look() => new()
     {
         Home = replication.Home.Name,
-        Jobs = [.. replication.Jobs.Select(job => new ReplicationJob(job.Id, job.Target.Name, job.IsEnabled) { Failure = job.Failure })],
+        Jobs = [.. replication.Jobs.Select(Describe)],
         Snapshot = _pool.Common,
         Kept = [.. _pool.Kept.Keys.Select(name => new KeptCopy(name, new([$"kept-{name}"]), 1))],
-        LacksRoom = _pool is { IsSmall: true, Kept.Count: > 0, Disks: [null, null] },
+        LacksRoom = replication.Zfs.LacksRoom(host, _pool),
     };
 
     public void Execute(ReplicationStep step, Action<ReplicationAnswer> answer) => Then(Moment, () =>
     {
         if (step.Action == ReplicationAction.TakeOver) TakeOver(step, answer);
         else if (step.Action == ReplicationAction.Migrate) Migrate(step, answer);
+        else if (step.Action == ReplicationAction.Send) Send(step, answer);
         else answer(new(Change(step)));
     });
+
+    private ReplicationJob Describe(SimJob job) => new(job.Id, job.Target.Name, job.IsEnabled)
+    {
+        Failure = replication.Home == host ? job.Failure : null,
+        LastRun = replication.LastRunOf(job, host),
+    };
 
     private void TakeOver(ReplicationStep step, Action<ReplicationAnswer> answer)
     {
@@ -33,8 +40,12 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         {
             if (IsOver()) return;
             replication.Jobs.ForEach(job => job.Switch(on: false, isByPeople: false));
-            if (step.RollbackTarget(_pool.Common) is { } snapshot)
-                for (var disk = 0; disk < 2; disk++) replication.Set(host, disk, _pool.Disks[disk]!.RolledBack(snapshot));
+            if (step.RollbackTarget(_pool.Common) is { } snapshot && !RollBack(snapshot))
+            {
+                answer(new("zfs rollback has failed"));
+                return;
+            }
+
             Then(Moment, () =>
             {
                 if (IsOver()) return;
@@ -52,9 +63,19 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         }
     }
 
+    private bool RollBack(ReplicaSnapshot snapshot)
+    {
+        if (replication.Zfs.RefusingRollbacks.Contains(host)) return false;
+        for (var disk = 0; disk < 2; disk++) replication.Set(host, disk, _pool.Disks[disk]!.RolledBack(snapshot));
+        return true;
+    }
+
     private string? WhyNoTakeover(ReplicationStep step)
     {
         if (replication.Home.Name != step.Peer) return $"its configuration is on {replication.Home.Name}";
+        if (host.Mind?.State.Config.Hosts.ContainsKey(replication.Home.Name) == false)
+            return $"Proxmox has it on {replication.Home.Name}, which is not a host of this cluster";
+        if (step.WhyNoStart(host.Machine.Lacks(replication.Vm) ? "its disk" : null) is { } lack) return lack;
         if (replication.Reaches(host, replication.Home)) return $"{step.Peer} is online";
         return _pool.Disks.Contains(null) ? "a disk is missing" : step.WhyNot(_pool.Common);
     }
@@ -72,12 +93,27 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
         Then(Moment, () => answer(new(replication.Home.Name == step.Peer ? null : "the migration has failed")));
     }
 
+    private void Send(ReplicationStep step, Action<ReplicationAnswer> answer)
+    {
+        var job = replication.Jobs.Find(job => job.IsEnabled && job.Target.Name == step.Peer);
+        if (replication.IsLocked) Then(Moment, () => Send(step, answer));
+        else if (WhyNotStopped() is { } why) answer(new(why));
+        else if (job is null) answer(new($"no enabled job leads to {step.Peer}"));
+        else replication.Run(job, () => Then(Moment, () => answer(new(job.Failure ?? WhyNotStopped()) { Snapshot = _pool.Common })));
+
+        string? WhyNotStopped() => replication.Home == host && host.Hypervisor.ProcessOf(replication.Vm) is null ? null : "it is in use";
+    }
+
     private string? Change(ReplicationStep step)
     {
         switch (step.Action)
         {
             case ReplicationAction.Keep when replication.Home == host:
                 return "its configuration is here";
+            case ReplicationAction.Keep when host.Hypervisor.ProcessOf(replication.Vm) is not null:
+                return "it has a process here";
+            case ReplicationAction.EnableJobs when replication.Home != host:
+                return "its configuration is not here";
             case ReplicationAction.Keep:
                 if (_pool.Kept.TryAdd(step.Copy!, [.. _pool.Disks])) Array.Clear(_pool.Disks);
                 break;
@@ -86,7 +122,10 @@ internal sealed class SimReplicationDriver(SimReplication replication, SimMember
                 break;
             default:
                 foreach (var job in replication.Jobs.Where(job => step.Jobs.Contains(job.Id)))
+                {
                     job.Switch(step.Action == ReplicationAction.EnableJobs, isByPeople: false);
+                    job.Due = default;
+                }
                 break;
         }
         return null;

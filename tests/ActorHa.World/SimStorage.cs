@@ -29,8 +29,8 @@ public sealed class SimStorage(WorldModel world)
     /// <summary>The disks of which each host has its own.</summary>
     public List<SimNamesake> Namesakes { get; } = [];
 
-    /// <summary>The VM that is replicated at intervals; null = none is.</summary>
-    public SimReplication? Replication { get; set; }
+    /// <summary>The VMs that are replicated at intervals.</summary>
+    public SimZfs Zfs { get; } = new(world);
 
     /// <summary>A disk's first name: <c>one~2</c> is another name of <c>one</c>.</summary>
     public static string RealName(string disk) => disk.Split('~')[0];

@@ -42,8 +42,8 @@ public sealed class SimStorageDriver(WorldModel world, SimMember member)
             var facts = s.Config.Vms.ToImmutableSortedDictionary(vm => vm.Key, vm => FactsOf(Storage.DisksOf(vm.Value.Definition)));
             foreach (var vm in facts.Keys.Where(vm => Replicas.IsLeftPrimary(s, member.Name, vm, facts[vm])))
                 foreach (var replica in ReplicasOf(Storage.Configured(vm) ?? DiskSet.Empty)) replica.Demote(member);
-            if (Storage.Replication is { Vm: var replicated } replication && facts.TryGetValue(replicated, out var its))
-                facts = facts.SetItem(replicated, its with { Replication = new SimReplicationDriver(replication, member).Look() });
+            foreach (var guest in Storage.Zfs.Guests.Where(guest => facts.ContainsKey(guest.Vm)))
+                facts = facts.SetItem(guest.Vm, facts[guest.Vm] with { Replication = new SimReplicationDriver(guest, member).Look() });
             var unmanaged = FactsOf(new(Replicas.Unmanaged(s)));
             member.PostLater(world.UpTo(TimeSpan.FromSeconds(2)), member, new StorageSaid(facts) { UnmanagedReplicas = unmanaged });
         });

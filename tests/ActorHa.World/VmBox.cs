@@ -52,7 +52,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
         return new LiveDisks(_newest.Pid, known, now) { Unsettled = _newest.Guest.BlockJob };
     }
 
-    private void Replicate(ReplicationOrder order) => new SimReplicationDriver(world.Storage.Replication!, member)
+    private void Replicate(ReplicationOrder order) => new SimReplicationDriver(SimReplication.Of(world, vm)!, member)
         .Execute(order.Step, answer => member.Post(this, new VmReplicated(order.Index, answer)));
 
     private void LookSoon()

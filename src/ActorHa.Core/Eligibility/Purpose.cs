@@ -39,13 +39,19 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
             DataElsewhere, TooManyStarts, FailedTooOften, Backoff,
         ]);
 
-    /// <summary>A replicated VM's data is brought to its owner, by a migration or from the replica there.</summary>
+    /// <summary>A replicated VM's data is brought to its owner.</summary>
     public static readonly Purpose GetData = new(
         Subject.It,
         [
             NotWanted, AwaitedReport, ClusterStopped, NotAdmitted, Leaving, Stray, Operation, Search, Reported, Outside, Destroyed,
             NoReplica,
         ]);
+
+    /// <summary>
+    /// The owner makes its replica the VM's disks. That gives up writes, so the start must be able to follow, at once or after a pause.
+    /// </summary>
+    public static readonly Purpose TakeOver = new(
+        Subject.It, [.. GetData.Obstacles.Union(Start.Obstacles).Except([DataElsewhere, UnrecordedDisks, TooManyStarts, Backoff])]);
 
     /// <summary>An operator chooses this host's replica, whatever it lacks.</summary>
     public static readonly Purpose UseCopy = new(Subject.Name, [NotConfigured, NotAHost, NotAllowed, NoFailover]);

@@ -47,10 +47,11 @@ internal sealed class SilentHostNeed(ClusterState s, View v, MemberName host, Me
         return DiskConflictOf(vm)?.Host == host;
     }
 
-    /// <summary>Whether the VM waits for the host's search, or for its vote in the hypervisor's cluster.</summary>
+    /// <summary>Whether the VM waits for the host's search, for its vote in the hypervisor's cluster, or to use a replica.</summary>
     private bool WaitsForAnAnswer(VmName vm)
     {
         if (Searches.WaitsFor(s, vm, host)) return true;
+        if (ReplicaHosts.HasAllWritesOf(s, vm, host)) return true;
         if (DiskConflictOf(vm) is { Unmanaged: null } conflict && s.Vm(conflict.Other).Search?.Awaits(host) == true) return true;
         if (asker != v.Self && MayWaitUnseen(vm)) return true;
         return IsDownOn(v.Self, vm) && v.Described.GetValueOrDefault(vm)?.NeedsOthersOff == true;

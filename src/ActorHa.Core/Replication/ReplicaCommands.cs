@@ -21,7 +21,7 @@ internal static class ReplicaCommands
         var wanted = new VmWanted(vm, true, c.Operator);
         // The operator has moved the configuration there already.
         if (r.On(host).Outdated is not null && s.Vm(vm).Home == host && ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == host)
-            return Decision.Record("use copy", because, ReplicaReports.Changed(s, v, vm, host, null), wanted);
+            return Decision.Record("use copy", because, ReplicaSources.Changed(s, v, vm, host, null), wanted);
         if (r.EndIn(s) is not { At: not null } end)
             return Decision.Refused(
                 $"{r.Source} is not proven off, and could still overwrite that copy: first run actorha power off {r.Source}");

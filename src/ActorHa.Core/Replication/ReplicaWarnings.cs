@@ -27,9 +27,11 @@ internal static class ReplicaWarnings
         {
             if (copy.Failed is { } failed) yield return $"{host} could not {failed.Step.Describe(vm)}: {failed.Reason}";
             if (r.ReportOf(s, host) is { Use: ReplicaUse.NoRoom }) yield return $"its job to {host} stays disabled until there is room";
-            if (copy.Outdated is not null && s.Vm(vm).Home == host)
-                yield return $"its configuration is on {host}, whose copy is outdated: move it back to {r.Source}, "
-                    + $"or {Replicas.WayOut(vm, host.Value)}";
+            if (copy.Outdated is null) continue;
+            yield return s.Vm(vm).Home == host
+                ? $"its configuration is on {host}, whose copy is outdated: do not migrate it, but move that file back to {r.Source}, "
+                    + $"or {Replicas.WayOut(vm, host.Value)}"
+                : $"the unsent writes on {host} are not kept yet: do not migrate it to {host}, and do not enable or delete its job";
         }
     }
 
@@ -52,6 +54,8 @@ internal static class ReplicaWarnings
         if (ReplicaHosts.IsSourceAwaited(s, v, vm))
             return $"waits up to {Spans.Of(s.Config.Vms[vm].WaitForHost)} for {r.Source} to come back with its newest data "
                 + $"({Replicas.WayOut(vm, owner.Value)})";
+        // Its takeover waits too, and the start order says so.
+        if (!s.Host(r.Source).IsLiving && StartDependencies.WhyWait(s, vm) is not null) return null;
         var isUnderWay = r.StepOf(s, r.Source) is not null && (r.Source == v.Self || v.Peer(r.Source).IsHeard);
         return isUnderWay || v.SinceLearned(state.Since) < Grace ? null : ReplicaHosts.WhyWait(s, vm, r);
     }

@@ -68,15 +68,19 @@ public sealed record VmSourceChanged(VmName Vm, MemberName Host, DateTimeOffset 
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) => WithoutSavedMemory(s).WithReplication(Vm, r =>
     {
-        var name = FormattableString.Invariant($"{At.UtcDateTime:yyyyMMdd-HHmmss}");
+        var name = KeptCopy.NameAt(At);
         r = r.Hosts.Keys.Aggregate(r, (next, host) => next.With(host, h => h with { Report = null }));
         return VmSourceMoved.To(r.With(r.Source, h => h with { Outdated = name }), Host, index) with { NotBefore = At };
     });
 
     /// <summary>What was lost, for entries and notifications.</summary>
-    public string Describe() => (Snapshot, Loss) is ({ } snapshot, { } loss)
-        ? $"{Vm} goes back to the snapshot {snapshot.Name} on {Host}, and loses at most {Spans.Rounded(loss)} of writes"
-        : $"{Vm} goes on with the disks on {Host}, and it is not known which writes they lack";
+    public string Describe() => (Snapshot, Loss) switch
+    {
+        ({ } snapshot, { Ticks: 0 }) => $"{Vm} goes on with the snapshot {snapshot.Name} on {Host}, which has all its writes",
+        ({ } snapshot, { } loss) =>
+            $"{Vm} goes back to the snapshot {snapshot.Name} on {Host}, and loses at most {Spans.Rounded(loss)} of writes",
+        _ => $"{Vm} goes on with the disks on {Host}, and it is not known which writes they lack",
+    };
 
     private ClusterState WithoutSavedMemory(ClusterState s) => s.Vm(Vm).SavedOn is null ? s : s.With(Vm, v => v with { SavedOn = null });
 }
@@ -133,6 +137,40 @@ public sealed record KeptCopyGivenUp(VmName Vm, MemberName Host, string Copy, st
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index) =>
         s.WithReplication(Vm, r => r.With(Host, h => h with { GivenUp = h.GivenUp.Add(Copy), Failed = null }));
+}
+
+/// <summary>See <see cref="VmReplication.Complete"/>. Null = the VM may write on its source again.</summary>
+[Since("0.5.0")]
+public sealed record VmReplicaCompleted(VmName Vm, CompleteReplica? Replica) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.WithReplication(Vm, r => r with { Complete = Replica is null ? null : Replica with { Index = index } });
+}
+
+/// <summary>See <see cref="HostReplica.Outdated"/>. Null = a job has overwritten that host's disks.</summary>
+/// <param name="Vm">The VM.</param>
+/// <param name="Host">The host.</param>
+/// <param name="Copy">The name under which its disks are to be kept.</param>
+/// <param name="Jobs">The disabled jobs to enable when they are.</param>
+[Since("0.5.0")]
+public sealed record VmCopyOutdated(VmName Vm, MemberName Host, string? Copy, ImmutableArray<string> Jobs) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index) =>
+        s.WithReplication(Vm, r => r.With(Host, h => h with { Outdated = Copy }) with { HeldJobs = [.. r.HeldJobs.Union(Jobs)] });
+}
+
+/// <summary>See <see cref="ClusterState.UnsentWrites"/>. It replaces what was noted of that guest.</summary>
+[Since("0.5.0")]
+public sealed record UnsentWritesNoted(UnsentWrites Guest) : Event
+{
+    /// <inheritdoc/>
+    public override ClusterState Apply(ClusterState s, long index)
+    {
+        var others = s.UnsentWrites.RemoveAll(other => (other.Driver, other.Definition) == (Guest.Driver, Guest.Definition));
+        return s with { UnsentWrites = Guest.Copies.IsEmpty ? others : others.Add(Guest) };
+    }
 }
 
 /// <summary>What these events share.</summary>

@@ -29,8 +29,17 @@ public sealed record ReplicationFacts
     /// <summary>The copies that this host has kept after failovers, by name.</summary>
     public ImmutableArray<KeptCopy> Kept { get; init; } = [];
 
-    /// <summary>This host has no replica, and one would not fit beside the kept copies.</summary>
+    /// <summary>This host has no replica, and its pool has no room for all that are missing. See <see cref="HasRoom"/>.</summary>
     public bool LacksRoom { get; init; }
+
+    /// <summary>Why the hypervisor would refuse to migrate it; null = nothing is known.</summary>
+    public string? Immovable { get; init; }
+
+    /// <summary>
+    /// Whether a pool can take the missing replicas of all its guests. A tenth of it stays free: guests on thin volumes get write errors
+    /// in a full pool, and the host's own file system may be there too.
+    /// </summary>
+    public static bool HasRoom(IEnumerable<long> missing, long free, long size) => missing.Sum() <= free - (size / 10);
 }
 
 /// <summary>One of the hypervisor's replication jobs.</summary>
@@ -41,6 +50,12 @@ public sealed record ReplicationJob(string Id, MemberName Target, bool IsEnabled
 {
     /// <summary>Why its last run has failed; null = it has not. Only the sending host knows.</summary>
     public string? Failure { get; init; }
+
+    /// <summary>
+    /// When its last complete run to that target began; null = none is known. Only the sending host knows. A migration passes that
+    /// knowledge on, and a configuration that is only moved does not.
+    /// </summary>
+    public DateTimeOffset? LastRun { get; init; }
 }
 
 /// <summary>A snapshot that a replication job has made.</summary>
@@ -61,4 +76,8 @@ public sealed record ReplicaSnapshot(string Name, DateTimeOffset TakenAt)
 /// <param name="Name">See <see cref="ReplicationStep.Copy"/>.</param>
 /// <param name="Volumes">Where the disks are now.</param>
 /// <param name="Bytes">The space that they take.</param>
-public sealed record KeptCopy(string Name, DiskSet Volumes, long Bytes);
+public sealed record KeptCopy(string Name, DiskSet Volumes, long Bytes)
+{
+    /// <summary>The name for the disks that were outdated at that time.</summary>
+    internal static string NameAt(DateTimeOffset time) => FormattableString.Invariant($"{time.UtcDateTime:yyyyMMdd-HHmmss}");
+}

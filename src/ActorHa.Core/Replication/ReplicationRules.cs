@@ -8,8 +8,8 @@ namespace ActorHa.Core;
 /// </summary>
 internal static class ReplicationRules
 {
-    /// <summary>A VM that stays down is offered to the target of a failed migration again after this.</summary>
-    private static readonly TimeSpan MigrateAgainAfter = TimeSpan.FromMinutes(2);
+    /// <summary>A VM that stays down is offered to the host of a failed migration or takeover again after this.</summary>
+    private static readonly TimeSpan OfferAgainAfter = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
 
@@ -29,7 +29,8 @@ internal static class ReplicationRules
     /// <summary>A host permits itself the next step.</summary>
     public static Decision? Begin(ClusterState s, View v, Refusals no)
     {
-        if (s.Derived.FollowedReplicas.Length == 0 || !s.IsPresentBoot(v) || s.Host(v.Self) is not { IsFit: true } me) return null;
+        if (s.Derived.FollowedReplicas.Length == 0 || !s.IsPresentBoot(v)) return null;
+        if (s.Host(v.Self) is not { IsLiving: true, IsClosed: false } me) return null;
         if (v.Stopping && !me.Leaving) return null;
         foreach (var vm in s.Derived.FollowedReplicas)
         {
@@ -48,65 +49,67 @@ internal static class ReplicationRules
 
     private static ReplicationStep? Next(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        var step = v.Self == r.Source ? Migration(s, v, vm, r) ?? Jobs(s, v, vm, r) : Takeover(s, v, vm, r) ?? Keeping(s, v, vm, r);
-        return step ?? (r.On(v.Self).GivenUp is [var copy, ..] ? new(Discard) { Copy = copy } : null);
+        // These steps only save data, so they wait neither for the host's admission nor for the end of a maintenance.
+        var protection = JobRules.Disabling(s, v, vm, r) ?? Keeping(s, v, vm, r);
+        if (s.Maintenance is not null || !s.Host(v.Self).IsFit) return protection;
+        var data = v.Self == r.Source ? Migration(s, v, vm, r) : Takeover(s, v, vm, r);
+        return data ?? protection ?? JobRules.Enabling(s, v, vm, r) ?? LastRun(s, v, vm, r) ?? Discarding(v, r);
     }
 
     private static ReplicationStep? Migration(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.Takeover is not null || s.Vm(vm).Owner is not { Host: var owner } || owner == v.Self) return null;
-        return NeedsItsData(s, v, vm, owner) ? new(Migrate) { Peer = owner } : null;
+        // Somebody else has moved the configuration, and its new home has yet to say how.
+        if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is { } home && home != v.Self) return null;
+        return NeedsItsData(Purpose.GetData, s, v, vm, owner) ? new(Migrate) { Peer = owner } : null;
     }
 
     private static ReplicationStep? Takeover(ClusterState s, View v, VmName vm, VmReplication r)
     {
-        if (r.EndIn(s) is not { At: { } lastWrite } end || r.Takeover is not null || !NeedsItsData(s, v, vm, v.Self)) return null;
-        if (ReplicaHosts.IsSourceAwaited(s, v, vm) || ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
-        DateTimeOffset?[] limits = [ReplicaHosts.Oldest(s.Config.Vms[vm], lastWrite), r.NotBefore];
+        if (r.EndIn(s) is not { At: { } lastWrite } end || r.Takeover is not null) return null;
+        if (!NeedsItsData(Purpose.TakeOver, s, v, vm, v.Self) || ReplicaHosts.IsSourceAwaited(s, v, vm)) return null;
+        if (ReplicaReports.FactsSince(v, vm, 0) is not { } facts) return null;
+        var oldest = r.CompleteIn(s) is { } complete && complete.Host == v.Self
+            ? complete.Snapshot.TakenAt
+            : ReplicaHosts.Oldest(s.Config.Vms[vm], lastWrite);
+        var isDoubtful = r.NotBefore is not null && r.CurrentOn(v.Self, facts.Snapshot) is null;
+        var mayHaveUnsentWrites = isDoubtful || r.On(v.Self).Outdated is not null;
         return new(TakeOver)
         {
             Peer = r.Source,
-            NotBefore = end.AcceptedOn == v.Self ? null : limits.Max(),
-            RollsBackFrom = r.On(v.Self).Outdated is null ? r.NotBefore : DateTimeOffset.MaxValue,
+            NotBefore = end.AcceptedOn == v.Self ? null : oldest,
+            RollsBackFrom = mayHaveUnsentWrites ? DateTimeOffset.MaxValue : null,
             // An older look may still show the jobs that ActorHa has just enabled as disabled.
             Jobs = [.. facts.Jobs.Where(job => job.IsEnabled || v.Storage[vm].AsOf < r.Changed).Select(job => job.Id)],
         };
     }
 
-    private static bool NeedsItsData(ClusterState s, View v, VmName vm, MemberName owner) =>
+    private static bool NeedsItsData(Purpose purpose, ClusterState s, View v, VmName vm, MemberName owner) =>
         s.Owns(owner, vm)
         && s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting
         && v.Vms.GetValueOrDefault(vm)?.IsGone == true
-        && Eligibility.Of(Purpose.GetData, s, v, vm, owner) is null;
+        && Eligibility.Of(purpose, s, v, vm, owner) is null;
 
     /// <summary>While the source is down, the disks stay in place: an operator may have to go back to them.</summary>
     private static ReplicationStep? Keeping(ClusterState s, View v, VmName vm, VmReplication r)
     {
         if (r.On(v.Self).Outdated is not { } name || !s.Host(r.Source).IsLiving || !v.Peer(r.Source).IsHeard) return null;
-        if (Presence.Of(s, vm, v.Self).IsThere != false) return null;
+        // Under maintenance the driver's own search for a process has to do.
+        if (Presence.Of(s, vm, v.Self).Reason is not (PresenceReason.None or PresenceReason.Unguarded)) return null;
         return ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == r.Source ? new(Keep) { Copy = name } : null;
     }
 
-    private static ReplicationStep? Jobs(ClusterState s, View v, VmName vm, VmReplication r)
-    {
-        if (r.Takeover is not null || ReplicaReports.FactsSince(v, vm, r.Changed) is not { } facts || facts.Home != v.Self) return null;
-        var harmful = facts.Jobs.Where(job => job.IsEnabled && r.On(job.Target).Outdated is not null).Select(job => job.Id).ToList();
-        if (harmful.Count > 0) return new(DisableJobs) { Jobs = [.. harmful] };
-        var free = r.HeldJobs.RemoveRange(facts.Jobs.Where(job => !MayReceive(s, r, job.Target)).Select(job => job.Id));
-        return free.IsEmpty ? null : new(EnableJobs) { Jobs = free };
-    }
+    private static ReplicationStep? LastRun(ClusterState s, View v, VmName vm, VmReplication r) =>
+        v.Self == r.Source && ReplicaHosts.TargetOfLastRun(s, vm, r) is { } target ? new(Send) { Peer = target } : null;
 
-    /// <summary>A machine outside the cluster reports nothing.</summary>
-    private static bool MayReceive(ClusterState s, VmReplication r, MemberName host)
-    {
-        if (r.On(host).Outdated is not null) return false;
-        return !s.Config.Hosts.ContainsKey(host) || r.ReportOf(s, host) is { Use: not ReplicaUse.NoRoom };
-    }
+    private static ReplicationStep? Discarding(View v, VmReplication r) =>
+        r.On(v.Self).GivenUp is [var copy, ..] ? new(Discard) { Copy = copy } : null;
 
     private static bool IsSettled(ClusterState s, View v, VmName vm, VmReplication r, FailedStep failed) => failed.Step.Action switch
     {
-        Migrate => s.PhaseOf(vm) == VmPhase.Active || v.SinceLearned(failed.Index) > MigrateAgainAfter,
-        TakeOver => s.Host(r.Source).IsLiving,
+        Migrate => s.PhaseOf(vm) == VmPhase.Active || v.SinceLearned(failed.Index) > OfferAgainAfter,
+        TakeOver => s.Host(r.Source).IsLiving || (!s.Owns(v.Self, vm) && v.SinceLearned(failed.Index) > OfferAgainAfter),
+        Send => !s.IsGoingDown(v.Self),
         _ => ReplicaReports.FactsSince(v, vm, r.Changed)?.Home is not null && Next(s, v, vm, r) is null,
     };
 
@@ -124,10 +127,21 @@ internal static class ReplicationRules
         }
         if (step.Action == TakeOver && r.Source == step.Peer)
         {
-            var changed = ReplicaReports.Changed(s, v, vm, v.Self, answer.Snapshot);
+            var changed = ReplicaSources.Changed(s, v, vm, v.Self, answer.Snapshot);
             return Decision.Record("replica-used", changed.Describe(), ended, changed);
+        }
+        if (step is { Action: Send, Peer: { } target } && answer.Snapshot is { } snapshot && HasStayedStopped(s, v, vm, r))
+        {
+            var completed = new VmReplicaCompleted(vm, new(target, s.Host(v.Self).Joined, snapshot));
+            return Decision.Record("replica-step", $"{target} has every write of {vm}", ended, completed);
         }
         Event[] moved = step.Action == Migrate && r.Source == v.Self ? [new VmSourceMoved(vm, step.Peer!.Value)] : [];
         return Decision.Record("replica-step", $"{v.Self} is done: {step.Describe(vm)}", [ended, .. moved]);
     }
+
+    /// <summary>Whether nothing can have written since this host began its step.</summary>
+    private static bool HasStayedStopped(ClusterState s, View v, VmName vm, VmReplication r) =>
+        v.Self == r.Source
+        && s.Vm(vm).Since < r.StepOf(s, v.Self)!.Permission.Index
+        && Presence.Of(s, vm, v.Self).IsThere == false;
 }

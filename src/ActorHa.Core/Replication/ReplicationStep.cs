@@ -7,7 +7,8 @@ public enum ReplicationAction
 {
     /// <summary>
     /// Make this host's replica the VM's disks: end pending receives, disable all its jobs, roll back to the newest common snapshot, and
-    /// last of all move the configuration here. If the configuration is here already, nothing is changed.
+    /// then move the configuration here. It fails before any change if this host lacks something for the start. If the configuration is
+    /// here already, no disk is rolled back.
     /// </summary>
     TakeOver,
 
@@ -23,14 +24,18 @@ public enum ReplicationAction
     /// <summary>Disable jobs.</summary>
     DisableJobs,
 
-    /// <summary>Enable jobs, and have them run soon.</summary>
+    /// <summary>Enable jobs, and have them run soon, even if they pause after a failure.</summary>
     EnableJobs,
+
+    /// <summary>Run the stopped VM's job to one host, and wait for its end.</summary>
+    [Since("0.5.0")]
+    Send,
 }
 
 /// <summary>An action with its arguments.</summary>
 public sealed record ReplicationStep(ReplicationAction Action)
 {
-    /// <summary>The host that a takeover expects to have the configuration, or the target of a migration.</summary>
+    /// <summary>The host that a takeover expects to have the configuration, or the target of a migration or a run.</summary>
     public MemberName? Peer { get; init; }
 
     /// <summary>A takeover needs a common snapshot from this time or later; null = an operator has accepted any loss.</summary>
@@ -44,6 +49,9 @@ public sealed record ReplicationStep(ReplicationAction Action)
 
     /// <summary>The jobs to disable or enable. For a takeover, which disables all: those to enable again later.</summary>
     public ImmutableArray<string> Jobs { get; init; } = [];
+
+    /// <summary>Why a takeover must not begin on a host that lacks this for the start; null = it may. An operator may insist.</summary>
+    public string? WhyNoStart(string? missing) => NotBefore is null || missing is null ? null : $"its start would fail without {missing}";
 
     /// <summary>Why a takeover must not use disks with this common snapshot; null = it may.</summary>
     public string? WhyNot(ReplicaSnapshot? common)
@@ -60,11 +68,11 @@ public sealed record ReplicationStep(ReplicationAction Action)
     internal string Describe(VmName vm) => Action switch
     {
         ReplicationAction.TakeOver => $"prepare its replica of {vm}",
-        ReplicationAction.Migrate => $"send the last writes of {vm} to {Peer}",
+        ReplicationAction.Migrate or ReplicationAction.Send => $"send the last writes of {vm} to {Peer}",
         ReplicationAction.Keep => $"keep its outdated disks of {vm} as the copy {Copy}",
         ReplicationAction.Discard => $"discard the copy {Copy} of {vm}",
-        ReplicationAction.DisableJobs => $"disable the job {string.Join(", ", Jobs)}, which would overwrite unsent writes of {vm}",
-        _ => $"enable the job {string.Join(", ", Jobs)} of {vm} again",
+        ReplicationAction.DisableJobs => $"disable the job {string.Join(", ", Jobs)} of {vm}",
+        _ => $"let the job {string.Join(", ", Jobs)} of {vm} run again",
     };
 }
 
@@ -82,7 +90,7 @@ public sealed record ReplicationAnswer(string? Failure)
     /// <summary>Success.</summary>
     public static readonly ReplicationAnswer Done = new(Failure: null);
 
-    /// <summary>After a takeover: the newest snapshot that all disks have; null = none.</summary>
+    /// <summary>After a takeover or a run: the newest snapshot that all disks have; null = none.</summary>
     public ReplicaSnapshot? Snapshot { get; init; }
 }
 

@@ -13,7 +13,7 @@ public sealed record VmReplication(MemberName Source, long Since)
     /// <summary>How a boot of the source has ended. Read it with <see cref="EndIn"/>.</summary>
     public SourceEnd? End { get; init; }
 
-    /// <summary>Older snapshots are from before a failover, and are no replica of the current data; null = all are.</summary>
+    /// <summary>When a failover has happened, or may have; null = none has. See <see cref="FormerOn"/>.</summary>
     public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>A takeover that may have moved the configuration, or may still do so.</summary>
@@ -26,11 +26,33 @@ public sealed record VmReplication(MemberName Source, long Since)
     public ImmutableSortedDictionary<MemberName, HostReplica> Hosts { get; init; } =
         ImmutableSortedDictionary<MemberName, HostReplica>.Empty;
 
+    /// <summary>The replica that got the last writes before the source went down. Read it with <see cref="CompleteIn"/>.</summary>
+    [Since("0.5.0")]
+    public CompleteReplica? Complete { get; init; }
+
     /// <summary>One host's.</summary>
     public HostReplica On(MemberName host) => Hosts.GetValueOrDefault(host) ?? HostReplica.Unknown;
 
     /// <summary>How the source's newest boot has ended or is ending; null = that is not recorded.</summary>
     public SourceEnd? EndIn(ClusterState s) => End?.Incarnation == s.Host(Source).Joined ? End : null;
+
+    /// <summary>The replica that has every write; null = none is known to.</summary>
+    public CompleteReplica? CompleteIn(ClusterState s) =>
+        Complete is { } replica && replica.Index > Since && replica.Incarnation == s.Host(Source).Joined ? replica : null;
+
+    /// <summary>
+    /// The snapshot that a host had from before the last failover, given its newest one. That is no replica of the current data, but any
+    /// other is, whatever the clocks say. Only a snapshot that the host's first report lacked is judged by its time.
+    /// </summary>
+    internal ReplicaSnapshot? FormerOn(MemberName host, ReplicaSnapshot? newest)
+    {
+        if (NotBefore is null) return null;
+        if (On(host).Report is not { } report) return newest;
+        return report.Former ?? (newest?.TakenAt < NotBefore ? newest : null);
+    }
+
+    /// <summary>A host's newest snapshot, if that is a replica of the current data.</summary>
+    internal ReplicaSnapshot? CurrentOn(MemberName host, ReplicaSnapshot? newest) => newest == FormerOn(host, newest) ? null : newest;
 
     /// <summary>What a host has reported in its present boot, and since a restore of the journal; null = nothing.</summary>
     public ReplicaReport? ReportOf(ClusterState s, MemberName host) =>
@@ -55,6 +77,25 @@ public sealed record SourceEnd(Incarnation Incarnation, bool IsOrderly, DateTime
 
     /// <summary>The host on whose copy an operator has accepted any loss.</summary>
     public MemberName? AcceptedOn { get; init; }
+
+    /// <summary>Since when it was silent before its proof; null = that is not recorded.</summary>
+    [Since("0.5.0")]
+    public SourceSilence? Silence { get; init; }
+}
+
+/// <summary>What one member knows of a source's last sign of life. It informs an operator, and decides nothing.</summary>
+/// <param name="Since">When that was, or else when the member began to listen.</param>
+/// <param name="WasHeard">False if the member has never heard it, as after a power failure.</param>
+public sealed record SourceSilence(DateTimeOffset Since, bool WasHeard);
+
+/// <summary>A replica that was sent after the VM had stopped.</summary>
+/// <param name="Host">The host that has it.</param>
+/// <param name="Incarnation">The boot of the source.</param>
+/// <param name="Snapshot">This snapshot has every write, and so has any later one.</param>
+public sealed record CompleteReplica(MemberName Host, Incarnation Incarnation, ReplicaSnapshot Snapshot)
+{
+    /// <summary>The entry that recorded it.</summary>
+    public long Index { get; init; }
 }
 
 /// <summary>A host has begun to make its replica the VM's disks.</summary>
@@ -111,7 +152,12 @@ public enum ReplicaUse
 /// <param name="Use">What the copy is good for.</param>
 /// <param name="Problem">Why it is not good for a failover. From the source: what is wrong with its jobs. Null = nothing.</param>
 /// <param name="Snapshot">Its newest common snapshot at that time.</param>
-public sealed record ReplicaReport(Incarnation Incarnation, ReplicaUse Use, string? Problem, ReplicaSnapshot? Snapshot);
+public sealed record ReplicaReport(Incarnation Incarnation, ReplicaUse Use, string? Problem, ReplicaSnapshot? Snapshot)
+{
+    /// <summary>See <see cref="VmReplication.FormerOn"/>.</summary>
+    [Since("0.5.0")]
+    public ReplicaSnapshot? Former { get; init; }
+}
 
 /// <summary>A step that one agent process has permitted itself.</summary>
 public sealed record OpenStep(ReplicationStep Step, Incarnation Incarnation, StartPermission Permission);

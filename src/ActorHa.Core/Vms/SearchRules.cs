@@ -48,10 +48,11 @@ internal static class SearchRules
                 : $"was started on or migrated to {v.Self} outside ActorHa: adopted there";
             var isWanted = !state.Wanted && WasStartedAfterItsStop(v, found);
             Event[] wanted = isWanted && !seen.Activity.IsBackup ? [new VmWanted(vm, true, found.Config!.Driver)] : [];
+            var moved = ReplicaSources.Arrived(s, vm, v.Self);
             return Decision.Record(
                 "adopt",
                 $"{vm} {how} ({epoch}, pid {seen.Pid})",
-                [new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid), .. wanted, .. Searches.Rest(s, vm)]);
+                [.. moved, new VmAdopted(vm, v.Self, me.Joined, epoch, seen.Pid), .. wanted, .. Searches.Rest(s, vm)]);
         }
         return null;
     }

@@ -79,7 +79,8 @@ internal static class OperatorFaults
         var other = Variant.Draw(own) with { Timers = SiteTimers.Draw(own, watchdogs: false), PowerOn = own.Next(2) == 0 ? PowerOnPolicy.On : PowerOnPolicy.StayOff };
         // New rules meet VMs that run already.
         if (!VmRelations.Of(w.Journal.State.Config.Vms).Placed.IsEmpty) other = other with { Rules = f.Salt };
-        if (w.Storage.Replication is not null) other = other with { Operations = "proxmox", Storage = StorageKind.Zfs };
+        if (w.Storage.Zfs.Guests.Count is > 0 and var guests)
+            other = other with { Operations = "proxmox", Storage = guests > 1 ? StorageKind.ZfsOfTwo : StorageKind.Zfs };
         if (w.IsContainer(new("vm0"))) other = other with { Operations = "proxmox", HasContainers = true };
         m.Command(new ApplyConfig("text", $"other{f.Salt}", (other with { Size = w.SiteSize }).Config(), null, Name));
         return null;

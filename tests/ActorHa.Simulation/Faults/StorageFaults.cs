@@ -38,6 +38,9 @@ public enum StorageKind
 
     /// <summary>The same with <c>wait-for-host</c>.</summary>
     ZfsAfterAWait,
+
+    /// <summary>The first two VMs are replicated, in the same pools.</summary>
+    ZfsOfTwo,
 }
 
 /// <summary>Faults of replication links, and disks with two names.</summary>
@@ -117,7 +120,7 @@ internal static class StorageFaults
     public static void Prepare(WorldModel world, StorageKind kind)
     {
         (world.Storage.HasDrivers, world.Storage.NamesBoots) = (kind != StorageKind.None, kind == StorageKind.Ceph);
-        if (kind >= StorageKind.Zfs) world.Storage.Replication = new(world, new("vm0"));
+        if (kind >= StorageKind.Zfs) ReplicationFaults.Prepare(world, kind);
         else if (kind >= StorageKind.Drbd) world.Storage.Replicas.AddRange([Resource("disk0"), Resource("disk1")]);
         else if (kind >= StorageKind.LocalFile) world.Storage.Namesakes.Add(new(world, "disk0", hasId: kind == StorageKind.LocalFile));
 

@@ -1,0 +1,101 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>The hosts that may have unsent writes of a guest. It is known by its definition, so that it may get another name.</summary>
+/// <param name="Driver">Its hypervisor.</param>
+/// <param name="Definition">Its definition.</param>
+/// <param name="Copies">For each such host, the name under which its disks are to be kept.</param>
+public sealed record UnsentWrites(string Driver, string Definition, ImmutableSortedDictionary<MemberName, string> Copies)
+{
+    /// <summary>What was noted of a configured VM's guest; null = nothing.</summary>
+    internal static UnsentWrites? Of(ClusterState s, VmName vm)
+    {
+        if (s.UnsentWrites.IsEmpty || !s.Config.Vms.TryGetValue(vm, out var config)) return null;
+        return s.UnsentWrites.FirstOrDefault(guest => (guest.Driver, guest.Definition) == (config.Driver, config.Definition));
+    }
+}
+
+/// <summary>Rule 26: unsent writes are not forgotten when a VM is released or renamed, or when the journal is restored.</summary>
+internal static class UnsentWritesRules
+{
+    /// <summary>Why a configuration cannot go without these VMs yet; null = it can. Nobody would state what a takeover has lost.</summary>
+    public static string? WhyNotDrop(ClusterState s, ClusterConfig next)
+    {
+        foreach (var (vm, r) in Dropped(s, next))
+        {
+            if (r.Takeover is { } takeover) return $"{takeover.Host} is preparing its replica of {vm}: wait until that is over";
+            if (r.StepOf(s, r.Source)?.Step is { Action: ReplicationAction.Migrate } step)
+                return $"{vm} is being sent to {step.Peer}: wait until that is over";
+        }
+        return null;
+    }
+
+    /// <summary>What is recorded before a configuration that drops VMs, and what the operator is told.</summary>
+    public static (List<Event> Events, string Note) Leave(ClusterState s, View v, ClusterConfig next)
+    {
+        var (events, note) = (new List<Event>(), "");
+        foreach (var (vm, r) in Dropped(s, next))
+        {
+            var copies = Outdated(r);
+            // A person may fail it over by hand while the cluster does not have it.
+            if (!ReplicaSources.IsUp(s, v, r.Source)) copies = copies.SetItem(r.Source, KeptCopy.NameAt(v.Wall));
+            if (copies.IsEmpty) continue;
+            note += $"; {string.Join(" and ", copies.Keys)} may have unsent writes of {vm}, which a job or a migration would destroy";
+            var noted = new UnsentWritesNoted(new(s.Config.Vms[vm].Driver, s.Config.Vms[vm].Definition, copies));
+            if (s.AllRead(noted)) events.AddRange(noted, new VmReplicationEnded(vm));
+        }
+        return (events, note);
+    }
+
+    /// <summary>The entry from which the journal follows a VM's replicas. It takes up what was known before.</summary>
+    public static Decision Begin(ClusterState s, View v, VmName vm, ReplicationFacts facts, MemberName home)
+    {
+        var (noted, restored) = (UnsentWrites.Of(s, vm), s.Vm(vm).Replication);
+        var known = noted?.Copies ?? ImmutableSortedDictionary<MemberName, string>.Empty;
+        // The lost entries may have a failover away from that source.
+        if (restored is not null) known = known.SetItem(restored.Source, KeptCopy.NameAt(v.Wall)).SetItems(Outdated(restored));
+        var outdated = known.Where(copy => copy.Key != home && !IsOverwritten(copy.Key))
+            .Select(copy => new VmCopyOutdated(vm, copy.Key, copy.Value, [.. DisabledJobs(copy.Key)]))
+            .ToList();
+
+        // Behind any disabled job there may be a failover that the journal has never known.
+        var suspects = outdated.Select(copy => copy.Host).Union(facts.Jobs.Where(job => !job.IsEnabled).Select(job => job.Target)).ToList();
+        var isDoubtful = restored is not null || suspects.Count > 0;
+        List<Event> events = [new VmReplicationBegan(vm, home, isDoubtful ? v.Wall : null), .. outdated.Where(copy => s.AllRead(copy))];
+        if (noted is not null) events.Add(new UnsentWritesNoted(noted with { Copies = noted.Copies.Clear() }));
+        var warning = suspects.Count == 0 ? "" : $"; {string.Join(" and ", suspects)} may have unsent writes";
+        return Decision.Record("replica", $"{home} has the current data of {vm}{warning}", events);
+
+        bool IsOverwritten(MemberName host) =>
+            ReplicaSources.IsUp(s, v, host) && facts.Jobs.Any(job => job.Target == host && job.IsEnabled);
+
+        IEnumerable<string> DisabledJobs(MemberName host) =>
+            facts.Jobs.Where(job => job.Target == host && !job.IsEnabled).Select(job => job.Id);
+    }
+
+    /// <summary>The source records that a job has run before the unsent writes were kept, as it may in observe mode.</summary>
+    public static Decision? Overwritten(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
+    {
+        if (v.Self != r.Source || facts?.Home != v.Self || r.ReportOf(s, v.Self) is not { } own) return null;
+        // This host may remember a run from an earlier time as the source.
+        var failover = new[] { r.NotBefore, own.Former?.TakenAt }.Max();
+        foreach (var job in facts.Jobs.Where(job => job.LastRun > failover))
+        {
+            if (r.On(job.Target).Outdated is null || r.StepOf(s, job.Target) is not null) continue;
+            var overwritten = new VmCopyOutdated(vm, job.Target, null, []);
+            if (!s.AllRead(overwritten)) return null;
+            return Decision.Record("replica", $"the job {job.Id} has overwritten the unsent writes of {vm} on {job.Target}", overwritten);
+        }
+        return null;
+    }
+
+    private static ImmutableSortedDictionary<MemberName, string> Outdated(VmReplication r) =>
+        r.Hosts.Where(host => host.Value.Outdated is not null).ToImmutableSortedDictionary(host => host.Key, host => host.Value.Outdated!);
+
+    private static IEnumerable<(VmName Vm, VmReplication Replication)> Dropped(ClusterState s, ClusterConfig next) =>
+        from vm in s.Derived.FollowedReplicas
+        let r = s.Vm(vm).Replication
+        where r is not null && !next.Vms.ContainsKey(vm)
+        select (vm, r);
+}

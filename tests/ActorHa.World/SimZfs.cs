@@ -1,0 +1,105 @@
+using System.Collections.Immutable;
+using ActorHa.Core;
+
+namespace ActorHa.World;
+
+/// <summary>The guests that Proxmox VE replicates, and the one pool that each host has for them all.</summary>
+public sealed class SimZfs(WorldModel world)
+{
+    /// <summary>The space that a volume takes.</summary>
+    public const long VolumeSize = 10;
+
+    private const long LargePool = 1_000_000;
+
+    private readonly Dictionary<SimMember, long> _sizes = [];
+
+    /// <summary>The guests.</summary>
+    public List<SimReplication> Guests { get; } = [];
+
+    /// <summary>The hosts' copies of <c>/etc/pve</c>.</summary>
+    public SimClusterFiles Files { get; } = new(world);
+
+    /// <summary>The hosts on which each rollback fails.</summary>
+    public HashSet<SimMember> RefusingRollbacks { get; } = [];
+
+    /// <summary>A VM's replication, which begins with the first call.</summary>
+    public SimReplication Replicate(VmName vm)
+    {
+        if (SimReplication.Of(world, vm) is { } known) return known;
+        Guests.Add(new(world, vm, id: 100 + Guests.Count));
+        return Guests[^1];
+    }
+
+    /// <summary>
+    /// Leaves a pool the room for a second copy of all volumes but one. Nothing happens while a replica is missing there.
+    /// </summary>
+    public void Shrink(SimMember host)
+    {
+        if (!Missing(host).Any()) _sizes[host] = Used(host) + (((2 * Guests.Count) - 1) * VolumeSize);
+    }
+
+    /// <summary>See <see cref="ReplicationFacts.LacksRoom"/>.</summary>
+    internal bool LacksRoom(SimMember host, SimPool own) =>
+        own.Kept.Count > 0 && own.Disks.Contains(null) && !ReplicationFacts.HasRoom(Missing(host), Free(host), SizeOf(host));
+
+    internal long Free(SimMember host) => SizeOf(host) - Used(host);
+
+    private long SizeOf(SimMember host) => _sizes.GetValueOrDefault(host, LargePool);
+
+    private long Used(SimMember host) =>
+        VolumeSize * Guests.SelectMany(guest => guest.PoolOf(host).Copies).Sum(c => c.Count(v => v is not null));
+
+    private IEnumerable<long> Missing(SimMember host) =>
+        from guest in Guests
+        where guest.PoolOf(host).Kept.Count > 0 || guest.Jobs.Exists(job => job.Target == host)
+        from disk in guest.PoolOf(host).Disks
+        where disk is null
+        select VolumeSize;
+}
+
+/// <summary>What one host has of one guest.</summary>
+public sealed class SimPool
+{
+    /// <summary>Its two disks; null = missing.</summary>
+    public SimVolume?[] Disks { get; } = new SimVolume?[2];
+
+    /// <summary>The copies that were kept, by name.</summary>
+    public SortedDictionary<string, SimVolume?[]> Kept { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The disks, and the kept copies.</summary>
+    internal IEnumerable<SimVolume?[]> Copies => Kept.Values.Append(Disks);
+
+    internal ReplicaSnapshot? Common =>
+        ReplicaSnapshot.NewestCommon([.. Disks.Select(disk => disk?.Snapshots.Select(one => one.Snapshot).ToList() ?? [])]);
+}
+
+/// <summary>A snapshot with the times of the writes that it has.</summary>
+/// <param name="Snapshot">Its name, and its time by the sender's clock.</param>
+/// <param name="Job">The job that has made it.</param>
+/// <param name="ClockError">How far that clock was ahead.</param>
+public sealed record SimSnapshot(ReplicaSnapshot Snapshot, string Job, TimeSpan ClockError)
+{
+    /// <summary>Its contents.</summary>
+    public ImmutableSortedSet<DateTimeOffset> Writes { get; init; } = [];
+}
+
+/// <summary>A volume's contents: the times of the writes that it has, and its snapshots in the order in which they were taken.</summary>
+public sealed record SimVolume(ImmutableSortedSet<DateTimeOffset> Writes, ImmutableList<SimSnapshot> Snapshots)
+{
+    internal static readonly SimVolume Empty = new([], []);
+
+    internal SimVolume With(SimSnapshot snapshot) => this with { Snapshots = Snapshots.Add(snapshot with { Writes = Writes }) };
+
+    /// <summary>A run that is complete removes its job's other snapshots.</summary>
+    internal SimVolume Pruned(string job)
+    {
+        var newest = Snapshots.FindLast(one => one.Job == job);
+        return this with { Snapshots = Snapshots.RemoveAll(one => one.Job == job && !ReferenceEquals(one, newest)) };
+    }
+
+    internal SimVolume RolledBack(ReplicaSnapshot to)
+    {
+        var index = Snapshots.FindLastIndex(one => one.Snapshot == to);
+        return new(Snapshots[index].Writes, Snapshots.GetRange(0, index + 1));
+    }
+}
