@@ -59,6 +59,27 @@ public sealed class ProxmoxReplicationTests
         Assert.Equal(failure, ProxmoxJob.Read(Job).Single().FailureOn(home, states));
 
     [Theory]
+    [InlineData("warning: cannot send 'tank/a': Broken pipe|cannot receive: out of space", "cannot receive: out of space")]
+    [InlineData("full sync 'tank:vm-101-disk-0'|[b] Host key verification failed.", "Host key verification failed.")]
+    [InlineData("end replication job with error: command 'ssh' failed", "see /var/log/pve/replicate/101-0 on a")]
+    public void A_failed_program_is_explained_by_the_log(string lines, string failure)
+    {
+        var log = string.Concat(lines.Split('|').Select(line => $"2027-01-14 12:00:04 101-0: {line}\n"));
+        var states = """{"101":{"local/b":{"error":"command '/usr/bin/ssh -e none' failed: exit code 255"}}}""";
+        Assert.Equal(failure, ProxmoxJob.Read(Job).Single().FailureOn("a", states, () => log));
+    }
+
+    [Theory]
+    [InlineData("1700000000", 1700000000L)]
+    [InlineData("0", null)]
+    [InlineData("1e99", null)]
+    public void A_job_knows_its_last_complete_run(string value, long? time)
+    {
+        var states = """{"101":{"local/b":{"last_sync":TIME}}}""".Replace("TIME", value, StringComparison.Ordinal);
+        Assert.Equal(time, ProxmoxJob.Read(Job).Single().LastRunOn("a", states)?.ToUnixTimeSeconds());
+    }
+
+    [Theory]
     [InlineData("__replicate_101-3_1700000000__", 1700000000L)]
     [InlineData("__replicate_1010-0_1700000000__", null)]
     [InlineData("__replicate_101-0_999999999999999__", null)]

@@ -78,6 +78,7 @@ internal sealed class ProxmoxNodeDependencies
                 return;
             case false when replication.Sends(value, storage):
                 HasReplicatedDisks = true;
+                if (ProxmoxVolume.WhyNotMigrated(volume) is { } clone) Dangers.Add((at, $"{key} {clone}"));
                 return;
             case false:
                 Bind(at, $"{key} is on {storage}, which is local to one host");

@@ -43,25 +43,63 @@ public sealed partial class ProxmoxJob(ProxmoxSection section)
         return target is null or "" || target == home ? null : target;
     }
 
+    /// <summary>The file on the sending node with the output of its newest run.</summary>
+    public string Log => $"/var/log/pve/replicate/{Id}";
+
     /// <summary>Why its last run has failed, in the same words for each such run; null = it has not.</summary>
     /// <param name="home">The node that has its guest.</param>
     /// <param name="states">The text of that node's <c>pve-replication-state.json</c>.</param>
-    public string? FailureOn(string home, string states)
+    /// <param name="log">Reads <see cref="Log"/>.</param>
+    public string? FailureOn(string home, string states, Func<string>? log = null)
     {
-        if (states.Length == 0) return null;
+        // Proxmox runs no job then.
+        if (!TryRead(home, states, "error", out var error)) return "pve-replication-state.json is damaged";
+        if (error is null) return null;
+        // Of a program that has failed, the state has only the command line.
+        if (error.StartsWith("command '", StringComparison.Ordinal)) error = ReasonIn(log?.Invoke() ?? "") ?? $"see {Log} on {home}";
+        return PlainText.Short(SnapshotName().Replace(error, "…"), 300);
+    }
+
+    /// <summary>When its last complete run began; null = none is known. The arguments are those of <see cref="FailureOn"/>.</summary>
+    public DateTimeOffset? LastRunOn(string home, string states)
+    {
+        if (!TryRead(home, states, "last_sync", out var text)) return null;
+        var isTime = uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds > 0;
+        return isTime ? DateTimeOffset.FromUnixTimeSeconds(seconds) : null;
+    }
+
+    /// <summary>False if the file is damaged.</summary>
+    private bool TryRead(string home, string states, string key, out string? value)
+    {
+        value = null;
+        if (states.Length == 0) return true;
         try
         {
             using var all = JsonDocument.Parse(states);
-            if (!all.RootElement.TryGetProperty(Guest, out var targets)) return null;
-            if (!targets.TryGetProperty($"local/{TargetFrom(home)}", out var state)) return null;
-            return state.TryGetProperty("error", out var error) ? PlainText.Short(SnapshotName().Replace($"{error}", "…"), 300) : null;
+            if (!all.RootElement.TryGetProperty(Guest, out var targets)) return true;
+            if (!targets.TryGetProperty($"local/{TargetFrom(home)}", out var state)) return true;
+            if (state.TryGetProperty(key, out var found)) value = $"{found}";
+            return true;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
-            // Proxmox runs no job then.
-            return "pve-replication-state.json is damaged";
+            return false;
         }
     }
+
+    /// <summary>The first complaint is the cause. The sender's broken pipe is only its effect, but may be logged before it.</summary>
+    private static string? ReasonIn(string log) => log.Split('\n')
+        .Select(line => LogLine().Match(line).Groups[1].Value.Trim())
+        .FirstOrDefault(text => Complaint().IsMatch(text) && !Effect().IsMatch(text));
+
+    [GeneratedRegex(@"^\S+ \S+ [0-9]+-[0-9]+: (?:\(remote_\w+\) |\[\S+\] )?(.*)")]
+    private static partial Regex LogLine();
+
+    [GeneratedRegex("ssh: |cannot |could not |can't |denied|failed|error|no such |does not exist|not available", RegexOptions.IgnoreCase)]
+    private static partial Regex Complaint();
+
+    [GeneratedRegex("command '|warning: cannot send|delete stale")]
+    private static partial Regex Effect();
 
     [GeneratedRegex(@"^[0-9]{1,9}-[0-9]{1,9}\z")]
     private static partial Regex JobId();

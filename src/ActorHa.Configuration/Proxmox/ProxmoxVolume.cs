@@ -13,6 +13,11 @@ public static class ProxmoxVolume
     public static bool BelongsTo(string id, string volume) =>
         NameOf(volume).Split('-') is ["vm" or "subvol", var owner, _, ..] && owner == id;
 
+    /// <summary>Why Proxmox does not migrate a replicated volume, in words that follow the drive's name; null = it does.</summary>
+    public static string? WhyNotMigrated(string volume) => volume.Split(':', 2)[^1].Split('/') is [.., var image, _]
+        ? $"is a linked clone of {image}, which Proxmox VE does not migrate: make it a full clone"
+        : null;
+
     /// <summary>Why a VM's jobs do not send a local drive, in words that follow the drive's name; null = they do.</summary>
     /// <param name="id">The VM's ID.</param>
     /// <param name="drive">The volume and its options.</param>

@@ -50,6 +50,14 @@ public sealed class FailoverObstacleTests : IDisposable
     }
 
     [Fact]
+    public async Task A_replicated_linked_clone_is_named()
+    {
+        bench.File("pve/replication.cfg", "local: 101-0\n\ttarget birch\n");
+        var (_, report) = await ProxmoxAsync("scsi0: tank:base-9-disk-0/vm-101-disk-0");
+        Assert.Contains(Unsafe(report), line => line.Contains("scsi0 is a linked clone of base-9-disk-0", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_disk_that_the_job_does_not_send_binds_the_vm()
     {
         bench.File("pve/replication.cfg", "local: 101-0\n\ttarget birch\n\nlocal: 1010-0\n\ttarget birch\n");

@@ -75,6 +75,7 @@ public sealed class ReplicationTests : IAsyncLifetime
     [InlineData("tank/vm-ID-disk-1", "manual\n", "no snapshot in common")]
     [InlineData("pve/nodes/hosta/qemu-server/ID.conf", "scsi0: tank:vm-ID-disk-2", "has no copy of")]
     [InlineData("pve/nodes/hosta/qemu-server/ID.conf", "scsi0: tank:vm-ID-disk-0,replicate=no", "replicate=0")]
+    [InlineData("pve/nodes/hosta/qemu-server/ID.conf", "scsi0: tank:vm-ID-disk-0\nnet0: bridge=lan", "would fail without bridge lan")]
     [InlineData("pve/ha/resources.cfg", "vm: ID", "own HA")]
     [InlineData("pve/.members", """{"nodelist": {"hosta": {"online": 1}}}""", "still sees hosta online")]
     [InlineData("pve/.members", "{}", "lists no nodes")]
@@ -158,12 +159,77 @@ public sealed class ReplicationTests : IAsyncLifetime
 
         _node.Configure("hosta", Root);
         Assert.Null((await _node.DoAsync(TakeOver)).Failure);
-        Assert.Equal(["pvesr disable ID-0", "zfs rollback -r tank/subvol-ID-disk-0@__replicate_ID-0_100__"], _node.Calls);
+        Assert.Equal(
+            ["pvesr disable ID-0", "zfs rollback -r tank/subvol-ID-disk-0@__replicate_ID-0_100__", "zfs unmount tank/subvol-ID-disk-0"],
+            _node.Calls);
         _node.Configure("hostb", Root);
         Assert.Null((await _node.DoAsync(Migrate)).Failure);
         Assert.Equal("pct migrate ID hosta", _node.Calls[^1]);
         Assert.Null((await _node.DoAsync(Keep)).Failure);
         Assert.Contains("zfs set refreservation=none tank/actorha-kept-7-1-subvol-ID-disk-0", _node.Calls);
+    }
+
+    [NeedsTheory("bash")]
+    [InlineData("cannot unmount 'tank/subvol-ID-disk-0': not currently mounted", true)]
+    [InlineData("cannot unmount '/tank/subvol-ID-disk-0': pool or dataset is busy", false)]
+    public async Task A_container_is_taken_over_only_if_its_file_system_is_not_mounted(string error, bool isTaken)
+    {
+        _node.Kind = ProxmoxKind.Container;
+        File.Move(_node.At("tank/vm-ID-disk-1"), _node.At("tank/subvol-ID-disk-0"));
+        _node.Configure("hosta", "rootfs: tank:subvol-ID-disk-0");
+        _node.Write("fails-unmount", error);
+        Assert.Equal((isTaken, isTaken), ((await _node.DoAsync(TakeOver)).Failure is null, _node.HasVm));
+    }
+
+    [NeedsFact("bash")]
+    public async Task A_cloud_init_volume_is_created_by_a_takeover_and_is_not_left_on_the_old_host()
+    {
+        const string Image = "ide2: tank:vm-ID-cloudinit,media=cdrom";
+        _node.Configure("hosta", Image);
+        _node.Write("fails-rollback", "it is busy");
+        Assert.NotNull((await _node.DoAsync(TakeOver)).Failure);
+        Assert.DoesNotContain("vm-ID-cloudinit", _node.Volumes);
+        Assert.Null((await _node.DoAsync(TakeOver)).Failure);
+        Assert.Equal("zfs create -V 4M tank/vm-ID-cloudinit", _node.Calls[^1]);
+
+        _node.Configure("hosta", Image);
+        Assert.Null((await _node.DoAsync(Keep)).Failure);
+        Assert.Equal(["actorha-kept-7-1-vm-ID-disk-0", "actorha-kept-7-1-vm-ID-disk-1"], _node.Volumes);
+    }
+
+    [NeedsFact("bash")]
+    public async Task A_linked_clone_is_named()
+    {
+        Assert.StartsWith("efidisk0 is a linked clone of base-9-disk-0", (await _node.LookAsync()).Immovable, StringComparison.Ordinal);
+        _node.Write("pve/nodes/hosta/qemu-server/ID.conf", "scsi0: tank:vm-ID-disk-0");
+        Assert.Null((await _node.LookAsync()).Immovable);
+    }
+
+    [NeedsFact("bash")]
+    public async Task A_failed_job_has_its_reason_from_the_log_also_while_the_next_run_overwrites_that()
+    {
+        const string Start = "2027-01-14 12:00:01 ID-0: start replication job\n";
+        _node.Configure("hostb");
+        _node.Write("var/lib/pve-manager/pve-replication-state.json", """{"ID":{"local/hosta":{"last_sync":90,"error":"command 'a'"}}}""");
+        _node.Write("var/log/pve/replicate/ID-0", $"""
+            {Start}2027-01-14 12:00:04 ID-0: (remote_prepare_local_job) ssh: connect to host 192.0.2.11 port 22: No route to host
+            2027-01-14 12:00:04 ID-0: end replication job with error: command 'ssh' failed: exit code 255
+            """);
+        var looks = await _node.LookTwiceAsync(between: () => _node.Write("var/log/pve/replicate/ID-0", Start));
+        Assert.All(looks, facts => Assert.Equal("ssh: connect to host 192.0.2.11 port 22: No route to host", facts.Jobs[0].Failure));
+        Assert.Equal(At(90), looks[0].Jobs[0].LastRun);
+    }
+
+    [NeedsFact("bash")]
+    public async Task The_last_run_of_a_stopped_vm_names_its_snapshot_or_fails()
+    {
+        var send = new ReplicationStep(ReplicationAction.Send) { Peer = new("hosta") };
+        await RefusedAsync(send, "not on hostb");
+        _node.Configure("hostb");
+        _node.Write("fails-run", "out of space");
+        Assert.EndsWith("out of space", (await _node.DoAsync(send)).Failure, StringComparison.Ordinal);
+        Assert.Equal(At(300), (await _node.DoAsync(send)).Snapshot?.TakenAt);
+        Assert.Equal("the run has left no new snapshot", (await _node.DoAsync(send)).Failure);
     }
 
     [NeedsFact("bash")]

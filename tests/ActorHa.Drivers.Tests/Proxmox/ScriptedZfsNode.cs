@@ -27,10 +27,12 @@ internal sealed class ScriptedZfsNode
             printf 'tank\t-\t0\t%s\n' "$(<available)"
             for v in tank/*; do printf '%s\t100\t10\t0\n' "$v"; done | sed '/subvol/s/\t100/\t-/' ;;
           'zfs rollback'*) sed -i "/${3#*@}/q" "${3%@*}" ;;
+          'zfs create'*) touch "$4" ;;
           'zfs rename'*) mv "$2" "$3" ;;
           'zfs destroy'*) rm "$3" ;;
           'zfs recv'*) echo receiving; read ;;
           'pvesm import'*) "$PWD/zfs" recv -F -- "${2/://}" || { sleep 0.3; "$PWD/zfs" rollback -r "${2/://}@$3"; } ;;
+          'pvesr run'*) for v in tank/*; do echo "__replicate_$3_300__" >>"$v"; done ;;
           'pvesr disable'*) sed -i "/: $2/a\ disable 1" pve/replication.cfg ;;
           'qm migrate'* | 'pct migrate'*) f=(pve/nodes/hostb/*/$2.conf); mv $f ${f/hostb/hosta}; sed -i s/hostb/hosta/ pve/.vmlist ;;
         esac
@@ -105,6 +107,17 @@ internal sealed class ScriptedZfsNode
 
     public async Task<ReplicationFacts> LookAsync(int descriptions = 2) =>
         await (await AgentAsync(descriptions)).LookAtReplicationAsync(Vm, new(Kind.Driver, Id), default);
+
+    /// <summary>Two looks of the same agent.</summary>
+    public async Task<ReplicationFacts[]> LookTwiceAsync(Action between)
+    {
+        var first = await LookAsync();
+        between();
+        return [first, await _agents[^1].LookAtReplicationAsync(Vm, new(Kind.Driver, Id), default)];
+    }
+
+    public async Task<ReplicationFacts> LookAtAsync(string id) =>
+        await (await AgentAsync(2)).LookAtReplicationAsync(Vm, new(Kind.Driver, id), default);
 
     public async Task<ReplicationAnswer> DoAsync(ReplicationStep step, int descriptions = 2) =>
         await (await AgentAsync(descriptions)).ReplicateAsync(Vm, new(1, step, Kind.Driver, Id), default);

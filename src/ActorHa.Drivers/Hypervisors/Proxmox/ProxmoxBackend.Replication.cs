@@ -15,6 +15,7 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
     private readonly ZfsPools _zfs;
     private readonly ReplicationJobs _jobs;
     private readonly KeptCopies _kept;
+    private readonly PoolRoom _room;
     private readonly StepWaits _waits;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<ReplicationFacts>> _replicaLooks = new();
     private readonly ConcurrentDictionary<string, Lock> _steps = new();
@@ -60,10 +61,11 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
             HasLocalDisks = vm.HasLocalDisks,
             HasSharedDisks = vm.HasSharedDisks,
             Unreplicated = vm.Unreplicated,
+            Immovable = vm.Immovable,
             Jobs = _jobs.Of(vm),
             Snapshot = vm.CommonSnapshot(_zfs),
             Kept = _kept.Of(vm),
-            LacksRoom = _kept.LacksRoom(vm),
+            LacksRoom = _room.IsLacking(vm),
             // The configuration may have moved while zfs was running.
             Home = isCurrent && _files.Find(id)?.Node == vm.File.Node ? vm.File.Node : null,
         };
@@ -84,6 +86,8 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
         {
             case ReplicationAction.Migrate when step.Peer is { } target:
                 return new(vm.File.Node == target ? null : MigrateStopped(vm, target, cancel));
+            case ReplicationAction.Send when step.Peer is { } target:
+                return Send(vm, target);
             case ReplicationAction.Keep:
                 MustBeStopped(id);
                 _kept.Keep(vm, step.Copy);
@@ -111,6 +115,18 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
         if (_locks.AwaitIdle(vm.Id, vm.File, cancel) is { } busy) return busy.Why;
         var end = MigrateAsync(vm, target, [], cancel).GetAwaiter().GetResult();
         return _files.Find(vm.Id)?.Node == target ? null : $"{_files.Kind.Program} migrate: {MigrationLogOf(vm.Id).Error ?? end.Said}";
+    }
+
+    /// <summary>See <see cref="ReplicationAction.Send"/>.</summary>
+    private ReplicationAnswer Send(ReplicatedVm vm, MemberName target)
+    {
+        MustBeStopped(vm.Id);
+        var before = vm.CommonSnapshot(_zfs);
+        if ((WhyNotOn(_self, vm) ?? vm.Unreplicated ?? _jobs.Run(vm, target)) is { } why) return new(why);
+        MustBeStopped(vm.Id);
+        _zfs.Forget();
+        var sent = vm.CommonSnapshot(_zfs);
+        return sent is null || sent == before ? new("the run has left no new snapshot") : ReplicationAnswer.Done with { Snapshot = sent };
     }
 
     protected ReplicatedVm ReplicationOf(string id)

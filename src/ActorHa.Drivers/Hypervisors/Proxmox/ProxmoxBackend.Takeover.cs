@@ -13,7 +13,11 @@ internal abstract partial class ProxmoxBackend
         {
             // A node that has just come back may only believe that it has the VM.
             _waits.Until(() => _quorum.Ensure(cancel)?.Why, cancel);
-            if (CurrentReplicationOf(id, cancel) is var own && own.File.Node == _self) return own.CommonSnapshot(_zfs);
+            if (CurrentReplicationOf(id, cancel) is var own && own.File.Node == _self)
+            {
+                CreateCloudInit(own);
+                return own.CommonSnapshot(_zfs);
+            }
         }
 
         var from = UsableReplica(id, step, cancel).Vm.File.Node;
@@ -31,6 +35,9 @@ internal abstract partial class ProxmoxBackend
             _say($"the disks of VM {id} were rolled back to {snapshot.Name}");
         }
 
+        // Cached pages outlast a rollback and a receive (OpenZFS issue 10931). Proxmox mounts the file system again at the start.
+        foreach (var disk in vm.Disks.Where(disk => disk.IsFileSystem)) _zfs.Unmount(disk.Dataset);
+
         if (vm.File.HasSavedMemory)
         {
             // It may be newer than these disks. The marker also tells the next agent.
@@ -41,7 +48,24 @@ internal abstract partial class ProxmoxBackend
         StartRefusal? WhyNotFetch(VmFile file) => (WhyNotOn(from, new(id, file, _files)) ?? WhyOnline()) is { } why ? new(why) : null;
         if (_relocator.Bring(id, WhyNotFetch, cancel) is { } refusal) throw new IOException(refusal.Why);
         _network.Fetched(id);
+        CreateCloudInit(vm);
         return common;
+    }
+
+    /// <summary>
+    /// A start waits five minutes for a missing cloud-init volume before it creates one. That volume would keep the VM from being migrated
+    /// here, so it is created only when the configuration has come.
+    /// </summary>
+    private void CreateCloudInit(ReplicatedVm vm)
+    {
+        try
+        {
+            if (vm.CloudInit is { } image && image.In(_zfs) is null) _zfs.CreateVolume(image.Dataset, "4M");
+        }
+        catch (IOException e)
+        {
+            _say($"the cloud-init volume of VM {vm.Id} is left to Proxmox: {e.Message}");
+        }
     }
 
     /// <summary>Ends pending receives, and checks what they have left.</summary>
@@ -49,6 +73,7 @@ internal abstract partial class ProxmoxBackend
     {
         var vm = ReplicationOf(id);
         if ((WhyNotOn(step.Peer, vm) ?? _ways.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
+        if (step.WhyNoStart(_prerequisites.Missing(id, vm.File).FirstOrDefault()) is { } lack) throw new IOException(lack);
         MustBeStopped(id);
         _waits.EndReceives(id, cancel);
         _zfs.Forget();

@@ -81,6 +81,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         _zfs = new ZfsPools(new StorageSystem(), _options.Zfs);
         _jobs = new ReplicationJobs(_options, _programs, _self, options.Say);
         _kept = new KeptCopies(_files, _zfs, _self, options.Say);
+        _room = new PoolRoom(_options.Directory, _zfs, _kept, _self);
         _waits = new StepWaits(_options);
     }
 

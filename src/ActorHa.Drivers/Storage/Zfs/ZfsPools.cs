@@ -12,8 +12,12 @@ internal sealed record ZfsVolume(string Dataset, long Size, long Used, IReadOnly
     public string Name => Dataset.Split('/')[^1];
 }
 
-/// <summary>A pool, or a dataset in one, with its free bytes and the volumes directly below it.</summary>
-internal sealed record ZfsPool(string Dataset, long Available, IReadOnlyList<ZfsVolume> Volumes);
+/// <summary>A pool, or a dataset in one, with its used and free bytes and the volumes directly below it.</summary>
+internal sealed record ZfsPool(string Dataset, long Used, long Available, IReadOnlyList<ZfsVolume> Volumes)
+{
+    /// <summary>The pool whose space a dataset shares with all others in it.</summary>
+    public static string RootOf(string dataset) => dataset.Split('/')[0];
+}
 
 /// <summary>This host's ZFS. All calls block, and throw <see cref="IOException"/> when <c>zfs</c> fails.</summary>
 internal sealed class ZfsPools(StorageSystem system, string program)
@@ -32,6 +36,15 @@ internal sealed class ZfsPools(StorageSystem system, string program)
 
     /// <summary>Newer snapshots are destroyed.</summary>
     public void RollBack(string dataset, string snapshot) => Change("rollback", "-r", $"{dataset}@{snapshot}");
+
+    /// <summary>Does nothing to a file system that is not mounted.</summary>
+    public void Unmount(string dataset)
+    {
+        var result = system.Run(ChangeTimeout, [program, "unmount", dataset]);
+        if (!result.Errors.Contains("not currently mounted", StringComparison.Ordinal)) StorageSystem.Checked(program, result);
+    }
+
+    public void CreateVolume(string dataset, string size) => Change("create", "-V", size, dataset);
 
     public void Rename(string dataset, string to) => Change("rename", dataset, to);
 
@@ -65,7 +78,7 @@ internal sealed class ZfsPools(StorageSystem system, string program)
         var snapshots = Rows(names, '@', 2).ToLookup(row => row[0], row => row[1]);
         var volumes = rows.Where(row => row != own)
             .Select(r => new ZfsVolume(r[0], r[1] == "-" ? 0 : Bytes(r[1]), Bytes(r[2]), [.. snapshots[r[0]]]));
-        return new(pool, Bytes(own[3]), [.. volumes]);
+        return new(pool, Bytes(own[2]), Bytes(own[3]), [.. volumes]);
     }
 
     private static List<string[]> Rows(string text, char separator, int columns)

@@ -6,6 +6,9 @@ using ActorHa.Drivers.Storage.Zfs;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
+/// <summary>A volume of a kept copy, with the dataset that it was and the ID of its guest.</summary>
+internal sealed record KeptVolume(string Copy, string Original, string Guest, ZfsVolume Volume);
+
 /// <summary>
 /// A VM's outdated volumes under the names <c>actorha-kept-COPY-vm-ID-disk-N</c>. Proxmox lists only volumes whose names begin with
 /// their owner, so no job overwrites or removes these.
@@ -19,15 +22,13 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
             .Select(copy => new KeptCopy(copy.Key, new(copy.Select(volume => volume.Dataset)), copy.Sum(volume => volume.Used))),
     ];
 
-    /// <summary>See <see cref="ReplicationFacts.LacksRoom"/>. The size of a new replica is estimated from the kept volumes.</summary>
-    internal bool LacksRoom(ReplicatedVm vm)
-    {
-        var kept = Volumes(vm).ToLookup(k => k.Original, k => k.Volume);
-        // A volume that is not sparse reserves its whole size beside what its snapshot holds.
-        long Need(ReplicatedDisk disk) => kept[disk.Dataset].Select(v => v.Used + (disk.IsSparse ? 0 : v.Size)).DefaultIfEmpty().Max();
-        return vm.Disks.Where(disk => disk.In(zfs) is null).GroupBy(disk => disk.Pool)
-            .Any(missing => missing.Sum(Need) > zfs.Find(missing.Key)?.Available);
-    }
+    /// <summary>The kept volumes of all guests, in the pools that this one may use.</summary>
+    internal IEnumerable<KeptVolume> AllVolumes(ReplicatedVm vm) =>
+        from pool in Pools(vm)
+        from volume in pool.Volumes
+        let name = KeptName().Match(volume.Name)
+        where name.Success
+        select new KeptVolume(name.Groups[1].Value, $"{pool.Dataset}/{name.Groups[2].Value}", name.Groups[3].Value, volume);
 
     /// <summary>See <see cref="ReplicationAction.Keep"/>.</summary>
     internal void Keep(ReplicatedVm vm, string? copy)
@@ -37,8 +38,15 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
         if (vm.File.IsMigrating) throw new IOException($"Proxmox is migrating VM {vm.Id}, and may need its disks here");
         foreach (var pool in Pools(vm))
         {
-            foreach (var volume in pool.Volumes.Where(v => ProxmoxVolume.BelongsTo(vm.Id, v.Name) && v.Name != $"vm-{vm.Id}-cloudinit"))
+            foreach (var volume in pool.Volumes.Where(v => ProxmoxVolume.BelongsTo(vm.Id, v.Name)))
             {
+                // It has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
+                if (volume.Name == $"vm-{vm.Id}-cloudinit")
+                {
+                    zfs.Destroy(volume.Dataset);
+                    continue;
+                }
+
                 var kept = $"{pool.Dataset}/actorha-kept-{copy}-{volume.Name}";
                 // The step is being repeated, and this is a new replica already.
                 if (pool.Volumes.Any(other => other.Dataset == kept)) continue;
@@ -76,16 +84,11 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
         return [.. own.Select(s => s.ZfsPool).OfType<string>().Union(vm.Disks.Select(d => d.Pool)).Select(zfs.Find).OfType<ZfsPool>()];
     }
 
-    private IEnumerable<(string Copy, string Original, ZfsVolume Volume)> Volumes(ReplicatedVm vm) =>
-        from pool in Pools(vm)
-        from volume in pool.Volumes
-        let parts = KeptName().Match(volume.Name).Groups
-        where ProxmoxVolume.BelongsTo(vm.Id, parts[2].Value)
-        select (parts[1].Value, $"{pool.Dataset}/{parts[2].Value}", volume);
+    private IEnumerable<KeptVolume> Volumes(ReplicatedVm vm) => AllVolumes(vm).Where(kept => kept.Guest == vm.Id);
 
     [GeneratedRegex(@"^[0-9-]+\z")]
     private static partial Regex CopyName();
 
-    [GeneratedRegex("^actorha-kept-([0-9-]+)-((?:vm|subvol)-.*)")]
+    [GeneratedRegex("^actorha-kept-([0-9-]+)-((?:vm|subvol)-([0-9]+)-.*)")]
     private static partial Regex KeptName();
 }

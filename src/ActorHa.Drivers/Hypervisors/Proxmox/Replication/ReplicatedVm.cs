@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Drivers.Storage.Zfs;
@@ -7,9 +8,17 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 /// <summary>A volume that a job sends.</summary>
 /// <param name="Pool">The dataset of its storage.</param>
 /// <param name="Name">Its name there.</param>
-/// <param name="IsSparse">Whether its storage reserves no space for it.</param>
-internal sealed record ReplicatedDisk(string Pool, string Name, bool IsSparse)
+internal sealed record ReplicatedDisk(string Pool, string Name)
 {
+    /// <summary>Whether its storage reserves no space for it.</summary>
+    internal bool IsSparse { get; init; }
+
+    /// <summary>Its size in the guest's configuration, in bytes; 0 = that does not say.</summary>
+    internal long Size { get; init; }
+
+    /// <summary>Whether it is a container's file system.</summary>
+    internal bool IsFileSystem => Name.StartsWith("subvol-", StringComparison.Ordinal);
+
     internal string Dataset => $"{Pool}/{Name}";
 
     /// <summary>This host's copy; null = it has none.</summary>
@@ -34,8 +43,11 @@ internal sealed class ReplicatedVm
             var storage = storages.GetValueOrDefault(drive.Storage ?? "");
             if (ProxmoxDisks.IsShared(drive, storages)) HasSharedDisks = true;
             else if (ProxmoxVolume.WhyNotReplicated(id, drive.Value, storage) is { } why) _unreplicated.Add($"{drive.Label} {why}");
-            else Disks.Add(new(storage!.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume), storage.IsSparse));
+            else Add(drive, storage!);
         }
+
+        if (file.AllDrives.FirstOrDefault(drive => drive.IsCloudInit) is not { } image) return;
+        if (storages.GetValueOrDefault(image.Storage ?? "")?.ZfsPool is { } pool) CloudInit = new(pool, ProxmoxVolume.NameOf(image.Volume));
     }
 
     internal string Id { get; }
@@ -49,6 +61,12 @@ internal sealed class ReplicatedVm
 
     /// <summary>The disks that it writes to and that a job would send.</summary>
     internal List<ReplicatedDisk> Disks { get; } = [];
+
+    /// <summary>Its cloud-init image, if that is on ZFS. No job sends it: Proxmox writes it anew at each start.</summary>
+    internal ReplicatedDisk? CloudInit { get; }
+
+    /// <summary>See <see cref="ReplicationFacts.Immovable"/>.</summary>
+    internal string? Immovable { get; private set; }
 
     internal bool HasSharedDisks { get; }
 
@@ -70,6 +88,23 @@ internal sealed class ReplicatedVm
     /// <summary>See <see cref="ReplicationFacts.Snapshot"/>.</summary>
     internal ReplicaSnapshot? CommonSnapshot(ZfsPools zfs) => ReplicaSnapshot.NewestCommon(
         Disks.ConvertAll(disk => (disk.In(zfs)?.Snapshots ?? []).Select(SnapshotOf).OfType<ReplicaSnapshot>().ToList()));
+
+    private void Add(Drive drive, ProxmoxStorage storage)
+    {
+        Disks.Add(new(storage.ZfsPool!, ProxmoxVolume.NameOf(drive.Volume)) { IsSparse = storage.IsSparse, Size = SizeOf(drive) });
+        if (ProxmoxVolume.WhyNotMigrated(drive.Volume) is { } why) Immovable ??= $"{drive.Label} {why}";
+    }
+
+    /// <summary>Proxmox writes <c>size=32G</c>, or a number of bytes.</summary>
+    private static long SizeOf(Drive drive)
+    {
+        const string Units = "KMGT";
+        if (drive.Value["size"] is not [.., var unit] size) return 0;
+        var digits = size.TrimEnd([.. Units]);
+        var isNumber = double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number);
+        // The limit keeps a sum of damaged sizes from overflowing.
+        return isNumber ? (long)Math.Min(number * Math.Pow(1024, Units.IndexOf(unit) + 1), 1L << 50) : 0;
+    }
 
     private ReplicaSnapshot? SnapshotOf(string name) => ProxmoxJob.SnapshotOf(Id, name);
 }

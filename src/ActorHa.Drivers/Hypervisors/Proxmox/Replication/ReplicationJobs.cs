@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
@@ -7,13 +8,18 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 /// <summary>A VM's jobs. They are changed only by <c>pvesr</c>, which takes the cluster's lock on their file. All calls block.</summary>
 internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram programs, MemberName self, Action<string> say)
 {
+    private readonly ConcurrentDictionary<string, string> _endedRuns = new();
+
     /// <summary>See <see cref="ReplicationFacts.Jobs"/>.</summary>
     internal ImmutableArray<ReplicationJob> Of(ReplicatedVm vm)
     {
         var file = $"{options.HostRoot}/var/lib/pve-manager/pve-replication-state.json";
         var states = vm.File.Node == self && File.Exists(file) ? File.ReadAllText(file) : "";
-        ReplicationJob? Describe(ProxmoxJob job) =>
-            vm.TargetOf(job) is { } target ? new(job.Id, target, job.IsEnabled) { Failure = job.FailureOn(vm.Home, states) } : null;
+        ReplicationJob? Describe(ProxmoxJob job) => vm.TargetOf(job) is not { } target ? null : new(job.Id, target, job.IsEnabled)
+        {
+            Failure = job.FailureOn(vm.Home, states, () => LogOf(job)),
+            LastRun = job.LastRunOn(vm.Home, states),
+        };
         return [.. vm.Jobs.Select(Describe).OfType<ReplicationJob>().OrderBy(job => job.Id, StringComparer.Ordinal)];
     }
 
@@ -29,11 +35,29 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
         return null;
     }
 
+    /// <summary>Runs the job to a host now. Null when that run is complete, else why not.</summary>
+    internal string? Run(ReplicatedVm vm, MemberName target)
+    {
+        if (vm.Jobs.Find(job => vm.TargetOf(job) == target) is not { } job) return $"no replication job leads to {target}";
+        if (!job.IsEnabled) return $"the job {job.Id} is disabled";
+        if (Reverse(vm) is { } why) return why;
+        return Pvesr(vm.Id, "run", "--id", job.Id) is { } said ? Of(vm).First(one => one.Id == job.Id).Failure ?? said : null;
+    }
+
     /// <summary>
     /// Proxmox reverses jobs whenever it lists their states, at least once a minute. Until then, <c>qm migrate</c> finds no job that leads
     /// back. Returns null, or why it has failed.
     /// </summary>
     internal string? Reverse(ReplicatedVm vm) => vm.Jobs.Exists(job => job.AwaitsReversal(vm.Home)) ? Pvesr(vm.Id, "status") : null;
+
+    /// <summary>The log of the last run that has ended. The next run overwrites the file, while the state still has the failure.</summary>
+    private string LogOf(ProxmoxJob job)
+    {
+        var file = options.HostRoot + job.Log;
+        var text = File.Exists(file) ? File.ReadAllText(file) : "";
+        if (text.Contains(": end replication job", StringComparison.Ordinal)) _endedRuns[job.Id] = text;
+        return _endedRuns.GetValueOrDefault(job.Id, "");
+    }
 
     private string? Switch(string command, IEnumerable<ProxmoxJob> jobs)
     {
