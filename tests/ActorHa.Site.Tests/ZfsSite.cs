@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 /// A Proxmox VE site where mail has two disks on real ZFS, and a job that runs only when asked. Each host has its pool in a QEMU machine
 /// of its own (ops/zfs), which loses its power with the host.
 /// </summary>
-public sealed class ZfsSite : ProxmoxHookedSite
+public class ZfsSite : ProxmoxHookedSite
 {
     public const string Job = "101-0", First = "vm-101-disk-0", Second = "vm-101-disk-1";
 
@@ -25,11 +25,18 @@ public sealed class ZfsSite : ProxmoxHookedSite
         PATH=$home:{{Machine}}:$PATH
         if ! mountpoint -q /run/pve; then
           mkdir -p "$home/../store/lib/$HOSTNAME" && mount --bind "$home/../store/lib/$HOSTNAME" /var/lib
-          [ -e "$home/pool" ] || [ "$HOSTNAME" != {{Hosts[0]}} ] || volumes='{{First}} {{Second}}'
+          [ -e "$home/pool" ] || [ "$HOSTNAME" != {{Hosts[0]}} ] || volumes='{{Volumes}}'
           boot "$home/pool" "$home/zfs.log" || exit
-          for volume in $volumes; do zfs create -V 1024k "tank/$volume"; done
+          for volume in $volumes; do zfs create -V {{VolumeSize}} "tank/$volume"; done
         fi
         """;
+
+    /// <summary>The volumes that the first host has at first.</summary>
+    protected virtual string Volumes => $"{First} {Second}";
+
+    protected virtual string VolumeSize => "1024k";
+
+    protected string JobsFile => Path.Combine(Home, "store", "tree", "replication.cfg");
 
     private static string? Machine => Environment.GetEnvironmentVariable("ACTORHA_ZFS");
 
@@ -73,10 +80,12 @@ public sealed class ZfsSite : ProxmoxHookedSite
         DeclareSnippetsOf(Hosts[0]);
         File.AppendAllText(StorageConfiguration, "\nzfspool: tank\n\tpool tank\n");
         Edit("mail", text => $"{text}virtio0: tank:{First},size=1M\nvirtio1: tank:{Second},size=1M\n");
-        var job = $"local: {Job}\n\ttarget {Hosts[1]}\n\tschedule yearly\n\tsource {Hosts[0]}\n\tdisable 1\n";
-        File.WriteAllText(Path.Combine(Home, "store", "tree", "replication.cfg"), job);
+        File.WriteAllText(JobsFile, DisabledJob(Job));
         return described with { UnwatchedDisks = ["mail"] };
     }
+
+    protected static string DisabledJob(string id) =>
+        $"local: {id}\n\ttarget {Hosts[1]}\n\tschedule yearly\n\tsource {Hosts[0]}\n\tdisable 1\n\n";
 
     /// <summary>A run that finds its target still booting would be repeated only after five minutes.</summary>
     protected override async Task BeforeConfigurationAsync()
@@ -84,6 +93,39 @@ public sealed class ZfsSite : ProxmoxHookedSite
         await base.BeforeConfigurationAsync();
         async Task<bool> IsEnabledAsync() => (await RunAsync(Hosts[1], "pvesr", "enable", Job)).Code == 0;
         await Lab.Demo.RunningSite.AwaitConditionAsync("the second node to boot", IsEnabledAsync, BootTimeout);
+    }
+}
+
+/// <summary>The same with larger volumes, and with lists in the same pools. That VM also has a cloud-init drive.</summary>
+public sealed class ZfsSiteOfTwo : ZfsSite
+{
+    public const string ListsJob = "102-0", ListsDisk = "vm-102-disk-0", CloudInit = "vm-102-cloudinit";
+
+    public const long VolumeBytes = 16 << 20;
+
+    /// <summary>How many jobs are disabled.</summary>
+    public int DisabledJobs => File.ReadLines(JobsFile).Count(line => line.Trim() == "disable 1");
+
+    protected override string MoreKeys => $"{base.MoreKeys}\ncluster.vms.lists.max-data-loss = 30m";
+
+    protected override string Volumes => $"{base.Volumes} {ListsDisk} {CloudInit}";
+
+    protected override string VolumeSize => $"{VolumeBytes}";
+
+    protected override string[] DiskArguments(string vm) => vm == "lists" ? [] : base.DiskArguments(vm);
+
+    protected override SiteDescription Describe(SiteDescription site)
+    {
+        var described = base.Describe(site);
+        Edit("lists", text => $"{text}virtio0: tank:{ListsDisk},size=16M\nide2: tank:{CloudInit},media=cdrom\n");
+        File.AppendAllText(JobsFile, DisabledJob(ListsJob));
+        return described with { UnwatchedDisks = ["mail", "lists"] };
+    }
+
+    protected override async Task BeforeConfigurationAsync()
+    {
+        await base.BeforeConfigurationAsync();
+        await DoAsync(Hosts[1], "pvesr", "enable", ListsJob);
     }
 }
 

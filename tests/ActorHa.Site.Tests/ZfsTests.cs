@@ -55,6 +55,17 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await FinishAsync();
     }
 
+    [ZfsFact]
+    public async Task A_cluster_stop_leaves_a_replica_with_every_write()
+    {
+        await ProtectedOnAsync(A);
+        var sum = await FillSecondDiskAsync(A);
+        await Site.DoAsync(A, [.. ProxmoxHookedSite.Actorha, "cluster", "stop", "--yes", "--hold"]);
+        await UntilAsync("the last run", async () => (await EventsAsync("witness")).Any(e => e.Name == "VmReplicaCompleted"));
+        Assert.Equal((await SumAsync(A, First), sum), (await SumAsync(B, First), await SumAsync(B, Second)));
+        await RenewAsync();
+    }
+
     private async Task PullAsync(string trial, string? holdAt)
     {
         await ProtectedOnAsync(A);
@@ -173,4 +184,54 @@ public sealed class ZfsTests(ZfsSite site, ITestOutputHelper output) : SiteTests
         await EndAsync();
         Assert.Equal("", Site.Refused);
     }
+}
+
+/// <summary>Two guests in one pool on real ZFS.</summary>
+[Trait("Length", "Long")]
+public sealed class ZfsRoomTests(ZfsSiteOfTwo site, ITestOutputHelper output) : SiteTests<ZfsSiteOfTwo>(site, output)
+{
+    private const string A = "applejack", B = "rainbowdash";
+
+    [ZfsFact]
+    public async Task No_job_runs_while_the_pool_has_room_for_each_new_replica_but_not_for_both()
+    {
+        await BothAsync("protected on applejack", vm => vm is { IsProtected: true, Source: A });
+        // Mail needs the room of two volumes, and lists that of one.
+        await FillAsync(leaving: ZfsSiteOfTwo.VolumeBytes * 5 / 2);
+        await RecoveredAsync(await Lab.PowerOffAsync(A), TimeSpan.FromMinutes(3));
+        Assert.Contains(ZfsSiteOfTwo.CloudInit, await VolumesAsync(B));
+
+        await BothAsync("without room", vm => vm is { Source: B, Kept.Count: 1 } && vm.Problem?.Contains("no room") == true);
+        Assert.Equal(2, Site.DisabledJobs);
+        Assert.Equal(3, (await VolumesAsync(A)).Length);
+        Assert.All(await VolumesAsync(A), name => Assert.StartsWith("actorha-kept-", name, StringComparison.Ordinal));
+        Report($"both jobs stay disabled with {await BytesAsync("available", "tank") >> 20} MiB free");
+
+        await Site.InPoolAsync(A, "zfs destroy tank/other");
+        await BothAsync("protected on rainbowdash", vm => vm is { IsProtected: true, Source: B, Kept.Count: 1 });
+        Assert.Equal(0, Site.DisabledJobs);
+        await Running.AwaitAsync("the site to be ready", Running.IsReadyAsync, TimeSpan.FromMinutes(2));
+        await EndAsync();
+        Assert.Equal("", Site.Refused);
+    }
+
+    /// <summary>Takes all of applejack's pool but its reserve and so many bytes, counted for the time when the disks are kept.</summary>
+    private async Task FillAsync(long leaving)
+    {
+        var (used, free) = (await BytesAsync("used", "tank"), await BytesAsync("available", "tank"));
+        var freedByKeeping = await BytesAsync("usedbyrefreservation", "-r tank");
+        var other = free + freedByKeeping - ((used + free) / 10) - leaving;
+        await Site.InPoolAsync(A, $"zfs create -o mountpoint=none -o reservation={other} tank/other");
+    }
+
+    private async Task<long> BytesAsync(string property, string of) =>
+        (await Site.InPoolAsync(A, $"zfs list -Hp -o {property} {of}")).Split('\n').Sum(n => long.Parse(n, CultureInfo.InvariantCulture));
+
+    private async Task<string[]> VolumesAsync(string host) => (await Site.InPoolAsync(host, "ls")).Split('\n');
+
+    private Task BothAsync(string what, Func<ReplicationDto, bool> condition) => Running.AwaitAsync(
+        $"mail and lists to be {what}",
+        async () => await Site.VmAsync("mail") is { Replication: { } mail } && condition(mail)
+            && await Site.VmAsync("lists") is { Replication: { } lists } && condition(lists),
+        TimeSpan.FromMinutes(6));
 }
