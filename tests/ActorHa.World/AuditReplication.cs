@@ -37,7 +37,12 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
 
     public void Filled(SimMember host) => world.Audit.Breach("I8", $"a new replica of {replication.Vm} fills the pool of {host.Name}");
 
-    public void Wrote(SimMember host) => _newest = replication.PoolOf(host).Disks[0]!.Writes;
+    /// <summary>A person may have chosen disks of different times. What only one of them has was lost then.</summary>
+    public void Wrote(SimMember host)
+    {
+        var (first, second) = (replication.PoolOf(host).Disks[0]!.Writes, replication.PoolOf(host).Disks[1]!.Writes);
+        _newest = first.Count == second.Count ? first : first.Intersect(second);
+    }
 
     public void Executes(SimMember host, SimProcess process)
     {
@@ -53,7 +58,7 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         var ahead = first.Snapshots[^1].ClockError - host.Machine.WallError;
         var loss = lost.Max - lost.Min - (ahead > TimeSpan.Zero ? ahead : TimeSpan.Zero);
         if (!process.ByHand && !lost.IsEmpty && WhyWrong(vm, loss, first.Writes.Max == second.Writes.Max) is { } why)
-            world.Audit.Breach("I8", $"{vm} starts on {host.Name} without {(lost.Max - lost.Min).TotalSeconds:0} s of its writes, {why}");
+            world.Audit.Breach("I8", $"{vm} starts on {host.Name} without its writes from {lost.Min:T} to {lost.Max:T}, {why}");
         Wrote(host);
         (_isAccepted, _newest) = (false, _newest.Except(lost));
         _stated.Clear();
