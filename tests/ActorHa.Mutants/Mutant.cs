@@ -14,6 +14,9 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
 
     /// <summary>A fault of the simulator that it needs to do harm. Only seeds with that fault are played against it.</summary>
     public string? Fault { get; init; }
+
+    /// <summary>A scenario whose expectations it breaks. Only that is played against it.</summary>
+    public string? Story { get; init; }
     /// <summary>Reads a file.</summary>
     /// <exception cref="FormatException">It lacks a part.</exception>
     public static Mutant Read(string path)
@@ -35,7 +38,7 @@ public sealed record Mutant(string Name, string Sentence, string Member, string 
             string.Join('\n', lines[(find + 1)..replace]),
             string.Join('\n', lines[(replace + 1)..end]),
             After(SeenBy))
-        { Fault = After("FAULT ") };
+        { Fault = After("FAULT "), Story = After("STORY ") };
     }
 
     /// <summary>All of a repository, by name.</summary>

@@ -44,6 +44,7 @@ public static class Mutants
 
     private static string[] HuntFor(Mutant mutant, Options options)
     {
+        if (mutant.Story is { } story) return ["--story", story, "--repository", options.Repository];
         string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
         if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
         return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
@@ -65,6 +66,7 @@ public static class Mutants
                 hunt.Kill();
                 return (true, "", "it hangs");
             }
+            if (mutant.Story is { } story) return OfStory(story, failed.Result);
             var words = said.Result.Trim().Split('\t');
             if (hunt.ExitCode == 2) return (false, "", $"THE SEARCH DID NOT START: {failed.Result.Split('\n')[0]}");
             // An end by itself (a stack overflow, out of memory) is the end of an agent, and found as well.
@@ -77,6 +79,11 @@ public static class Mutants
             Directory.Delete(folder, recursive: true);
         }
     }
+
+    private static (bool Caught, string Runs, string Verdict) OfStory(string story, string errors) =>
+        errors.Split('\n').FirstOrDefault(line => line.Contains("is not met", StringComparison.Ordinal)) is { } unmet
+            ? (true, "1", $"story {story}: {unmet[unmet.IndexOf("line ", StringComparison.Ordinal)..]}")
+            : (false, "1", $"SURVIVES the story {story}");
 
     /// <summary>By processor time: on a busy machine, a mutant that survives would otherwise count as caught.</summary>
     private static bool Hangs(Process hunt)
