@@ -44,7 +44,9 @@ public static class Mutants
 
     private static string[] HuntFor(Mutant mutant, Options options)
     {
-        if (mutant.Story is { } story) return ["--story", story, "--repository", options.Repository];
+        var stories = Path.Combine(options.Repository, "tests", "ActorHa.Scenarios", "stories");
+        if (mutant.Story is { } story)
+            return ["--story", Directory.GetFiles(stories, $"{story}.scenario", SearchOption.AllDirectories)[0]];
         string[] seeds = ["--hunt", "--seeds", $"{options.Number("seeds", 2000)}"];
         if (mutant.Fault is { } fault) return [.. seeds, "--fault", fault];
         return options.Has("seeds") ? seeds : ["--hunt", $"{Hunt.Seeds}"];
