@@ -61,6 +61,16 @@ public sealed partial class KernelRules
     }
 
     [Fact]
+    public void Rule_25_no_takeover_is_ordered_on_a_host_whose_shared_folder_is_not_mounted()
+    {
+        var c = Replicated(ReplicaOf(100));
+        c.Sees(v => v with { Storage = v.Storage.SetItem(Mail, v.Storage[Mail] with { Lack = "the mount of /srv/papers" }) });
+        SourceLost(c).Settle();
+        Assert.Null(c.Orders().Vms[Mail].Replication);
+        c.Decides().ThenSays("its start would fail without the mount of /srv/papers", alarm: true);
+    }
+
+    [Fact]
     public void Rule_25_no_vm_leaves_the_configuration_during_its_takeover()
     {
         var c = SourceLost(Replicated(ReplicaOf(100)));

@@ -40,6 +40,7 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
     /// <summary>A person may have chosen disks of different times. What only one of them has was lost then.</summary>
     public void Wrote(SimMember host)
     {
+        if (IsOutdated(host)) return;
         var (first, second) = (replication.PoolOf(host).Disks[0]!.Writes, replication.PoolOf(host).Disks[1]!.Writes);
         _newest = first.Count == second.Count ? first : first.Intersect(second);
     }
@@ -53,6 +54,7 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
             return;
         }
 
+        if (process.ByHand && IsOutdated(host)) return;
         var lost = _newest.Except(first.Writes.Intersect(second.Writes));
         // The manual admits that a stated loss is too small by as much as the sender's clock was ahead.
         var ahead = first.Snapshots[^1].ClockError - host.Machine.WallError;
@@ -94,6 +96,12 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         foreach (var job in replication.Jobs.Where(job => job.ByPeopleFor is not null))
             job.ByPeopleFor = job.ByPeopleFor >= NoticesWithin ? null : (job.ByPeopleFor + 1) * (works ? 1 : 0);
     }
+
+    /// <summary>
+    /// Old cluster files let a person start the VM on an outdated copy. Its writes must be kept, but are not the newest until the journal
+    /// has made that host the source.
+    /// </summary>
+    private bool IsOutdated(SimMember host) => world.Journal.State.Vm(replication.Vm).Replication?.On(host.Name).Outdated is not null;
 
     /// <summary>The writes of a volume that has just been destroyed which no other copy has.</summary>
     private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume)

@@ -41,8 +41,14 @@ internal static class ReplicationRules
                     "replica", $"{vm}: the last failure on {v.Self} no longer counts", new ReplicationStepEnded(vm, v.Self, null));
             if (Next(s, v, vm, r) is not { } step) continue;
             if (failed?.Step.Action == step.Action && v.SinceLearned(failed.Index) < Pause(s, failed)) continue;
-            return Decision.Record(
-                "replica-step", $"{v.Self} begins to {step.Describe(vm)}", new ReplicationStepBegan(vm, v.Self, v.Run, step));
+            var began = new ReplicationStepBegan(vm, v.Self, v.Run, step);
+            // The driver knows only what its hypervisor needs. As a failure, this too gets the alarm, the pauses and another replica.
+            if (step.Action == TakeOver && step.WhyNoStart(DiskClaims.Lacks(s, v, vm)) is { } why)
+            {
+                var refused = Ended(s, v, vm, r, step, new(why));
+                return Decision.Record(refused.Rule, refused.Because, [began, .. refused.Events]);
+            }
+            return Decision.Record("replica-step", $"{v.Self} begins to {step.Describe(vm)}", began);
         }
         return null;
     }

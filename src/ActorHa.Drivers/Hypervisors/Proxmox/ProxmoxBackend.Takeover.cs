@@ -1,5 +1,6 @@
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
+using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
@@ -68,12 +69,28 @@ internal abstract partial class ProxmoxBackend
         }
     }
 
+    /// <summary>
+    /// A path on a file server that is down may never answer, and an open takeover would keep the returning source waiting.
+    /// </summary>
+    private string? MissingForStart(ReplicatedVm vm, CancellationToken cancel)
+    {
+        try
+        {
+            var look = HostStorage.OnThread(() => _prerequisites.Missing(vm.Id, vm.File).FirstOrDefault());
+            return look.WaitAsync(_options.Patience, cancel).GetAwaiter().GetResult();
+        }
+        catch (TimeoutException)
+        {
+            return "a storage that does not answer";
+        }
+    }
+
     /// <summary>Ends pending receives, and checks what they have left.</summary>
     private (ReplicatedVm Vm, ReplicaSnapshot? Common) UsableReplica(string id, ReplicationStep step, CancellationToken cancel)
     {
         var vm = ReplicationOf(id);
         if ((WhyNotOn(step.Peer, vm) ?? _ways.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
-        if (step.WhyNoStart(_prerequisites.Missing(id, vm.File).FirstOrDefault()) is { } lack) throw new IOException(lack);
+        if (step.WhyNoStart(MissingForStart(vm, cancel)) is { } lack) throw new IOException(lack);
         MustBeStopped(id);
         _waits.EndReceives(id, cancel);
         _zfs.Forget();
