@@ -54,7 +54,8 @@ internal static class PeopleFaults
         var vm = VmFaults.Vm(w, f);
         if (vm.Value is null) return null;
         var config = w.Journal.State.Config;
-        var its = config.Vms[vm] with { Driver = "libvirt" };
+        // People start it through a hypervisor that they share. A replicated guest has one already.
+        var its = SimReplication.Of(w, vm) is null ? config.Vms[vm] with { Driver = "libvirt" } : config.Vms[vm];
         m.Command(new ApplyConfig("text", $"without{f.Salt}", config with { Vms = config.Vms.Remove(vm) }, null, Name));
         var host = w.Hosts[f.Salt / 2 % w.Hosts.Length];
         for (var s = 1; s <= f.For; s++) w.Time.After(TimeSpan.FromSeconds(s), () => People.Start(w, host, vm));
