@@ -80,6 +80,8 @@ internal sealed class IsolationAftermath(WorldModel world, Fault fault, Liveness
         // The other VM may have moved with a group that is more important.
         var rules = VmRelations.Of(State.Config.Vms);
         var hasOtherReasons = rules.HasPlacementRules(vm) || rules.HasPlacementRules(other);
-        return !hasOtherReasons && NewestData.Of(State, vm, there).IsYes && !world.Member(there).Machine.Lacks(vm);
+        // A DRBD copy without the handler is good for a move, but the forecast gives it no failover.
+        var hasItsData = NewestData.Of(State, vm, there).IsYes && State.Vm(vm).Storage?.Replicas.IsEmpty != false;
+        return !hasOtherReasons && hasItsData && !world.Member(there).Machine.Lacks(vm);
     }
 }
