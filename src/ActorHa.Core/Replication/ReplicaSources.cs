@@ -74,7 +74,7 @@ internal static class ReplicaSources
     {
         var state = s.Vm(vm);
         var runsHere = s.Owns(v.Self, vm) && state is { Active: true, Operation: not { IsMigration: true } };
-        return runsHere && state.Since > r.Since && r.Source != v.Self && ReplicaReports.FactsSince(v, vm, state.Since) is not null;
+        return runsHere && state.Since > r.Since && r.Source != v.Self && v.Storage.GetValueOrDefault(vm)?.AsOf >= state.Since;
     }
 
     /// <summary>Whether there is evidence that a migration was completed. Without it, the source has unsent writes.</summary>
