@@ -63,8 +63,9 @@ public sealed class NewestDataTests
     public void A_stopped_vm_without_a_record_gets_one_from_its_last_host()
     {
         var c = Case.TheSite().And(new VmWanted(Mail, false, "ann")).Released(Mail);
-        Assert.DoesNotContain(Looks(c.As(B), new() { Doubts = [NoIdentity] }).Settle(), e => e is VmStorageRecorded);
-        Assert.Contains(Looks(c.As(A), new() { Doubts = [NoIdentity] }).Settle(), e => e is VmStorageRecorded { Storage.Doubts: [_] });
+        Looks(c.As(A), new() { Doubts = [NoIdentity] }).Settle();
+        Looks(c.As(B), new() { Doubts = [NoIdentity] }).Settle();
+        Assert.Equal(A, NewestData.OnlyHost(c.State, Mail));
     }
 
     [Fact]
