@@ -181,6 +181,16 @@ public sealed class DrbdTests
         Assert.Equal(steps, string.Join(", ", _host.Steps.Where(step => !step.StartsWith("drbdsetup", StringComparison.Ordinal))));
     }
 
+    [Fact]
+    public async Task A_second_primary_is_not_demoted_by_settings_that_were_read_before_it_was_allowed()
+    {
+        Has(Status("Secondary", "Connected", "UpToDate", "UpToDate"));
+        await _host.LookAsync(Disk);
+        Has(Status("Primary", "Connected", "UpToDate", "UpToDate").Replace("role:Secondary", "role:Primary"), Guarded + TwoPrimaries);
+        Assert.Null(await _host.Storage.ReleaseAsync(ScriptedHost.Vm, () => new([Disk], []), CancellationToken.None));
+        Assert.DoesNotContain("drbdadm secondary mail", _host.Steps);
+    }
+
     private static string Status(string role, string link, string disk, string peer, bool isNine = false) => $"""
         exists resource name:mail role:{role} suspended:no
         exists connection name:mail conn-name:peer connection:{link} role:Secondary

@@ -53,7 +53,8 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
         var own = vm.Paths.Select(system.DeviceOf).ToList();
         foreach (var one in Of(vm).Where(one => one.Copy.IsPrimary))
         {
-            if (SettingsOf(one).AllowsTwoPrimaries)
+            // The settings may be from before an operator has allowed two Primaries, and made the second.
+            if (one.Copy.IsPeerPrimary || SettingsOf(one).AllowsTwoPrimaries)
             {
                 if (one.Copy.IsSuspended) Reconnect(one.Copy.Resource);
                 continue;
