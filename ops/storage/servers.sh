@@ -19,13 +19,33 @@ install_nfs_key() {
   run_on "$1" 'install -m 600 /dev/stdin /root/nfs-key; ssh-keyscan -t ed25519 192.0.2.14 >.ssh/known_hosts 2>/dev/null' <"$lab/nfs-key"
 }
 
+# serve_lun NAME SIZE: the file /srv/NAME, to which both hosts log in at boot.
+serve_lun() {
+  on storage "truncate -s $2 /srv/$1
+    printf '<target iqn.2026-01.test.lab:$1>\nbacking-store /srv/$1\n</target>\n' >/etc/tgt/conf.d/$1.conf
+    systemctl enable -q --now tgt; tgt-admin --execute"
+  on "${hosts[*]}" "sed -i 's/^node.startup = manual/node.startup = automatic/' /etc/iscsi/iscsid.conf
+    { iscsiadm -m discovery -t sendtargets -p 192.0.2.14; iscsiadm -m node -T iqn.2026-01.test.lab:$1 --login; } >/dev/null; udevadm settle"
+}
+
+# Both hosts have the same data in it, but nothing in /sys shows that.
+serve_mapped() {
+  serve_lun mapped 4M
+  on "${hosts[*]}" 'lun=/dev/disk/by-path/ip-192.0.2.14:3260-iscsi-iqn.2026-01.test.lab:mapped-lun-1
+    cat >/etc/systemd/system/lab-mapped.service <<END
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=sh -ec "until [ -e $lun ]; do sleep 1; done; echo 0 8192 linear $lun 0 | dmsetup create mapped"
+[Install]
+WantedBy=multi-user.target
+END
+    systemctl enable -q --now lab-mapped'
+}
+
 # No host activates the volume by itself.
 serve_lvm() {
-  on storage 'truncate -s 64M /srv/lun
-    printf "<target iqn.2026-01.test.lab:lun>\nbacking-store /srv/lun\n</target>\n" >/etc/tgt/conf.d/lab.conf
-    systemctl enable -q --now tgt'
-  on "${hosts[*]}" 'sed -i "s/^node.startup = manual/node.startup = automatic/" /etc/iscsi/iscsid.conf
-    { iscsiadm -m discovery -t sendtargets -p 192.0.2.14; iscsiadm -m node --login; } >/dev/null; udevadm settle'
+  serve_lun lun 64M
   on applejack 'vgcreate -qq --setautoactivation n vms /dev/disk/by-path/*:lun-lun-1; lvcreate -qq -y -L 4M -n lvm vms; lvchange -an vms/lvm'
 }
 
@@ -51,7 +71,7 @@ ExecStart=sh -ec "modprobe -a loop drbd; losetup -j /srv/drbd | grep -q . || los
 [Install]
 WantedBy=multi-user.target
 END
-    sed -i "s/usage-count yes/usage-count no/" /etc/drbd.d/global_common.conf
+    sed -i "s/usage-count yes;/usage-count no; cmd-timeout-long 0;/" /etc/drbd.d/global_common.conf
     modprobe loop; losetup /dev/loop7 /srv/drbd; drbdadm create-md --force vm >/dev/null 2>&1
     systemctl enable -q --now lab-drbd'
   on applejack 'drbdadm wait-connect vm; drbdadm new-current-uuid --clear-bitmap vm/0'

@@ -23,7 +23,7 @@ start_libvirt() {
 
 # The guests send their serial lines to the referee, each from its own port. Four of them at full speed would use up a host.
 qemu_vm() {
-  local -A files=([nfs]=/srv/vms/nfs.img [lvm]=/dev/vms/lvm [drbd]=/dev/drbd0 [ceph]=rbd:rbd/ceph:id=vm)
+  local -A files=([nfs]=/srv/vms/nfs.img [lvm]=/dev/vms/lvm [drbd]=/dev/drbd0 [ceph]=rbd:rbd/ceph:id=vm [mapped]=/dev/mapper/mapped)
   cat <<END
 definition = [
   "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-kernel", "/opt/guest/kernel"

@@ -18,6 +18,10 @@ internal static class StorageCli
             {
                 "bench" => new StorageBench(lab, output).RunAsync(int.Parse(args[2], CultureInfo.InvariantCulture)),
                 "cut-and-pull" => new StorageTrials(lab).CutAndPullAsync(),
+                "two-primaries" => new DrbdTrials(lab).TwoPrimariesAsync(),
+                "by-hand" => new DrbdTrials(lab).FailoverByHandAsync(),
+                "moved-volume" => new DiskTrials(lab).MovedVolumeAsync(),
+                "upgrade" => new DiskTrials(lab).UpgradeAsync(),
                 _ => new StorageTrials(lab).RunAsync(),
             });
             return 0;

@@ -15,11 +15,18 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
 
     private readonly long _began = Stopwatch.GetTimestamp();
 
+    public static IReadOnlyList<string> Hosts { get; } = ["applejack", "rainbowdash"];
+
     public IReadOnlyList<string> Vms => kinds;
 
     public StorageReferee Referee { get; } = new();
 
     public static string Other(string host) => host == "applejack" ? "rainbowdash" : "applejack";
+
+    public static void Expect(bool isSo, string otherwise)
+    {
+        if (!isSo) throw new LabException(otherwise);
+    }
 
     public void Say(string what) => output.WriteLine($"{Stopwatch.GetElapsedTime(_began).TotalSeconds,6:0} s  {what}");
 
@@ -29,6 +36,8 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
         : throw new LabException($"{string.Join(' ', words)} exited with code {code}: {text}");
 
     public Task<string> OnAsync(string machine, string command) => RunAsync("sh", machine, command);
+
+    public async Task<bool> SucceedsAsync(string machine, string command) => (await TryAsync("sh", machine, command)).Code == 0;
 
     public Task<string> ActorHaAsync(string words) => OnAsync("witness", $"actorha {words}");
 
@@ -40,8 +49,20 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
         .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => JsonSerializer.Deserialize<HistoryEntryDto>(line, ApiContract.Json)!)];
 
-    public async Task<string> HostOfAsync(string vm) => (await AskAsync<StatusDto>("status")).Vms.Single(one => one.Name == vm).Host
-        ?? throw new LabException($"{vm} has no host");
+    public async Task<VmDto> VmAsync(string vm) => (await AskAsync<StatusDto>("status")).Vms.Single(one => one.Name == vm);
+
+    public async Task<string> HostOfAsync(string vm) => (await VmAsync(vm)).Host ?? throw new LabException($"{vm} has no host");
+
+    /// <summary>The text of an alarm that has all these phrases; null = there is none.</summary>
+    public async Task<string?> FindAlarmAsync(params string[] phrases) => (await AskAsync<StatusDto>("status")).Alarms
+        .Select(alarm => alarm.Because).FirstOrDefault(text => phrases.All(phrase => text.Contains(phrase, StringComparison.Ordinal)));
+
+    public async Task<string> AwaitAlarmAsync(params string[] phrases)
+    {
+        string? alarm = null;
+        await AwaitAsync($"an alarm with {string.Join(" and ", phrases)}", async () => (alarm = await FindAlarmAsync(phrases)) is not null);
+        return alarm!;
+    }
 
     public async Task AwaitAsync(string what, Func<Task<bool>> condition, double everySeconds = 2)
     {
@@ -50,19 +71,41 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
     }
 
     /// <summary>Waits until each guest has completed a write that it began after this call.</summary>
-    public async Task AwaitWritesAsync()
+    /// <param name="only">The one guest that is meant; null = all.</param>
+    public async Task AwaitWritesAsync(string? only = null)
     {
-        var since = DateTimeOffset.UtcNow;
-        await AwaitAsync("all guests to write", () => Task.FromResult(kinds.All(vm => Referee.HasWrittenSince(vm, since))), 0.2);
+        var (since, vms) = (DateTimeOffset.UtcNow, only is null ? kinds : [only]);
+        await AwaitAsync("the guests to write", () => Task.FromResult(vms.All(vm => Referee.HasWrittenSince(vm, since))), 0.2);
     }
 
     /// <summary>Waits until both hosts are admitted, nothing is wrong, and the owners have recorded their storage clients.</summary>
     public async Task AwaitProtectionAsync()
     {
         await AwaitWritesAsync();
-        await AwaitAsync(
-            "a healthy cluster", async () => (await TryAsync("sh", "witness", "actorha status && actorha forecast")).Code == 0);
+        await AwaitAsync("a healthy cluster", () => SucceedsAsync("witness", "actorha status && actorha forecast"));
         await Task.Delay(TimeSpan.FromSeconds(12));
+    }
+
+    /// <summary>
+    /// A migration is aborted if its target needs more than three seconds for the last bytes, as an emulated host can on a busy machine.
+    /// The guest must then go on without a lost write, and the move is ordered again.
+    /// </summary>
+    public async Task MoveAsync(string vm, string to, string option)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await ActorHaAsync($"vm move --wait {option} {vm} {to}");
+                return;
+            }
+            catch (LabException e) when (attempt < 3 && e.Message.Contains("has not received all of it", StringComparison.Ordinal))
+            {
+                Say($"{to} was too slow for the migration of {vm}");
+                await AwaitWritesAsync();
+                await JudgeAsync();
+            }
+        }
     }
 
     /// <summary>Pulls a host's power, and waits until the guests write on the other.</summary>
@@ -86,7 +129,8 @@ internal sealed class StorageLab(string script, IReadOnlyList<string> kinds, Tex
             var (machine, read) = vm switch
             {
                 "nfs" => ("storage", "cat /srv/vms/nfs.img"),
-                "lvm" => ("storage", "head -c 8M /srv/lun"),
+                "lvm" => ("storage", "head -qc 8M /srv/lun*"),
+                "mapped" => ("storage", "cat /srv/mapped"),
                 "ceph" => ("storage", "rbd export --no-progress ceph -"),
                 _ => (await HostOfAsync(vm), "dd if=/dev/drbd0 iflag=direct bs=1M status=none"),
             };

@@ -42,6 +42,13 @@ public sealed class StorageReferee : IDisposable
         }
     }
 
+    /// <summary>Forgets what a VM has written so far, because an operator gives that up.</summary>
+    public void Forget(string vm)
+    {
+        lock (_gate)
+            foreach (var run in _runs.Keys.Where(run => run.Vm == vm).ToList()) _runs.Remove(run);
+    }
+
     /// <summary>Whether a guest has completed a write that it began after that moment.</summary>
     public bool HasWrittenSince(string vm, DateTimeOffset since)
     {

@@ -1,4 +1,5 @@
 using ActorHa.Ports.Api;
+using static ActorHa.Lab.StorageLab;
 
 namespace ActorHa.Lab;
 
@@ -35,7 +36,7 @@ internal sealed class StorageTrials(StorageLab lab)
                 await lab.RunAsync("off", host);
                 var (pulled, waits) = (DateTimeOffset.UtcNow, false);
                 await lab.AwaitAsync("a failover or an alarm", async () =>
-                    lab.Referee.HasWrittenSince("drbd", pulled) || (waits = await HasAlarmAsync("--use-copy-on")));
+                    lab.Referee.HasWrittenSince("drbd", pulled) || (waits = await lab.FindAlarmAsync("--use-copy-on") is not null));
                 lab.Say(waits ? "the VM waits for the newest copy" : "the VM has failed over");
                 if (!waits) await lab.JudgeAsync();
                 await lab.RunAsync("mend", "drbd");
@@ -54,37 +55,15 @@ internal sealed class StorageTrials(StorageLab lab)
     /// <summary>The logical volume is active on both hosts, and grows on one.</summary>
     private async Task MoveAsync(string from)
     {
-        var (to, hasLvm) = (StorageLab.Other(from), lab.Vms.Contains("lvm"));
+        var (to, hasLvm) = (Other(from), lab.Vms.Contains("lvm"));
         if (hasLvm) await lab.OnAsync(to, "lvchange -ay vms/lvm");
         if (hasLvm) await lab.OnAsync(from, "lvextend -qq -L 8M vms/lvm");
-        foreach (var vm in lab.Vms) await MoveVmAsync(vm, to);
+        foreach (var vm in lab.Vms) await lab.MoveAsync(vm, to, vm == "lvm" ? "--offline" : "");
         await lab.AwaitProtectionAsync();
         if (hasLvm)
             Expect(await lab.OnAsync(to, "blockdev --getsize64 /dev/vms/lvm") == $"{8 << 20}\n", $"{to} has not seen the volume grow");
         // The next start there must activate it again.
         if (hasLvm) await lab.OnAsync(from, "lvchange -an vms/lvm");
-    }
-
-    /// <summary>
-    /// A migration is aborted if its target needs more than three seconds for the last bytes, as an emulated host can on a busy machine.
-    /// The guest must then go on without a lost write, and the move is ordered again.
-    /// </summary>
-    private async Task MoveVmAsync(string vm, string to)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await lab.ActorHaAsync($"vm move --wait {(vm == "lvm" ? "--offline " : "")}{vm} {to}");
-                return;
-            }
-            catch (LabException e) when (attempt < 3 && e.Message.Contains("has not received all of it", StringComparison.Ordinal))
-            {
-                lab.Say($"{to} was too slow for the migration of {vm}");
-                await lab.AwaitWritesAsync();
-                await lab.JudgeAsync();
-            }
-        }
     }
 
     private async Task FreezeAsync(string host)
@@ -120,22 +99,14 @@ internal sealed class StorageTrials(StorageLab lab)
             cluster.vms.local { memory = 64M, stop-grace = 1s, max-restarts = 0, definition = [
               "-machine", "q35,accel=tcg", "-m", "32", "-nodefaults", "-display", "none", "-drive", "file=/root/local.img,format=raw" ] }
             """;
-        foreach (var each in new[] { host, StorageLab.Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");
+        foreach (var each in new[] { host, Other(host) }) await lab.OnAsync(each, "truncate -s 1M /root/local.img");
         await lab.OnAsync("witness", $"{{ actorha config show; echo '{vm}'; }} >local.conf; actorha config apply --yes local.conf");
-        await lab.AwaitAsync("the alarm", () => HasAlarmAsync("another disk of the same name"));
+        await lab.AwaitAlarmAsync("another disk of the same name");
         var home = await lab.HostOfAsync("local");
         await lab.ActorHaAsync("vm move --offline local");
         await lab.AwaitAsync(
             "its refusal", async () => (await lab.HistoryAsync()).Exists(entry => entry.Because.Contains("--use-copy-on")));
         await lab.AwaitAsync("its return", async () =>
             (await lab.AskAsync<StatusDto>("status")).Vms.Any(one => one is { Name: "local", State: VmState.Active } && one.Host == home));
-    }
-
-    private async Task<bool> HasAlarmAsync(string words) =>
-        (await lab.AskAsync<StatusDto>("status")).Alarms.Any(alarm => alarm.Because.Contains(words, StringComparison.Ordinal));
-
-    private static void Expect(bool isSo, string otherwise)
-    {
-        if (!isSo) throw new LabException(otherwise);
     }
 }
