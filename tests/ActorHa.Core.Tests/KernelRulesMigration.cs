@@ -148,7 +148,8 @@ public sealed partial class KernelRules
     [Fact]
     public void Rule_20_a_third_host_searches_for_a_guest_that_was_being_stopped_when_its_host_was_lost()
     {
-        var c = SiteOf("libvirt").WithThirdHost().And(new VmStopping(Mail, E(1), RunOf(A), "shutdown")).Lost(A).Sees(Ruled.C, Verdict.Alive);
+        var c = SiteOf("libvirt").WithThirdHost().And(new VmStopping(Mail, E(1), RunOf(A), "shutdown")).Lost(A)
+            .Sees(Ruled.C, Verdict.Alive);
         Assert.True(Searches.IsDue(c.State, c.View, Mail));
     }
 

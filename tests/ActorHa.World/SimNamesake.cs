@@ -9,7 +9,7 @@ public sealed class SimNamesake
 
     private readonly WorldModel _world;
     private readonly bool _hasId;
-    private SimMember? _lastWriter;
+    private SimMember? _lastWriter, _writerBefore;
 
     /// <param name="world">The world.</param>
     /// <param name="name">The disk in a definition.</param>
@@ -38,10 +38,14 @@ public sealed class SimNamesake
         foreach (var host in _world.Hosts.Where(host => host.Machine.Runs && !IsShared))
         {
             var process = host.Machine.Processes.Find(process => process.Guest.IsExecuting && _world.Storage.DisksOf(process).Has(Name));
-            if (process is null || _lastWriter == host) continue;
+            if (process is null) continue;
+            // What a process without permission has written to a local disk is given up with it (docs/safety.md).
+            var isStray = _world.Journal.State is var s && s.HasStray(process.Vm) && s.Vm(process.Vm).Stray!.Host == host.Name;
+            if (isStray && _lastWriter == host) _lastWriter = _writerBefore ?? host;
+            if (isStray || _lastWriter == host) continue;
             if (_lastWriter is not null) Audit.WroteToAnOldCopy(host, process);
             else if (process.Definition.Length == 0) Audit.OnlyItsAgentSees(host, process);
-            _lastWriter = host;
+            (_writerBefore, _lastWriter) = (_lastWriter, host);
         }
         Audit.Tick(Step, areAlike: false);
         _world.Time.After(Step, Tick);

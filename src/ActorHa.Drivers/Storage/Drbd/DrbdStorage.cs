@@ -27,11 +27,14 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
         return facts with { Replicas = [.. Resources(own).Where(IsFollowed).Select(CopyOf)] };
     }
 
-    /// <summary>While both copies are in sync, DRBD itself vouches for this one. Of two Primaries, the former one is never demoted.</summary>
+    /// <summary>
+    /// While both copies are in sync, DRBD itself vouches for this one. Of two Primaries, the former one is never demoted.
+    /// </summary>
     public void Prepare(VmStorageParts vm)
     {
         foreach (var one in Of(vm).Where(one => one.Copy is { IsInSync: true, IsPrimary: false }))
-            if (!one.Copy.IsPeerPrimary || SettingsOf(one).AllowsTwoPrimaries) system.Run(Timeout, ["drbdadm", "primary", one.Copy.Resource]);
+            if (!one.Copy.IsPeerPrimary || SettingsOf(one).AllowsTwoPrimaries)
+                system.Run(Timeout, ["drbdadm", "primary", one.Copy.Resource]);
     }
 
     /// <summary>
