@@ -33,6 +33,17 @@ public sealed class OutsideTests
     public void The_same_holds_in_maintenance() => Assert.NotNull(MigratedAway(new MaintenanceBegan("ann", null)).State.Vm(Mail).Outside);
 
     [Fact]
+    public void A_restore_of_the_journal_does_not_hide_a_departure_that_the_source_remembers() =>
+        Assert.NotNull(MigratedAway(new JournalRestored("ann")).State.Vm(Mail).Outside);
+
+    [Fact]
+    public void After_a_restore_a_process_with_a_newer_epoch_shows_that_the_vm_is_in_the_cluster()
+    {
+        var c = MigratedAway(new JournalRestored("ann")).As(B).Sees(Mail, VmCondition.Running, 9);
+        c.Decides().ThenRecords<HostReported>().ThenRecords<VmReturned>();
+    }
+
+    [Fact]
     public void A_member_that_has_received_it_ends_that()
     {
         var c = MigratedAway().As(B).Sees(Mail, VmCondition.Running, 1).Sees(Mail, seen => seen with { Activity = Received });

@@ -68,6 +68,33 @@ internal static class OutsideRules
         return s.AllRead(left) ? [left] : [];
     }
 
+    /// <summary>
+    /// What a host's first report in a restored journal says of departures. That report ends its ownership of every VM that has no process
+    /// here, so <see cref="Follow"/> would come too late.
+    /// </summary>
+    public static IEnumerable<Event> AfterRestore(ClusterState s, View v)
+    {
+        foreach (var found in s.Derived.Seen(v))
+        {
+            var isOutside = found.State.Outside is not null;
+            var hasLeft = found.Owned && WasMigratedAway(found);
+            if (!isOutside && hasLeft && Departure(s, v, found.Vm) is { } left) yield return left;
+            // A newer epoch was assigned by the lost entries, which knew where the VM had gone.
+            var runsAgain = found.Seen is { Condition: VmCondition.Running, Epoch: { } epoch } && epoch.CompareTo(found.State.Epoch) > 0;
+            if (isOutside && runsAgain) yield return new VmReturned(found.Vm);
+        }
+    }
+
+    private static bool WasMigratedAway(in SeenVm found) =>
+        found is { Seen.IsGone: true, Config: not null } && found.Seen.MigratedUnder == found.State.Epoch;
+
+    /// <summary>Null while a member could not read it.</summary>
+    private static VmLeftCluster? Departure(ClusterState s, View v, VmName vm)
+    {
+        var left = new VmLeftCluster(vm, $"was migrated away from {v.Self}, and no member has received it");
+        return s.AllRead(left) ? left : null;
+    }
+
     /// <summary>Only once the journal has the process: until then, nothing else keeps the VM from being started.</summary>
     private static bool HasArrived(ClusterState s, View v, in SeenVm found) =>
         IsTheOneThatLeft(s, found)
@@ -77,16 +104,15 @@ internal static class OutsideRules
 
     private static Decision? Left(ClusterState s, View v, in SeenVm found)
     {
-        var (vm, state, seen, owned) = found;
-        if (!seen.IsGone || seen.MigratedUnder != state.Epoch || found.Config is null) return null;
+        var (vm, state, _, owned) = found;
+        if (!WasMigratedAway(found)) return null;
         // Once the journal has the VM's end here and its run elsewhere, the same departure is not recorded again.
         var wasOurs = owned && (state.Active || (!state.RanByHand && (state.Stop is not null || found.EndedUnwatched(v))));
         // For a process that operators started: if another host has one now, it went there.
         if (!wasOurs && !(Copies.HasUnowned(s, vm, v.Self) && !Copies.RunsElsewhere(s, v, vm))) return null;
         if (s.OperationOf(vm)?.Migration is { Phase: >= MigrationPhase.Sending and not MigrationPhase.Cancelling } or { WasSent: true })
             return null;
-        var left = new VmLeftCluster(vm, $"was migrated away from {v.Self}, and no member has received it");
-        if (!s.AllRead(left)) return null;
+        if (Departure(s, v, vm) is not { } left) return null;
         Event[] ended = wasOurs ? [new VmExited(vm, state.Epoch, ByGuest: false)] : [];
         var search = s.OperationOf(vm) is { IsMigrating: true } ? [] : Searches.Begin(s, v, vm);
         return Decision.Record("outside", $"{vm} was migrated away from {v.Self} outside ActorHa", [left, .. ended, .. search]);

@@ -141,7 +141,8 @@ internal static class RestoreRules
         var names = runs.Count == 0 ? "nothing" : string.Join(", ", runs);
         var reported = new HostReported(v.Self, me.Joined, [.. running]);
         var unsettled = about.Select(vm => RunningDisks.MissedAtRelease(s, v, vm)).OfType<Event>();
-        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays, .. unsettled]);
+        var departures = first ? OutsideRules.AfterRestore(s, v) : [];
+        return Decision.Record("report", $"{v.Self} reports its running VMs: {names}", [reported, .. strays, .. unsettled, .. departures]);
     }
 
     private static ReportedVm AsItRuns(ClusterState s, MemberName self, VmName vm, VmObservation seen)
