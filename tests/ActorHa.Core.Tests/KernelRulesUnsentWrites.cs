@@ -234,4 +234,14 @@ public sealed partial class KernelRules
         c.Settle();
         c.Decides().ThenSays("it cannot be moved: scsi0 is a linked clone", alarm: true);
     }
+
+    [Fact]
+    public void Rule_25_a_takeover_that_has_found_the_configuration_on_a_third_host_is_over()
+    {
+        var third = new MemberName("twilight");
+        var c = SourceLost(Replicated(ReplicaOf(100)));
+        c.Settle();
+        c.And(new VmCopyOutdated(Mail, third, "old", []), new ReplicationStepEnded(Mail, B, "its configuration is on twilight"));
+        Assert.Contains(Looks(c, ReplicaOf(100) with { Home = third }).Settle(), e => e is VmTakeoverDropped);
+    }
 }

@@ -214,7 +214,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // With both hosts back, DRBD brings the copies together.
             if (Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && HasUsableCopy(_core, vm))
                 Admin.Command(new UseCopy(vm, _core.Name, Caretaker));
-            if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !IsLost(r.Source))
+            var hasChosenThatCopy = s.Vm(vm) is { Replication.Source: var source, Home: var home } && IsLost(source) && home == _core.Name;
+            if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !hasChosenThatCopy)
                 SimReplication.Of(world, vm)!.MoveByHand(world.Member(r.Source));
             if (Says($"{vm}: its job to")) Admin.Command(ReplicationFaults.Discard(world, vm, Caretaker));
             foreach (var host in Lost.Where(host => Says($"Bring {host.Name} back") && s.Host(host.Name).IsLiving))

@@ -48,7 +48,9 @@ internal static class ReplicaReports
         if (r.Takeover is not { Host: var host } || r.StepOf(s, host) is not null) return null;
         if (r.On(host).Step is not null)
             return Record($"{host} was lost while it took {vm} over", new ReplicationStepEnded(vm, host, "the host was lost"));
-        return facts?.Home == r.Source ? Record($"{r.Source} still has the current data of {vm}", new VmTakeoverDropped(vm)) : null;
+        // The old files of a third host may have put the configuration there.
+        if (facts?.Home is not { } home || home == host) return null;
+        return Record($"{r.Source} still has the current data of {vm}", new VmTakeoverDropped(vm));
     }
 
     private static Decision? Report(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
