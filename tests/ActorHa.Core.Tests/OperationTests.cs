@@ -28,6 +28,11 @@ public sealed class OperationTests
         Stopped().Commands(new RequestStart(Mail, Start)).ThenRecords<VmAssigned>(a => a.Host == B).ThenRecords<VmStartGranted>();
 
     [Fact]
+    public void A_start_on_the_folder_of_a_share_that_is_not_mounted_is_refused() => Stopped()
+        .Commands(new RequestStart(Mail, Start) { UnmountedShare = "the share at /srv" })
+        .ThenNothing("rainbowdash lacks the share at /srv");
+
+    [Fact]
     public void A_start_beside_the_owner_is_refused() =>
         SiteOf("proxmox").Commands(new RequestStart(Mail, Start)).ThenNothing("mail is on applejack");
 

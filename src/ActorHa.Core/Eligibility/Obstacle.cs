@@ -75,4 +75,5 @@ internal enum ObstacleKind
     UnrecordedDisks,
     OldMemory,
     RequestedDisks,
+    UnmountedShare,
 }

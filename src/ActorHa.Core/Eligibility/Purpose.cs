@@ -62,7 +62,7 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
 
     /// <summary>The hook lets anything pass.</summary>
     public static readonly Purpose Hook = new(
-        Subject.Name, [NotConfigured, ObstacleKind.Maintenance, .. Receive.Obstacles, Stray, Search, OutdatedCopy]);
+        Subject.Name, [NotConfigured, ObstacleKind.Maintenance, .. Receive.Obstacles, Stray, Search, OutdatedCopy, UnmountedShare]);
 
     /// <summary>The hook lets a start pass that is no migration.</summary>
     public static readonly Purpose HookStart = new(

@@ -10,6 +10,9 @@ public sealed record RequestStart(VmName Vm, HypervisorTask Task) : Command(Task
 
     /// <summary>The disks that it would write to, if the hook was given them.</summary>
     public DiskSet? Disks { get; init; }
+
+    /// <summary>A share that should hold one of its folders and is not mounted, as the end of "… lacks"; null = none.</summary>
+    public string? UnmountedShare { get; init; }
 }
 
 /// <summary>Decides whether a start by an operator or a tool may pass the hook. It never needs an answer from the hypervisor.</summary>

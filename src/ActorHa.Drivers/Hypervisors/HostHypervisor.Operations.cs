@@ -30,8 +30,13 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     }
 
     /// <inheritdoc/>
-    public RequestStart Identify(VmName vm, HookCall hook) =>
-        Of(vm, hook)?.Identify(vm, hook) ?? throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
+    public RequestStart Identify(VmName vm, HookCall hook)
+    {
+        if (Of(vm, hook) is not { } backend || backend.Identify(vm, hook) is not { } request)
+            throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
+        if (_managed.GetValueOrDefault(vm) is not { } definition) return request;
+        return request with { UnmountedShare = UnmountedShare(backend, vm, definition.Text) };
+    }
 
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmPlace> places)

@@ -158,6 +158,7 @@ public sealed class ContainerTests
 
         Assert.Equal(lack, await agent.LacksAsync(ct.Vm, definition, None));
         Assert.Contains(lack, (await agent.StartAsync(Order(ct), None)).Detail);
+        Assert.Equal(lack, agent.Identify(ct.Vm, new("proxmox", "start", Environment.ProcessId, "")).UnmountedShare);
         Assert.Equal("status: stopped", cluster.Call(A, "pct", "status", ct.Id).Said);
 
         Programs.Run("mount", "-t", "tmpfs", "papers", papers);
