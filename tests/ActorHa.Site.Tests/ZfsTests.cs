@@ -215,12 +215,13 @@ public sealed class ZfsRoomTests(ZfsSiteOfTwo site, ITestOutputHelper output) : 
         Assert.Equal("", Site.Refused);
     }
 
-    /// <summary>Takes all of applejack's pool but its reserve and so many bytes, counted for the time when the disks are kept.</summary>
+    /// <summary>Takes all of applejack's pool but its reserve and so many bytes.</summary>
     private async Task FillAsync(long leaving)
     {
+        // Keeping a disk ends its reservation, and that room must be taken too.
+        await Site.InPoolAsync(A, "for volume in *; do zfs set refreservation=none tank/$volume; done");
         var (used, free) = (await BytesAsync("used", "tank"), await BytesAsync("available", "tank"));
-        var freedByKeeping = await BytesAsync("usedbyrefreservation", "-r tank");
-        var other = free + freedByKeeping - ((used + free) / 10) - leaving;
+        var other = free - ((used + free) / 10) - leaving;
         await Site.InPoolAsync(A, $"zfs create -o mountpoint=none -o reservation={other} tank/other");
     }
 
