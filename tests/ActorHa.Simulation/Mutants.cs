@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ActorHa.Mutants;
 
 namespace ActorHa.Simulation;
@@ -9,7 +10,7 @@ namespace ActorHa.Simulation;
 /// Takes rules out of the core one by one, builds each such core aside and hunts in it: every mutant must be found by a check
 /// on the world or by the liveness bound. One that no longer applies, does not build or survives is a failure.
 /// </summary>
-public static class Mutants
+public static partial class Mutants
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
@@ -68,7 +69,7 @@ public static class Mutants
                 hunt.Kill();
                 return (true, "", "it hangs");
             }
-            if (mutant.Story is { } story) return OfStory(story, failed.Result);
+            if (mutant.Story is { } story) return OfStory(story, hunt.ExitCode, failed.Result);
             var words = said.Result.Trim().Split('\t');
             if (hunt.ExitCode == 2) return (false, "", $"THE SEARCH DID NOT START: {failed.Result.Split('\n')[0]}");
             // An end by itself (a stack overflow, out of memory) is the end of an agent, and found as well.
@@ -82,10 +83,14 @@ public static class Mutants
         }
     }
 
-    private static (bool Caught, string Runs, string Verdict) OfStory(string story, string errors) =>
-        errors.Split('\n').FirstOrDefault(line => line.Contains("is not met", StringComparison.Ordinal)) is { } unmet
-            ? (true, "1", $"story {story}: {unmet[unmet.IndexOf("line ", StringComparison.Ordinal)..]}")
+    /// <summary>A story ends at its first unmet expectation, or earlier at a broken guarantee.</summary>
+    private static (bool Caught, string Runs, string Verdict) OfStory(string story, int exitCode, string errors) =>
+        exitCode != 0 && StoryFinding().Match(errors) is { Success: true } finding
+            ? (true, "1", $"story {story}: {finding.Value}")
             : (false, "1", $"SURVIVES the story {story}");
+
+    [GeneratedRegex(@"line \d+: .* is not met.*|\bI\d+ at [\d.]+: .*")]
+    private static partial Regex StoryFinding();
 
     /// <summary>By processor time: on a busy machine, a mutant that survives would otherwise count as caught.</summary>
     private static bool Hangs(Process hunt)
