@@ -19,23 +19,19 @@ internal static class ReplicaCommands
         if (Eligibility.Of(Purpose.UseCopy, s, v, vm, host) is { } obstacle) return Decision.Refused(obstacle.Text);
         var because = $"{c.Operator} accepts the loss of whatever the copy of {vm} on {host} lacks";
         var wanted = new VmWanted(vm, true, c.Operator);
-        var misplaced = OutdatedHome(s, v, vm, r);
-        if (misplaced == host) return Decision.Record("use copy", because, ReplicaSources.Changed(s, v, vm, host, null), wanted);
-        if (misplaced is not null)
-            return Decision.Refused($"the configuration of {vm} is on {misplaced}: first move that file back to {r.Source}");
+        // An operator, or that host's old files, have put the configuration on a host with an outdated copy.
+        if (s.Vm(vm).Home is { } home && r.On(home).Outdated is not null)
+        {
+            if (home != host) return Decision.Refused($"the configuration of {vm} is on {home}: first move that file back to {r.Source}");
+            if (ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == host)
+                return Decision.Record("use copy", because, ReplicaSources.Changed(s, v, vm, host, null), wanted);
+        }
         if (r.EndIn(s) is not { At: not null } end)
             return Decision.Refused(
                 $"{r.Source} is not proven off, and could still overwrite that copy: first run actorha power off {r.Source}");
         // A takeover that has failed is tried again at once.
         Event[] again = r.On(host) is { Failed: not null, Step: null } ? [new ReplicationStepEnded(vm, host, null)] : [];
         return Decision.Record("use copy", because, [new VmSourceEnded(vm, end with { AcceptedOn = host }), wanted, .. again]);
-    }
-
-    /// <summary>The host with an outdated copy to which an operator, or its old files, have moved the configuration; null = none.</summary>
-    private static MemberName? OutdatedHome(ClusterState s, View v, VmName vm, VmReplication r)
-    {
-        if (s.Vm(vm).Home is not { } home || r.On(home).Outdated is null) return null;
-        return ReplicaReports.FactsSince(v, vm, r.Changed)?.Home == home ? home : null;
     }
 
     /// <summary>Decides <c>actorha replica discard</c>.</summary>
