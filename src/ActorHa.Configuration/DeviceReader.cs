@@ -12,6 +12,7 @@ internal static class DeviceReader
     private static readonly Dictionary<string, Func<Section, IEnumerable<(string, string)>>> Drivers = new()
     {
         ["fence-agent"] = FenceAgentReader.Read,
+        ["ipmi"] = Ipmi,
         ["modular-server"] = ModularServer,
         ["redfish"] = HttpDeviceReader.Redfish,
         ["shelly"] = HttpDeviceReader.Shelly,
@@ -71,6 +72,19 @@ internal static class DeviceReader
         if (section.Value("serial") is not null) yield return ("serial", section.Parsed("serial", "a serial of 1 to 16 characters", t => t.Trim().Length is > 0 and <= 16 ? t : null) ?? "");
     }
 
+    private static IEnumerable<(string, string)> Ipmi(Section section)
+    {
+        HttpDeviceReader.RefusePasswords(section);
+        yield return ("port", section.Integer("port", 1, 65535).ToString(CultureInfo.InvariantCulture));
+        var user = section.Parsed("user", "a user name of at most 16 characters", t => t.Length is > 0 and <= 16 ? t : null);
+        yield return ("user", user ?? "");
+        yield return ("privilege", Word(section, "privilege", "operator", "administrator"));
+        // The other suites do not sign or do not encrypt, or ipmitool cannot use them.
+        yield return ("cipher", Word(section, "cipher", "auto", "3", "8", "17"));
+        yield return HttpDeviceReader.Timeout(section);
+        yield return ("check-guid", section.Boolean("check-guid") ? "yes" : "no");
+    }
+
     /// <summary>The options <c>address</c> and <c>port</c>.</summary>
     internal static IEnumerable<(string, string)> Endpoint(Section section)
     {
@@ -98,7 +112,8 @@ internal static class DeviceReader
     }
 
     /// <summary>Four numbers as they are read: 192.168.041.2 would be 192.168.33.2, and 2 would be 0.0.0.2.</summary>
-    private static bool IsAddress(string text) => IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
+    internal static bool IsAddress(string text) =>
+        IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
 
     private static string Word(Section section, string key, params string[] words) => section.Word(key, words) ?? "";
 }

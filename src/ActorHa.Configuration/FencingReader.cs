@@ -45,6 +45,8 @@ internal static class FencingReader
             }
             if (config.Driver == "modular-server" && plug.Plug is not ("1" or "2" or "3" or "4" or "5" or "6"))
                 section.Refuse("plug", plug.Plug, "a slot of the chassis, 1 to 6");
+            else if (config.Driver == "ipmi" && !DeviceReader.IsAddress(plug.Plug))
+                section.Refuse("plug", plug.Plug, "the IP address of this host's BMC");
             else if (HttpDeviceReader.WhyNoPlug(config, plug.Plug) is { } relay) section.Refuse("plug", plug.Plug, relay);
             else if (!here.Add((config, plug.Plug)))
                 section.Refuse("plug", $"plug {plug.Plug} of {plug.Device}, which this level holds already", "each plug once",

@@ -17,7 +17,7 @@ internal static class HttpDeviceReader
         foreach (var option in DeviceReader.Endpoint(section)) yield return option;
         var user = section.Parsed("user", "a user name without a colon", t => t.Length > 0 && !t.Contains(':') ? t : null);
         yield return ("user", user ?? "");
-        yield return ("timeout-ms", section.Parsed("timeout", "a duration of 1s to 30s", Milliseconds) ?? "");
+        yield return Timeout(section);
         foreach (var option in Trust(section)) yield return option;
         if (section.Boolean("old-ciphers")) yield return ("old-ciphers", "yes");
     }
@@ -59,7 +59,10 @@ internal static class HttpDeviceReader
         if (hasCa) yield return ("ca-file", section.Parsed("ca-file", "an absolute path", t => t.StartsWith('/') ? t : null) ?? "");
     }
 
-    private static void RefusePasswords(Section section)
+    public static (string, string) Timeout(Section section) =>
+        ("timeout-ms", section.Parsed("timeout", "a duration of 1s to 30s", Milliseconds) ?? "");
+
+    public static void RefusePasswords(Section section)
     {
         foreach (var key in section.Keys.Where(key => key.Contains("password", StringComparison.Ordinal)).ToList())
             DeviceReader.RefusePassword(section, key);

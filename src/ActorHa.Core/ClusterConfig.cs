@@ -87,6 +87,7 @@ public sealed record FencePlug(string Device, string Plug);
 /// <param name="Driver"><c>modular-server</c>, <c>fence-agent</c>, <c>redfish</c>, <c>shelly</c>, <c>tasmota</c>.</param>
 /// <param name="Options">The driver's own options (address, port, user, auth, level).</param>
 public sealed record DeviceConfig(
+    [property: Since("0.5.0", Word = "ipmi")]
     [property: Since("0.3.0", Word = "redfish"), Since("0.3.0", Word = "shelly"), Since("0.3.0", Word = "tasmota")] string Driver,
     [property: Since("0.4.0", Word = "https"), Since("0.4.0", Word = "old-ciphers")] ImmutableSortedDictionary<string, string> Options)
 {

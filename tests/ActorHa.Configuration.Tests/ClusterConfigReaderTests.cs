@@ -54,7 +54,8 @@ public sealed class ClusterConfigReaderTests
     [InlineData("cluster.witnesses = []", "c.conf:11:21: cluster.witnesses: found 2 hosts and no witness, expected a witness (if one of two hosts fails, the other has no quorum and cannot fail over)")]
     [InlineData("cluster.witnesses = [applejack]", "c.conf:11:22: cluster.witnesses: found applejack, which is a host, expected a member that is not a host (a host already has a vote)")]
     [InlineData("cluster.devices.ims.driver = pdu",
-        "c.conf:11:30: cluster.devices.ims.driver: found pdu, expected fence-agent or modular-server or redfish or shelly or tasmota")]
+        "c.conf:11:30: cluster.devices.ims.driver: found pdu, expected fence-agent or ipmi or modular-server or redfish or shelly "
+        + "or tasmota")]
     [InlineData("cluster.devices.ims.level = noAuthNoPriv", "c.conf:11:29: cluster.devices.ims.level: found noAuthNoPriv, expected authNoPriv or authPriv (unsigned answers cannot be trusted)")]
     [InlineData("cluster.devices.ims.privacy = AES-256", "c.conf:11:31: cluster.devices.ims.privacy: found AES-256, expected AES or DES")]
     [InlineData("cluster.devices.ims.address = chassis.example", "c.conf:11:31: cluster.devices.ims.address: found chassis.example, expected an IP address without leading zeros (a name needs DNS, which may fail together with a host)")]

@@ -14,6 +14,7 @@ public sealed class CopiedLinesTests
           devices {
             ims { driver = modular-server, address = 192.168.41.2, user = snmpv3user }
             pdu { driver = fence-agent, agent = fence_ipmilan }
+            bmcs { driver = ipmi, user = fencer }
             bmc { driver = redfish, address = 192.168.41.3, user = fencer }
             left { driver = shelly, address = 192.168.41.4, mac = a8032ab12345 }
             right { driver = tasmota, address = 192.168.41.5, mac = a8032ab12346 }
@@ -51,7 +52,7 @@ public sealed class CopiedLinesTests
         ("templates.host", "cluster.hosts.rainbowdash"), ("templates.watchdog", "cluster.hosts.applejack.watchdog"),
         ("templates.devices.modular-server", "cluster.devices.ims"), ("templates.devices.fence-agent", "cluster.devices.pdu"),
         ("templates.devices.redfish", "cluster.devices.bmc"), ("templates.devices.shelly", "cluster.devices.left"),
-        ("templates.devices.tasmota", "cluster.devices.right"),
+        ("templates.devices.tasmota", "cluster.devices.right"), ("templates.devices.ipmi", "cluster.devices.bmcs"),
         ("templates.health", "cluster.vms.mail.health"), ("templates.probe", "cluster.vms.mail.health.probes.agent"),
         ("templates.vm", "cluster.vms.lists"), ("templates.notify.mail", "cluster.notify.ops"),
         ("templates.notify.webhook", "cluster.notify.chat"), ("templates.notify.command", "cluster.notify.pager"),

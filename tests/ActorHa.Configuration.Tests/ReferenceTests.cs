@@ -10,6 +10,7 @@ public sealed class ReferenceTests
     private static readonly (string Group, string Template)[] Groups =
     [
         ("cluster.hosts.h.fencing[1]", "templates.plug"), ("cluster.hosts.h.watchdog", "templates.watchdog"), ("cluster.hosts.h", "templates.host"), ("cluster.devices.d", "templates.devices.modular-server"), ("cluster.devices.f", "templates.devices.fence-agent"),
+        ("cluster.devices.i", "templates.devices.ipmi"),
         ("cluster.devices.r", "templates.devices.redfish"),
         ("cluster.devices.s", "templates.devices.shelly"),
         ("cluster.devices.t", "templates.devices.tasmota"),
@@ -89,7 +90,7 @@ public sealed class ReferenceTests
         const string full = """
             cluster { name = c
               devices { d { driver = modular-server, address = 192.0.2.1, user = u }
-                r { driver = redfish }, s { driver = shelly }, t { driver = tasmota }
+                i { driver = ipmi }, r { driver = redfish }, s { driver = shelly }, t { driver = tasmota }
                 f { driver = fence-agent, agent = fence_t } }
               hosts { h { memory = 1G, fencing = [ { device = d, plug = 1 } ], watchdog {} } }
               witnesses = [ w ]

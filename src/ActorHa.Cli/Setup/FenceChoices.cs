@@ -135,8 +135,7 @@ internal static class FenceChoices
         return new DeviceDraft("ipmi")
         {
             Notes = { "The hosts' BMCs; a host's plug is the address of its BMC. The password is in ipmi.password on each member." },
-            Keys = { ("driver", "fence-agent"), ("agent", "fence_ipmilan") },
-            Options = [("username", user), ("lanplus", "1"), ("port_as_ip", "1")],
+            Keys = { ("driver", "ipmi"), ("user", user) },
         };
     }
 

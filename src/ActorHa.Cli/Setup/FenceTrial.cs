@@ -23,11 +23,14 @@ internal static class FenceTrial
     public static async Task<IReadOnlyList<FindingDto>> RunAsync(
         Host host, ClusterConfig config, MemberName self, IReadOnlyDictionary<string, Secret> secrets, CancellationToken cancel)
     {
-        await using var registry = new DeviceRegistry(secrets) { AgentFolder = host.At("/usr/sbin") };
-        var missing = FenceChecks.MissingAgents(host, config).ToHashSet();
+        await using var registry = new DeviceRegistry(secrets)
+        {
+            AgentFolder = host.At("/usr/sbin"),
+            IpmiProgram = host.At(FenceAgentPackage.IpmiTool),
+        };
         var devices = config.Hosts.Where(other => other.Key != self && config.MayFence(self))
             .SelectMany(other => other.Value.Fencing.SelectMany(level => level.Plugs))
-            .Where(plug => !missing.Contains(config.Devices[plug.Device].Options.GetValueOrDefault("agent", "")))
+            .Where(plug => FenceChecks.MissingProgram(host, config.Devices[plug.Device]) is null)
             .ToLookup(plug => plug.Device, plug => registry.Make(plug.Device, config.Devices[plug.Device], plug.Plug));
         var findings = await Task.WhenAll(devices.Select(async device =>
             await WhyNoAnswerAsync(device, cancel) is { } why ? Finding(device.Key, why) : null));

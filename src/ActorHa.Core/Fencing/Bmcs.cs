@@ -11,6 +11,6 @@ public static class Bmcs
         !host.Fencing.IsEmpty && host.Fencing.All(level => level.Plugs.Any(plug => IsBmc(config.Devices[plug.Device])));
 
     private static bool IsBmc(DeviceConfig device) =>
-        device.Driver == "redfish"
+        device.Driver is "redfish" or "ipmi"
         || (device.Options.TryGetValue("agent", out var agent) && Agents.Any(bmc => agent.StartsWith(bmc, StringComparison.Ordinal)));
 }

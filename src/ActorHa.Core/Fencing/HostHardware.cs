@@ -24,7 +24,7 @@ public sealed record SmartPlugsDrilled(MemberName Host, string Fingerprint) : Ev
     public override ClusterState Apply(ClusterState s, long index) => s.With(Host, h => h with { SmartPlugsDrilled = Fingerprint });
 }
 
-/// <summary>What Redfish and smart plugs need before they may prove a host off.</summary>
+/// <summary>What Redfish, IPMI and smart plugs need before they may prove a host off.</summary>
 public static class HardwareRules
 {
     /// <summary>The level of the host's smart plugs; null = it has none. The configuration allows them in one level only.</summary>
@@ -91,5 +91,5 @@ public static class HardwareRules
     private static bool Uses(ClusterConfig config, MemberName host) => config.Hosts[host].Fencing
         .Any(level => level.Plugs.Any(plug => config.Devices.GetValueOrDefault(plug.Device) is { } device && NeedsHardware(device)));
 
-    private static bool NeedsHardware(DeviceConfig device) => device.Driver == "redfish" || device.IsSmartPlug();
+    private static bool NeedsHardware(DeviceConfig device) => device.Driver is "redfish" or "ipmi" || device.IsSmartPlug();
 }

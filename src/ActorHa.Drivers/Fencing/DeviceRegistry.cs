@@ -1,6 +1,7 @@
 using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Drivers.Fencing.FenceAgent;
+using ActorHa.Drivers.Fencing.Ipmi;
 using ActorHa.Drivers.Fencing.ModularServer;
 using ActorHa.Drivers.Fencing.Plugs;
 using ActorHa.Drivers.Fencing.Redfish;
@@ -17,6 +18,7 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
     {
         ["modular-server"] = (r, name, device, plug) => r.ModularServer(name, device, plug),
         ["fence-agent"] = (r, name, device, plug) => r.FenceAgent(name, device, plug),
+        ["ipmi"] = (r, name, device, plug) => r.WithPassword(name, device, password => r.Ipmi(device, plug, password!)),
         ["redfish"] = (r, name, device, plug) =>
             r.WithPassword(name, device, password => new RedfishDevice(device.Options, password!, plug)),
         ["shelly"] = (r, name, device, plug) => r.WithPassword(name, device, password => new ShellyPlug(device.Options, password, plug)),
@@ -30,6 +32,9 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
 
     /// <summary>Where the programs of fence agents are.</summary>
     public string AgentFolder { get; init; } = FenceAgentUnit.Folder;
+
+    /// <summary>The path of ipmitool.</summary>
+    public string IpmiProgram { get; init; } = FenceAgentPackage.IpmiTool;
 
     /// <summary>The plug's device; one that cannot be made answers every question with the reason.</summary>
     public IFenceDevice Make(string name, DeviceConfig device, string plug)
@@ -75,6 +80,9 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
         var told = options.Secrets.ToDictionary(o => o, o => secrets[MemberSettings.SecretName(name, o)].RevealText());
         return Shared(name, device, () => new FenceAgentUnit(options, told, AgentFolder)).Plug(plug);
     }
+
+    private IpmiBmc Ipmi(DeviceConfig device, string address, string password) =>
+        new(IpmiOptions.Parse(device.Options) with { Program = IpmiProgram }, address, password, BootClock.Instance);
 
     /// <summary>The password is null for a device that needs none.</summary>
     private IFenceDevice WithPassword(string name, DeviceConfig device, Func<string?, IFenceDevice> make) =>

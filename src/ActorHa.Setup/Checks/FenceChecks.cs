@@ -11,12 +11,15 @@ public static class FenceChecks
     /// <summary>The name of the findings about sleep.</summary>
     public const string SleepName = "sleep";
 
-    /// <summary>The configured fence agents that are not installed.</summary>
+    /// <summary>The programs of the fence devices that are not installed.</summary>
     public static IEnumerable<string> MissingAgents(Host host, ClusterConfig config) => config.Devices.Values
-        .Select(device => device.Options.GetValueOrDefault("agent"))
+        .Select(device => MissingProgram(host, device))
         .OfType<string>()
-        .Distinct()
-        .Where(agent => !File.Exists(host.At($"/usr/sbin/{agent}")));
+        .Distinct();
+
+    /// <summary>The name of a device's program if that is not installed; otherwise null.</summary>
+    public static string? MissingProgram(Host host, DeviceConfig device) =>
+        FenceAgentPackage.ProgramOf(device) is { } path && !File.Exists(host.At(path)) ? Path.GetFileName(path) : null;
 
     internal static IEnumerable<FindingDto> Agents(CheckedMachine machine) =>
         from agent in MissingAgents(machine.Host, machine.Config)

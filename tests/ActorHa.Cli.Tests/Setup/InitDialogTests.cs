@@ -61,9 +61,9 @@ public sealed class InitDialogTests : IDisposable
     [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task A_password_that_the_device_refuses_is_asked_again()
     {
-        _machine.WithFenceAgent();
+        _machine.WithIpmiTool();
         var choices = (await RunAsync(new StringReader($"{Ipmi}{Password} \n{Password}\ny\n")))!;
-        Assert.Contains("Unable to login (check the password: it ends with a space)", _said.ToString());
+        Assert.Contains("refuses the password of fencer (check the password: it ends with a space)", _said.ToString());
         Assert.Equal((Password, 0), (choices.Passwords["ipmi-password"], choices.DeviceFaults.Count));
     }
 
@@ -79,7 +79,7 @@ public sealed class InitDialogTests : IDisposable
     [NeedsFact("sh unshare", root: true), Trait("Needs", "root")]
     public async Task A_script_is_told_of_a_wrong_password_and_goes_on_without_a_question()
     {
-        _machine.WithFenceAgent().With("/password", "wrong\n");
+        _machine.WithIpmiTool().With("/password", "wrong\n");
         var options = new InitOptions
         {
             Hosts = ["a=192.0.2.11", "b=192.0.2.12"],
@@ -97,11 +97,11 @@ public sealed class InitDialogTests : IDisposable
     }
 
     [Fact]
-    public async Task The_plan_names_a_missing_fence_agent_and_the_rules_for_the_firewall()
+    public async Task The_plan_names_a_missing_program_and_the_rules_for_the_firewall()
     {
         _machine.With("/etc/debian_version", "13.1\n").With("/etc/ufw/ufw.conf", "ENABLED=yes\n");
         Assert.Null(await RunAsync(new StringReader($"{Ipmi}{Password}\n\n")));
-        Assert.Contains("fix: apt-get install fence-agents-ipmilan", _said.ToString());
+        Assert.Contains("fix: apt-get install ipmitool", _said.ToString());
         Assert.Contains("ufw allow proto tcp from 192.0.2.12 to any port 2379,2380,7411,7412,49152:49215", _said.ToString());
     }
 

@@ -78,7 +78,7 @@ public sealed class SetupChecksTests : IDisposable
         var config = Config.Replace("modular-server, address = 192.0.2.2, user = fencer", "fence-agent, agent = fence_ipmilan");
         _machine.With("/etc/debian_version", release);
         Assert.Equal(fix, Assert.Single(Find(config, "witness")).Fix);
-        _machine.WithFenceAgent();
+        _machine.With("/usr/sbin/fence_ipmilan", "");
         Assert.Empty(Find(config, "witness"));
     }
 

@@ -56,13 +56,13 @@ internal sealed class TestMachine : TimeProvider, IDisposable
         return this;
     }
 
-    /// <summary>Installs a fence_ipmilan that says "on" to the right password, and reaches no network.</summary>
-    public TestMachine WithFenceAgent()
+    /// <summary>Installs an ipmitool that says "on" to the right password, and reaches no network.</summary>
+    public TestMachine WithIpmiTool()
     {
-        With("/usr/sbin/fence_ipmilan", $"#!/bin/sh\ngrep -qx 'password={Password}' || {{ echo 'Unable to login' >&2; exit 1; }}\n"
-            + "echo 'Status: ON'\n");
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(Host.At("/usr/sbin/fence_ipmilan"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        const string program = FenceAgentPackage.IpmiTool;
+        With(program, $"#!/bin/sh\n[ \"$IPMI_PASSWORD\" = {Password} ] || {{ echo '> RAKP 2 HMAC is invalid' >&2; exit 1; }}\n"
+            + "echo ' 01 00 00'\n");
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Host.At(program), UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return this;
     }
 

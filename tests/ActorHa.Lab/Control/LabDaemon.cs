@@ -66,7 +66,7 @@ public sealed class LabDaemon : IDisposable
     ];
 
     private ChassisService? _simulator;
-    private List<Devices.HttpDeviceSimulator> _devices = [];
+    private List<IAsyncDisposable> _devices = [];
     private RefereeService? _court;
     private WatchdogBoard? _watchdogs;
 

@@ -9,7 +9,7 @@ namespace ActorHa.Lab.Devices;
 public sealed class LabDevices(SiteDescription site, LabPaths paths)
 {
     /// <summary>What <see cref="SiteDescription.Device"/> may be.</summary>
-    public static readonly IReadOnlyList<string> Kinds = ["modular-server", "redfish", "shelly", "tasmota"];
+    public static readonly IReadOnlyList<string> Kinds = ["modular-server", "redfish", "shelly", "tasmota", "ipmi", "fence_ipmilan"];
 
     private const int FirstPort = 8000;
 
@@ -17,6 +17,8 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     public bool AreSmartPlugs => site.Device is "shelly" or "tasmota";
 
     private IEnumerable<MemberDescription> Hosts => site.Device == Kinds[0] ? [] : site.Members.Where(member => member.Slot is not null);
+
+    private bool AreIpmi => site.Device is "ipmi" or "fence_ipmilan";
 
     private string CertificateFile => Path.Combine(paths.Dir, "bmc.pfx");
 
@@ -39,6 +41,7 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     /// <summary>Lines for the cluster's configuration.</summary>
     public string ClusterConf() => string.Concat(Hosts.Select(host =>
     {
+        if (AreIpmi) return IpmiConf(host);
         var own = AreSmartPlugs
             ? $"mac = \"{PlugSimulator.MacOf(host.Slot!.Value)}\""
             : $"user = {RedfishSimulator.User}, fingerprint = \"{Certificate().GetCertHashString(HashAlgorithmName.SHA256)}\"";
@@ -52,9 +55,11 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
     }));
 
     /// <summary>Starts the devices.</summary>
-    public List<HttpDeviceSimulator> Start(IReadOnlyList<IBlade> blades, ChassisFaults faults) => [.. Hosts.Select(host =>
+    public List<IAsyncDisposable> Start(IReadOnlyList<IBlade> blades, ChassisFaults faults) => [.. Hosts.Select(IAsyncDisposable (host) =>
     {
         var blade = blades.Single(b => b.Slot == host.Slot);
+        var at = new IPEndPoint(IPAddress.Parse(site.Chassis.Address), FirstPort + blade.Slot);
+        if (AreIpmi) return new IpmiSimulator(blade, at, site.Chassis.Password);
         HttpDeviceSimulator device = site.Device switch
         {
             "shelly" => new ShellySimulator(blade, faults),
@@ -62,9 +67,24 @@ public sealed class LabDevices(SiteDescription site, LabPaths paths)
             _ => new RedfishSimulator(blade, faults) { Certificate = Certificate(), DiesWithHost = site.BmcsDieWithHosts },
         };
         device.Password = site.Chassis.Password;
-        device.Start(new(IPAddress.Parse(site.Chassis.Address), FirstPort + blade.Slot));
+        device.Start(at);
         return device;
     })];
+
+    /// <summary>fence_ipmilan gets its quickest settings: a fixed cipher suite, and no pause after a command.</summary>
+    private string IpmiConf(MemberDescription host)
+    {
+        var port = FirstPort + host.Slot;
+        var keys = site.Device == "ipmi"
+            ? $"driver = ipmi, user = {IpmiSimulator.User}, port = {port}"
+            : "driver = fence-agent, agent = fence_ipmilan, options "
+                + $"{{ username = {IpmiSimulator.User}, ipport = {port}, lanplus = 1, port_as_ip = 1, cipher = 3, power_wait = 0 }}";
+        return $$"""
+            cluster.devices.of-{{host.Name}} { {{keys}} }
+            cluster.hosts.{{host.Name}}.fencing = [{ device = of-{{host.Name}}, plug = "{{site.Chassis.Address}}" }]
+
+            """;
+    }
 
     private X509Certificate2 Certificate() => X509CertificateLoader.LoadPkcs12FromFile(CertificateFile, null);
 }

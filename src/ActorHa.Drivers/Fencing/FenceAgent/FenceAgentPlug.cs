@@ -64,17 +64,9 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     /// in a connection that the kernel still serves; so does every other end. None of them is a refusal: an agent's failure
     /// is one code for all reasons.
     /// </summary>
-    public async Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
-    {
-        if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would limit how long this command can still take effect");
-        if (stamp is not FenceAgentStamp(var taken)) throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
-        bool IsYoung() => _unit.Time.GetElapsedTime(taken) <= FenceAgentStamp.LatestStart;
-        var tooOld = $"the stamp is older than {FenceAgentStamp.LatestStart.TotalSeconds:0} s";
-        if (!IsYoung()) return new(SwitchResult.NotSent, tooOld);
-        var held = false;
-        var run = await _unit.SwitchAsync("off", Id, () => !(held = !IsYoung()), patience, cancel);
-        return held ? new(SwitchResult.NotSent, tooOld) : Answer(run);
-    }
+    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
+        FenceAgentStamp.WithinAsync(
+            stamp, _unit.Time, async mayBegin => Answer(await _unit.SwitchAsync("off", Id, mayBegin, patience, cancel)));
 
     /// <summary>Runs <c>on</c>.</summary>
     public async Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>

@@ -21,4 +21,20 @@ public sealed record FenceAgentStamp(long TakenAt) : SwitchStamp
     /// late (tcp_orphan_retries in the kernel's ip-sysctl).
     /// </summary>
     public static readonly TimeSpan Orphan = TimeSpan.FromSeconds(102);
+
+    /// <summary>Sends a power-off command, unless the stamp is too old.</summary>
+    /// <param name="stamp">The stamp.</param>
+    /// <param name="time">Its clock.</param>
+    /// <param name="send">Sends the command. It must ask the given function once its process waits for its input.</param>
+    internal static async Task<SwitchAnswer> WithinAsync(SwitchStamp? stamp, TimeProvider time, Func<Func<bool>, Task<SwitchAnswer>> send)
+    {
+        if (stamp is null) return new(SwitchResult.NotSent, "no stamp: nothing would limit how long this command can still take effect");
+        if (stamp is not FenceAgentStamp(var taken))
+            throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
+        var isInTime = true;
+        var answer = MayBegin() ? await send(MayBegin) : null;
+        return isInTime ? answer! : new(SwitchResult.NotSent, $"the stamp is older than {LatestStart.TotalSeconds:0} s");
+
+        bool MayBegin() => isInTime = time.GetElapsedTime(taken) <= LatestStart;
+    }
 }

@@ -51,17 +51,25 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
     /// <param name="deadline">From the start of the process.</param>
     /// <param name="mostBytes">Of output that are listened to, each of the two streams.</param>
     /// <param name="cancel">Ends it like the deadline.</param>
+    /// <param name="complete">Adds the program's arguments and variables, if it has any.</param>
     /// <remarks>
     /// The agent runs as the first process of a PID namespace of its own (unshare(1) of util-linux): when it ends, the
     /// kernel kills all that it started, also what left its process group (ssh under a pseudo terminal does), and unshare
     /// returns only then. Around it stands timeout(1) of coreutils in a process group of its own: it kills at the deadline
     /// also when this agent is frozen, or dead. The surroundings are clean: variables of ours may hold secrets.
     /// </remarks>
-    public static async Task<FenceRun> RunAsync(string program, Func<string?> input, TimeSpan deadline, int mostBytes, CancellationToken cancel)
+    public static async Task<FenceRun> RunAsync(
+        string program,
+        Func<string?> input,
+        TimeSpan deadline,
+        int mostBytes,
+        CancellationToken cancel,
+        Action<ProcessStartInfo>? complete = null)
     {
         if (!File.Exists(program)) return Not($"there is no {program}");
         if (deadline <= TimeSpan.Zero || cancel.IsCancellationRequested) return Not("no time left");
         var process = new Process { StartInfo = StartInfo(program, deadline) };
+        complete?.Invoke(process.StartInfo);
         try
         {
             process.Start();

@@ -17,6 +17,7 @@ internal abstract class DriverWorld : IAsyncDisposable
     {
         ["modular-server"] = _ => new ChassisWorld(),
         ["fence-agent"] = granted => new AgentWorld(granted),
+        ["ipmi"] = granted => new IpmiWorld(granted),
         ["redfish"] = granted => new HttpWorld("redfish", granted),
         ["shelly"] = granted => new HttpWorld("shelly", granted),
         ["tasmota"] = granted => new HttpWorld("tasmota", granted),

@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Tests.Fencing.Contract;
 /// <summary>What <see cref="IFenceDevice"/> promises, asked of every driver in the registry, with every quirk.</summary>
 public sealed class FenceDriverContractTests
 {
-    private const string Programs = "python3 unshare timeout";
+    private const string Programs = "python3 " + IpmiWorld.Programs;
 
     /// <summary>With a device that answers: reached only when a test fails.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);

@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using ActorHa.Core;
+using ActorHa.Drivers.Fencing.FenceAgent;
+using ActorHa.Ports;
+
+namespace ActorHa.Drivers.Fencing.Ipmi;
+
+/// <summary>
+/// A host's BMC, reached by IPMI 2.0. The commands are raw ones, because ipmitool's own <c>power status</c> does not check the length of
+/// the answer, and would call an empty one "off".
+/// </summary>
+internal sealed class IpmiBmc(IpmiOptions options, string address, string password, TimeProvider time) : IFenceDevice
+{
+    /// <summary>Get Chassis Status, Chassis Control, and Get System GUID.</summary>
+    private const string GetStatus = "raw 0 1\n", PowerDown = "raw 0 2 0\n", PowerUp = "raw 0 2 1\n", GetGuid = "raw 6 0x37\n";
+
+    /// <summary>The completion code with which some BMCs answer a command for the state that they are in.</summary>
+    private const string NotInPresentState = "rsp=0xd5";
+
+    private readonly IpmiTool _tool = new(options, address, password);
+    private readonly OneAtATime _sessions = new();
+    private readonly PasswordHint _hint = new([password]);
+    private volatile HostHardware? _host;
+
+    public string Name => $"ipmi {address}";
+
+    public void Expect(HostHardware? hardware, Incarnation boot) => _host = hardware;
+
+    public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel) =>
+        ReadingOf(await AskAsync(GetStatus, patience, cancel));
+
+    public SwitchStamp? Stamp() => new FenceAgentStamp(time.GetTimestamp());
+
+    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
+        FenceAgentStamp.WithinAsync(stamp, time, mayBegin => SwitchAsync(() => mayBegin() ? PowerDown : null, patience, cancel));
+
+    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) => SwitchAsync(() => PowerUp, patience, cancel);
+
+    public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
+    {
+        var began = Stopwatch.GetTimestamp();
+        // ipmitool goes on after a command that fails, and exits with the result of the last one.
+        var run = await AskAsync(options.ChecksGuid ? GetGuid + GetStatus : GetStatus, patience, cancel);
+        var roundTrip = Stopwatch.GetElapsedTime(began);
+        var reading = ReadingOf(run);
+        if (reading.Power == Power.Unknown) return _hint.AddTo(new(false, reading.Detail, roundTrip));
+        if (_host is not { } host) return new(false, $"{reading.Detail}; the host has not described its hardware yet", roundTrip);
+
+        var guid = Answers(run).Find(answer => answer.Length == 16);
+        var isOwn = guid is null ? null : IsGuidOf(guid, host);
+        if (isOwn == false)
+        {
+            var why = $"{Name}: its system GUID is {new Guid(guid!)}, but the host's UUID is {host.Uuid}. Correct the plug; "
+                + "if it is that host's BMC after all, set check-guid = no";
+            return new(false, why, roundTrip, Wrong: true);
+        }
+
+        var evidence = isOwn == true ? "the BMC has the host's UUID" : "no GUID shows that it is this host's BMC: prove it with a drill";
+        return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip) { Shown = reading.Power };
+    }
+
+    /// <summary>The same check, which only reads.</summary>
+    public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        CheckAsync(hostMacs, patience, cancel);
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Null if either has only a placeholder. BMCs use the byte order of SMBIOS, of RFC 4122, or of IPMI itself.</summary>
+    private static bool? IsGuidOf(byte[] guid, HostHardware host)
+    {
+        if (guid.Distinct().Count() == 1 || !Guid.TryParse(host.Uuid, out var uuid)) return null;
+        Guid[] readings = [new(guid), new(guid, bigEndian: true), new([.. Enumerable.Reverse(guid)], bigEndian: true)];
+        return readings.Contains(uuid);
+    }
+
+    /// <summary>The data of each answer. ipmitool prints up to 16 bytes on a line.</summary>
+    private static List<byte[]> Answers(FenceRun run) =>
+    [
+        .. from line in run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        let digits = line.Replace(" ", "", StringComparison.Ordinal)
+        select digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : [],
+    ];
+
+    private PowerReading ReadingOf(FenceRun run)
+    {
+        if (run is not { End: RunEnd.Exited, ExitCode: 0 }) return PowerReading.Unknown($"{Name}: {_tool.WhyFailed(run)}");
+        if (Answers(run) is not [.., { Length: 3 or 4 } status]) return PowerReading.Unknown($"{Name}: its answer is no chassis status");
+        var isOn = (status[0] & 1) == 1;
+        return new(isOn ? Power.On : Power.Off, Name, $"{Name}: the power is {(isOn ? "on" : "off")}");
+    }
+
+    private async Task<FenceRun> AskAsync(string commands, TimeSpan patience, CancellationToken cancel)
+    {
+        var run = await _sessions.AskAsync(Timeout(patience), (left, limit) => _tool.RunAsync(() => commands, left, limit), cancel);
+        return DeviceTrace.Agent(commands.TrimEnd().Replace("\n", "; ", StringComparison.Ordinal), run);
+    }
+
+    /// <summary>A failed login counts as unanswered, so that the fencer goes on to the next level.</summary>
+    private async Task<SwitchAnswer> SwitchAsync(Func<string?> command, TimeSpan patience, CancellationToken cancel)
+    {
+        var timeout = Timeout(patience);
+        var run = await _sessions.SwitchAsync(timeout, limit => _tool.RunAsync(command, timeout, limit), cancel);
+        var isAnswered = run.End == RunEnd.Exited && (run.ExitCode == 0 || IpmiTool.Says(run, NotInPresentState));
+        if (isAnswered) return new(SwitchResult.Answered, $"{Name}: the BMC has answered the command");
+        return new(run.End == RunEnd.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");
+    }
+
+    private TimeSpan Timeout(TimeSpan patience) =>
+        TimeSpan.FromTicks(Math.Clamp(patience.Ticks, options.Timeout.Ticks, FenceAgentStamp.LongestLife.Ticks));
+}
