@@ -33,6 +33,17 @@ public sealed class OperationTests
         .ThenNothing("rainbowdash lacks the share at /srv");
 
     [Fact]
+    public void A_failed_migration_may_start_a_container_on_its_source_unless_a_target_was_granted_a_start()
+    {
+        var began = new VmOperationBegan(Mail, A, I(1), new(OperationKind.Migration, "ann", "task"));
+        Restart(began).ThenRecords<VmStartGranted>(granted => granted.Host == A);
+        Restart(began with { Migration = new(B, I(1)) { IsCommittedByHypervisor = true } }).ThenRecordsNo<VmStartGranted>();
+
+        static Told Restart(VmOperationBegan began) =>
+            SiteOf("proxmox-lxc").And(began, new VmExited(Mail, E(1), false)).As(A).Commands(new RequestStart(Mail, began.Task));
+    }
+
+    [Fact]
     public void A_start_beside_the_owner_is_refused() =>
         SiteOf("proxmox").Commands(new RequestStart(Mail, Start)).ThenNothing("mail is on applejack");
 

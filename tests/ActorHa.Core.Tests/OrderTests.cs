@@ -76,9 +76,15 @@ public sealed class OrderTests
     }
 
     [Fact]
-    public void A_VM_that_keeps_crashing_does_not_prolong_the_wait() =>
-        FailedOver(Ordered()).Later(301).With(s => s.With(Tickets, vm => vm with { Since = s.Index + 1 })).And(new VmSteady(Lists, E(0)))
-            .Decides().ThenRecords<VmOrderTimedOut>();
+    public void A_VM_that_keeps_crashing_prolongs_the_wait_only_once()
+    {
+        var c = FailedOver(Ordered());
+        JustRestarted().ThenRecordsNo<VmOrderTimedOut>();
+        JustRestarted().ThenRecords<VmOrderTimedOut>();
+
+        Told JustRestarted() =>
+            c.Later(301).With(s => s.With(Tickets, vm => vm with { Since = s.Index + 1 })).And(new VmSteady(Lists, E(0))).Decides();
+    }
 
     [Fact]
     public void A_VM_that_is_about_to_be_stopped_does_not_count_as_answering()
@@ -127,10 +133,12 @@ public sealed class OrderTests
     {
         var c = Ordered(MonitorVm);
         var forecast = Forecast.Of(c.State, c.View, A, new([A, B, W]));
-        Assert.Equal([Tickets, Mail, Lists, MonitorVm], forecast.Vms.Select(vm => vm.Vm));
-        Assert.Equal("waits for tickets to answer", forecast.Vms[1].Reason);
-        Assert.Equal("waits up to 5 min for monitor, which would not answer", forecast.Vms[2].Reason);
+        Assert.Equal([Lists, Tickets, Mail, MonitorVm], forecast.Vms.Select(vm => vm.Vm));
+        Assert.Equal(("", "waits for tickets to answer"), (forecast.Vms[0].Reason, forecast.Vms[2].Reason));
+
+        forecast = Forecast.Of(c.State, c.View, A, new([A, B, W]) { Lacks = (_, vm) => vm == Tickets ? "a bridge" : null });
+        Assert.Equal("waits up to 5 min for tickets, which would not answer", forecast.Vms[1].Reason);
         var times = new FailoverTimes(c.State.Config, []).Of(forecast);
-        Assert.Equal(Sec(300), times[Lists] - times[Tickets]);
+        Assert.Equal(Sec(300), times[Mail] - times[Lists]);
     }
 }

@@ -286,7 +286,7 @@ public sealed partial class Audit(WorldModel world)
                 if (s.Vm(a.Vm).Epoch == Epoch.None) ExcuseUnreadableHosts(s, a);
                 TookTheRoom(s, a.Apply(s, entry.Index), a);
                 if (Running(a.Vm, null, except: a.Host) is { } other) Breach("I2", $"{a.Vm} is assigned to {a.Host} while it runs on {other.Name}");
-                if (Used(a.Apply(s, entry.Index), a.Host) > s.Config.Hosts[a.Host].MemoryMb) Breach("I2", $"{a.Host} is given more than its memory holds");
+                HasTheMemory(s, a.Apply(s, entry.Index), a);
                 break;
             case VmWaiting waits:
                 NotTried(s, sender, waits);
@@ -325,10 +325,10 @@ public sealed partial class Audit(WorldModel world)
     private static bool IsPermittedGuest(ClusterState s, SimProcess p, VmName vm) =>
         p.Vm == vm && p.Epoch == s.Vm(vm).Epoch && !p.Guest.IsInert;
 
-    /// <summary>Memory of all that a host owns, counted here and not by the placer.</summary>
+    /// <summary>Memory of all that a host owns or has reported as running, counted here and not by the placer.</summary>
     private static long Used(ClusterState s, MemberName host)
     {
-        var sum = 0L;
+        var sum = Unmanaged(s, host);
         foreach (var (vm, config) in s.Config.Vms)
             if (s.Vm(vm).Owner is { } o && o.Host == host && o.Incarnation == s.Host(host).Joined) sum += config.MemoryMb;
         return sum;

@@ -5,6 +5,22 @@ namespace ActorHa.World;
 /// <summary>What is checked of the order in which VMs get a host.</summary>
 public sealed partial class Audit
 {
+    /// <summary>The memory of a host's running unmanaged guests.</summary>
+    internal static long Unmanaged(ClusterState s, MemberName host) =>
+        HostInventory.Unmanaged(s, host).Sum(guest => guest.IsRunning ? guest.MemoryMb : 0);
+
+    /// <summary>I2: a guest fits. Where it ran last, only the managed VMs must fit together (docs/placement.md).</summary>
+    private void HasTheMemory(ClusterState before, ClusterState after, VmAssigned taken)
+    {
+        const string container = "proxmox-lxc";
+        var (host, state) = (taken.Host, before.Vm(taken.Vm));
+        var returns = (state.LastHost ?? state.Home) == host;
+        if (returns && after.Config.Vms[taken.Vm].Driver == container) return;
+        var ofVms = after.Config.Vms.Where(vm => vm.Value.Driver != container && after.Owns(host, vm.Key)).Sum(vm => vm.Value.MemoryMb);
+        var needed = returns ? ofVms : Used(after, host);
+        if (needed > after.Config.Hosts[host].MemoryMb) Breach("I2", $"{host} is given more than its memory holds");
+    }
+
     /// <summary>I6: the last room that a more important VM could use is not given away while that one is being tried again.</summary>
     private void TookTheRoom(ClusterState before, ClusterState after, VmAssigned taken)
     {

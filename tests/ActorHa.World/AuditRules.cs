@@ -70,7 +70,8 @@ public sealed partial class Audit
         if (s.Vm(vm).IsOutOfOrder) return;
         // A failover's entry assigns further VMs after this start, and they may be what keeps the other one down.
         foreach (var other in Silent(s, vm).Where(other => !StrictRules.KeepDown(world.Journal.State, other)))
-            if (!StrictRules.KeepDown(s, other)) Breach("I10", $"{vm} is started before {other} answers");
+            if (!StrictRules.KeepDown(s, other) && !StrictRules.HasLostItsHosts(s, other))
+                Breach("I10", $"{vm} is started before {other} answers");
     }
 
     /// <summary>The VMs that it starts after, that should run, and that do not answer.</summary>

@@ -173,7 +173,8 @@ internal sealed class FenceNeedAudit(WorldModel world)
         {
             if (!s.Config.Hosts.TryGetValue(host.Name, out var size) || !s.Host(host.Name).IsFit || host.Machine.Lacks(vm)) continue;
             var staying = s.Config.Vms.Where(other => s.Owns(host.Name, other.Key) && !MakesRoom(other.Value, config));
-            if (staying.Sum(other => other.Value.MemoryMb) + config.MemoryMb <= size.MemoryMb) return true;
+            var taken = staying.Sum(other => other.Value.MemoryMb) + Audit.Unmanaged(s, host.Name);
+            if (taken + config.MemoryMb <= size.MemoryMb) return true;
         }
         return false;
     }

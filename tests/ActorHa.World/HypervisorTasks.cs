@@ -34,6 +34,9 @@ public enum TaskScript
 
     /// <summary>Migrates it to another host: live if it runs, else offline.</summary>
     Migrate,
+
+    /// <summary>A container's migration that fails after the shutdown, and starts it on its source again.</summary>
+    MigrationFails,
 }
 
 /// <summary>One task of a person on one host, step by step.</summary>
@@ -80,7 +83,7 @@ public sealed class HypervisorTasks
     {
         TaskScript.Shutdown or TaskScript.ShutdownTimesOut => OperationKind.Stop,
         TaskScript.StopBackup => OperationKind.Backup,
-        TaskScript.Migrate => OperationKind.Migration,
+        TaskScript.Migrate or TaskScript.MigrationFails => OperationKind.Migration,
         _ => Enum.Parse<OperationKind>($"{script}"),
     };
 
@@ -111,6 +114,9 @@ public sealed class HypervisorTasks
                 break;
             case (TaskScript.Migrate, not null) when _world.IsContainer(_vm):
                 End(process, _takes, () => Hypervisor.Step("move definition", Moment, () => RestartOn(Target)));
+                break;
+            case (TaskScript.MigrationFails, not null) when _world.IsContainer(_vm):
+                End(process, _takes, () => Hypervisor.Later(Moment, () => Start(_ => Finish(Moment))));
                 break;
             case (TaskScript.Migrate, not null):
                 new SimMigration(_world, _host, Target, process, _task) { Takes = _takes, Ended = _ => Hypervisor.Unlock(_vm) }.Begin();

@@ -288,6 +288,9 @@ public sealed class Player
                 case "second-link": b.OnSecondLink.AddRange(value.Split(',').Select(name => new MemberName(name))); break;
                 case "observe-first": b.ObserveFirst = value == "yes"; break;
                 case "two-proofs": b.Policies = b.Policies with { RequireTwoProofs = value == "yes" }; break;
+                case "host-memory" when value.Split(':') is [var host, var size]:
+                    b.Hosts[new(host)] = b.Hosts[new(host)] with { MemoryMb = (long)w.Number(size) };
+                    break;
                 case "preemptible": b.Vms[new(value)] = b.Vms[new(value)] with { Preemptible = true }; break;
                 case "vms": foreach (var n in Enumerable.Range(1, (int)w.Number(value))) b.Vms[new($"small{n:00}")] = Site.Builder.Vm(50, 1, b.Vms[new("mail")].Hosts); break;
                 case "definition" when value.Split(':') is [var vm, var text]: b.Vms[new(vm)] = b.Vms[new(vm)] with { Definition = text }; break;

@@ -92,6 +92,7 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
         {
             Task = _tasks.GetValueOrDefault(vm),
             IsBusy = HasTask(vm),
+            IsStarting = IsMounting(vm),
             CopiedPercent = process?.Guest.Migration is { IsOurs: true, IsOver: false } migration ? migration.Percent : null,
             CameByMigration = process?.Guest.CameByMigration == true,
             IsInert = process?.Guest is { IsInert: true } or { AwaitsHandMigration: true },

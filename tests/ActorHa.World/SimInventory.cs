@@ -12,6 +12,7 @@ public sealed class SimInventory(WorldModel world)
     private readonly List<UnmanagedGuest> _unmanaged = [];
     private readonly HashSet<VmName> _destroyed = [];
     private readonly HashSet<(MemberName Host, int Life, string Guest)> _lookedAt = [];
+    private readonly Dictionary<VmName, long> _sizes = [];
     private int _created;
 
     /// <summary>All unmanaged guests, running or not.</summary>
@@ -21,12 +22,12 @@ public sealed class SimInventory(WorldModel world)
     public IReadOnlySet<VmName> Destroyed => _destroyed;
 
     /// <summary>A person creates and starts a guest; null if the host is not up.</summary>
-    public UnmanagedGuest? Create(SimMember host, string name, DiskSet disks, bool isShared = false)
+    public UnmanagedGuest? Create(SimMember host, string name, DiskSet disks, bool isShared = false, long memoryMb = 0)
     {
         if (host.Machine is not { Runs: true, Booted: true }) return null;
         _unmanaged.RemoveAll(old => old.Host == host && old.Name == name);
         var guest = new SimGuest { Disks = disks, StartedAt = world.Time.Now };
-        _unmanaged.Add(new(host, name, FirstPid + ++_created, guest) { IsShared = isShared });
+        _unmanaged.Add(new(host, name, FirstPid + ++_created, guest) { IsShared = isShared, MemoryMb = memoryMb });
         world.Say("people", $"the unmanaged guest {name} is started on {host.Name}");
         return _unmanaged[^1];
     }
@@ -93,6 +94,7 @@ public sealed class SimInventory(WorldModel world)
     internal ImmutableArray<HostGuest> List(SimMember host, ClusterState s)
     {
         var guests = ImmutableArray.CreateBuilder<HostGuest>();
+        foreach (var (vm, config) in s.Config.Vms) _sizes[vm] = config.MemoryMb;
         foreach (var process in host.Machine.Processes)
             guests.Add(Listed(host, s, process.Vm, process.Guest.Driver) with { IsRunning = true, Disks = world.Storage.DisksOf(process) });
         foreach (var (vm, config) in s.Config.Vms)
@@ -107,6 +109,7 @@ public sealed class SimInventory(WorldModel world)
                 Vm = guest.Reuses is { } vm && MistakenFor(vm, host) is not null ? vm : null,
                 Identity = guest.Identity,
                 IsRunning = guest.IsRunning,
+                MemoryMb = guest.MemoryMb,
                 Disks = guest.IsShared ? DiskSet.Empty : guest.Guest.Disks!,
                 SharedDisks = guest.IsShared ? guest.Guest.Disks! : DiskSet.Empty,
             });
@@ -119,10 +122,11 @@ public sealed class SimInventory(WorldModel world)
             ? guest with { DiskIds = new(guest.Disks.Union(guest.SharedDisks).Names.Select(SimStorage.IdOf)) }
             : guest;
 
-    private static HostGuest Listed(SimMember host, ClusterState s, VmName vm, string driver) => new(driver, vm.Value, vm.Value)
+    private HostGuest Listed(SimMember host, ClusterState s, VmName vm, string driver) => new(driver, vm.Value, vm.Value)
     {
         Vm = s.Config.Vms.ContainsKey(vm) ? vm : null,
         Identity = driver == "qemu" ? "" : $"uuid-{vm}",
+        MemoryMb = _sizes.GetValueOrDefault(vm),
         HasSavedMemory = host.Hypervisor.Saved.ContainsKey(vm),
     };
 
@@ -146,6 +150,9 @@ public sealed class UnmanagedGuest(SimMember host, string name, int pid, SimGues
 
     /// <summary>What its hypervisor gave it at its creation.</summary>
     public string Identity => $"uuid-{pid}";
+
+    /// <summary>Its memory, MiB.</summary>
+    public long MemoryMb { get; init; }
 
     /// <summary>It has declared its disks shared.</summary>
     public bool IsShared { get; init; }

@@ -15,6 +15,10 @@ public static class StrictRules
         return group.TrueForAll(other => !s.Vm(other).Wanted || HostCapacity.Allowed(s, other).Contains(host));
     }
 
+    /// <summary>Whether the VM has no host because all that it could use are off.</summary>
+    public static bool HasLostItsHosts(ClusterState s, VmName vm) =>
+        !s.IsOwned(vm) && !HostCapacity.Allowed(s, vm).Any(host => s.Host(host).IsLiving);
+
     /// <summary>Whether the VM has no host because they keep it from every admitted host that it could use.</summary>
     public static bool KeepDown(ClusterState s, VmName vm)
     {

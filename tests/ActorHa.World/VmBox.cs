@@ -155,7 +155,7 @@ internal sealed class VmBox(WorldModel world, SimMember member, VmName vm, VmLif
     private bool IsLocked(StartVm start) => world.Storage.Locked(start.Definition) is not null;
 
     private void AnswerMounting(Epoch epoch, int life) =>
-        Answer(life, new VmStarted(epoch, false, 0, "its volumes are being mounted") { IsBlocked = true });
+        Answer(life, new VmStarted(epoch, false, 0, "its volumes are being mounted") { IsBlocked = true, GoesOn = true });
 
     private string? Blocked(StartVm start)
     {

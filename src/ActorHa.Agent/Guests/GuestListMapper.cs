@@ -39,6 +39,7 @@ public static class GuestListMapper
         var guest = AsGuest(s, new(vm.Name));
         var (protection, reason) = (s.IsObserving, vm, outcome) switch
         {
+            _ when s.Vm(new(vm.Name)).Destroyed is { } why => (GuestProtection.Unprotected, $"{why} (actorha vm release {vm.Name})"),
             (true, _, _) => (GuestProtection.Unprotected, "observe mode: run actorha protect"),
             (_, { Wanted: false }, _) => (GuestProtection.Protected, vm.Reason),
             (_, { State: VmState.Waiting }, _) or (_, _, null) => (GuestProtection.Unprotected, vm.Reason),

@@ -18,6 +18,7 @@ public static class ReadinessMapper
         var missing = hosts.Select(host => WhyUnfenced(s, v, host))
             .Concat(UnusableWatchdogs(site))
             .Concat(hosts.Select(host => Guests.GuestListMapper.WhyUnprotected(s, host)))
+            .Concat(hosts.Select(host => WhyNoRoom(s, v, host)))
             .Concat(hosts.SelectMany(host => Unhooked(s, site, host)));
         return new(true, [.. ModeCommands.Obstacles(s, v, voters)], [.. missing.OfType<string>()], [.. s.Config.Vms.Keys.Select(Change)])
         {
@@ -31,6 +32,14 @@ public static class ReadinessMapper
             if (Trial.HostOf(s, vm) is { } host) return $"{vm} runs on {host}, and is adopted without a restart";
             return ModeCommands.IsToRun(s, vm) ? $"{vm} is started" : $"{vm} is not running, and stays stopped until actorha vm start {vm}";
         }
+    }
+
+    private static string? WhyNoRoom(ClusterState s, View v, MemberName host)
+    {
+        List<string> names = [.. Foresight.WithoutRoom(Trial.Of(s), v, host).Select(vm => vm.Value)];
+        if (names.Count == 0) return null;
+        return $"if {host} failed, no other host would have memory for {UnprotectedGuests.List(names)}: "
+            + "see actorha forecast, and docs/placement.md for how memory is counted";
     }
 
     private static bool IsSilent(SiteDto site, MemberName host) => !site.Members.Any(m => m.Name == host.Value && m.Word is not null);

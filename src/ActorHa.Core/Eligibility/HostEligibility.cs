@@ -54,7 +54,7 @@ internal static class HostEligibility
     {
         var (s, _, vm, host) = q;
         var hasItsMemory = s.Owns(host, vm) || s.OperationOf(vm)?.Involves(s, host) == true;
-        var free = s.Derived.FreeMemory[host];
-        return hasItsMemory || free >= q.Config.MemoryMb ? null : $"{vm} needs {q.Config.MemoryMb} MiB, {host} has {Math.Max(0, free)}";
+        if (hasItsMemory || HostCapacity.HasRoom(s, host, vm)) return null;
+        return $"{vm} needs {q.Config.MemoryMb} MiB, {host} has {Math.Max(0, s.Derived.FreeMemory[host])}";
     }
 }

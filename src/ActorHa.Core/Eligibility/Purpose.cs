@@ -72,6 +72,9 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
             MovingAway, BeingStarted, OldMemory, LocalDisk, OldCopy, DiskInUse, UnsettledDisks, RequestedDisks, UnrecordedDisks,
         ]);
 
+    /// <summary>The hook lets a migration that has failed start the VM on its source again.</summary>
+    public static readonly Purpose HookRestart = HookStart with { Obstacles = HookStart.Obstacles.Remove(Migration) };
+
     /// <summary>This member's host adopts the only process of a VM, which an operator has started without the hook.</summary>
     public static readonly Purpose Adopt = new(
         Subject.Name,

@@ -88,6 +88,15 @@ public static class ReplicaHosts
             || (v.SinceLearned(end.Index) < ReportsWithin && hosts.Exists(host => r.On(host).Reported < end.Index));
     }
 
+    /// <summary>Whether a running host may have a usable replica, and has not said so since its boot.</summary>
+    internal static bool IsReportDue(ClusterState s, VmName vm)
+    {
+        var config = s.Config.Vms[vm];
+        if (s.Vm(vm).Replication is not { } r || config is not { Failover: true, MaxDataLoss: not null }) return false;
+        var running = Others(s, config, r).Where(host => s.Host(host).IsLiving);
+        return running.Any(host => r.On(host).Outdated is null && r.ReportOf(s, host) is null);
+    }
+
     /// <summary>Whether a VM is down until this host sends its data, or is proven off.</summary>
     internal static bool WaitsFor(ClusterState s, VmName vm, MemberName host) =>
         s.Vm(vm) is { Replication: { } r, Wanted: true } && s.PhaseOf(vm) != VmPhase.Active

@@ -31,15 +31,24 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
 
     private TimeSpan LongestWait(VmName vm) => _s.Derived.Relations.LongestWait(vm);
 
+    private static string Joined(params string?[] reasons) => string.Join("; ", reasons.Where(reason => !string.IsNullOrEmpty(reason)));
+
+    private static string? WaitForDefinition(DriverCapabilities driver) => driver.DefinitionsLocked > TimeSpan.Zero
+        ? $"waits about {Spans.Of(driver.DefinitionsLocked)} until its configuration can move"
+        : null;
+
     private VmForecast WithLoss(VmForecast outcome)
     {
         if (outcome.Target is not { } host || _s.Vm(outcome.Vm).Replication is not { } r || _s.Host(r.Source).IsLiving) return outcome;
         var config = _s.Config.Vms[outcome.Vm];
         if ((facts.Snapshot(host, outcome.Vm)?.LossAt(v.Wall) ?? config.MaxDataLoss) is not { } loss) return outcome;
+        var forHost = config.WaitForHost > TimeSpan.Zero ? $"waits up to {Spans.Of(config.WaitForHost)} for {r.Source} to come back" : null;
+        // A guest that never starts in place has this wait in its reason already.
+        var forDefinition = config.Capabilities.StartsInPlace ? WaitForDefinition(config.Capabilities) : null;
         return outcome with
         {
             Loss = loss,
-            Reason = $"loses at most {Spans.Rounded(loss)} of writes{(outcome.Reason.Length > 0 ? "; " : "")}{outcome.Reason}",
+            Reason = Joined($"loses at most {Spans.Rounded(loss)} of writes", forHost ?? forDefinition, outcome.Reason),
             StorageDelay = new[] { outcome.StorageDelay, config.WaitForHost, config.Capabilities.DefinitionsLocked }.Max(),
         };
     }
@@ -57,7 +66,7 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
         ];
         return outcome with
         {
-            Reason = string.Join("; ", reasons.Where(reason => reason.Length > 0)),
+            Reason = Joined(reasons),
             After = [.. missing[true]],
             Timeout = missing[false].Any() ? timeout : null,
         };
@@ -82,7 +91,9 @@ internal sealed class PlacementTrial(ClusterState fenced, View v, IReadOnlySet<M
             {
                 var driver = _s.Config.Vms[vm].Capabilities;
                 var delay = _fenced.Vm(vm) is { Owner: { } lost } before ? Evictions.DelayOf(before, lost.Host, host, ReadsOff) : null;
-                Record(new(vm, host, _notes.GetValueOrDefault(vm, delay is null ? "" : $"{delay.Reason} ({delay.Remedy})"))
+                var forDefinition = driver.StartsInPlace ? null : WaitForDefinition(driver);
+                var forStorage = delay is { Remedy: not "" } ? $"{delay.Reason} ({delay.Remedy})" : delay?.Reason;
+                Record(new(vm, host, Joined(_notes.GetValueOrDefault(vm), forDefinition, forStorage))
                 {
                     StorageDelay = (delay?.Length ?? TimeSpan.Zero) + (driver.StartsInPlace ? TimeSpan.Zero : driver.DefinitionsLocked),
                 });

@@ -27,6 +27,10 @@ public sealed record HostGuest(string Driver, string Id, string Name)
     /// <summary>What its disks are, whatever their names (<see cref="DiskIdentity.Id"/>); null = it is stopped, or not known yet.</summary>
     public DiskSet? DiskIds { get; init; }
 
+    /// <summary>The memory that it takes on its host, MiB; 0 = it is stopped, or that is not known.</summary>
+    [Since("0.5.0")]
+    public long MemoryMb { get; init; }
+
     /// <summary>Whether its hypervisor holds saved memory of it.</summary>
     public bool HasSavedMemory { get; init; }
 

@@ -21,6 +21,10 @@ public sealed record HostInventory(Incarnation Incarnation)
     internal static string Note(ClusterState s, MemberName host) =>
         RunningUnmanaged(s, host) is [_, ..] guests ? $"; {host} runs guests that ActorHa does not manage or move: {guests}" : "";
 
+    /// <summary>A guest as all members can read it.</summary>
+    internal static HostGuest Recordable(ClusterState s, HostGuest guest) =>
+        guest.IsRunning && s.AllRead(new InventoryChanged(default, default, [guest], [])) ? guest : guest with { MemoryMb = 0 };
+
     /// <summary>The unmanaged guests of a host, as it last reported them.</summary>
     public static IEnumerable<HostGuest> Unmanaged(ClusterState s, MemberName host)
     {

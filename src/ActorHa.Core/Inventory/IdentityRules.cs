@@ -15,7 +15,7 @@ internal static class IdentityRules
             // Its new driver may never report an identity.
             if (VmIdentity.Of(s, vm) is null && DescribeRules.IsMine(s, v, vm))
                 return Decision.Record("identity", $"{vm} has a new definition since it was destroyed", new VmIdentified(vm, null));
-            no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or remove it from the configuration");
+            no.Alarm(AlarmKind.VmDestroyed, vm.Value, $"{vm} is not started: {why}. Restore it, or run actorha vm release {vm}");
         }
         List<VmIdentified>? identified = null;
         foreach (var described in s.Derived.Described(v))

@@ -15,7 +15,9 @@ internal static class InventoryRules
         var last = s.Host(v.Self).Inventory;
         var known = Current(s, v);
         var guests = listed.Guests.Where(guest => guest.Vm is not { } vm || !s.Vms.ContainsKey(vm))
-            .Select(guest => guest with { Vm = null, DiskIds = DiskIds(guest, known) }).DistinctBy(guest => guest.Key).ToList();
+            .Select(guest => HostInventory.Recordable(s, guest with { Vm = null, DiskIds = DiskIds(guest, known) }))
+            .DistinctBy(guest => guest.Key)
+            .ToList();
         ImmutableArray<HostGuest> changed =
         [
             .. guests.Where(guest => known.Guests.GetValueOrDefault(guest.Key) != guest)

@@ -163,11 +163,12 @@ public static class GiveBackRules
         var guests = vms.Select(vm => new HostGuest(s.Config.Vms[vm].Driver, vm.Value, vm.Value)
         {
             IsRunning = true,
+            MemoryMb = s.Config.Vms[vm].MemoryMb,
             Disks = v.DisksOf(vm, s.Config.Vms[vm]).Union(s.Vm(vm).Writes),
             DiskIds = s.Vm(vm).Storage is { } storage ? new(storage.Identities.Select(disk => disk.Id)) : null,
         });
         var h = s.Host(host);
-        return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty)], [])
+        return new(host, h.Joined, [.. guests.Where(guest => !guest.Disks.IsEmpty).Select(guest => HostInventory.Recordable(s, guest))], [])
         {
             Processes = h.Inventory is { } known && known.Incarnation == h.Joined ? known.Processes : [],
         };

@@ -23,11 +23,15 @@ internal static class StartGrants
     {
         if (!OperationRecords.CanRecord(s) && s.Maintenance is null)
             return Decision.Refused($"not all members run version 0.3.0 yet: use actorha vm start or move for {c.Vm}");
+        var isRestart = IsRestartOnSource(s, v, c);
+        if (isRestart && s.Vm(c.Vm).Active) return Later($"the end of {c.Vm} on {v.Self} is not recorded yet");
+        if (isRestart) c = c with { Task = c.Task with { Kind = OperationKind.Reboot } };
         // The last step of a migration that restarts the VM is an ordinary start on its target.
         var isMigration = c.Task.Kind == OperationKind.Migration
             || (MigratesByRestart(s, c.Vm) && s.IsOwned(c.Vm) && !s.Owns(v.Self, c.Vm));
         var own = Array.Find(s.Own(v), seen => seen.Vm == c.Vm);
         var purpose = isMigration ? Purpose.Hook : Purpose.HookStart;
+        if (isRestart) purpose = Purpose.HookRestart;
         // Our own migration may have begun beside a search that waits for a third host.
         if (isMigration && s.Maintenance is null && IsOursToHere(s, v, c.Vm)) purpose = Purpose.Receive;
         if (Eligibility.Of(purpose, new Question(s, v, c.Vm, v.Self) { Request = c, Disks = c.Disks, Own = own }) is { } obstacle)
@@ -64,6 +68,13 @@ internal static class StartGrants
     /// <summary>Whether a migration that restarts the VM has ended its process on the source.</summary>
     public static bool IsStoppedForMigration(ClusterState s, VmName vm) =>
         MigratesByRestart(s, vm) && s.OperationOf(vm) is { IsMigrating: true } && s.Vm(vm) is { Active: false, Start: null };
+
+    /// <summary>Whether a migration that restarts the VM has failed before it reached a target, and starts it here again.</summary>
+    private static bool IsRestartOnSource(ClusterState s, View v, RequestStart c)
+    {
+        if (c.Task.Kind != OperationKind.Migration || !MigratesByRestart(s, c.Vm)) return false;
+        return s.Owns(v.Self, c.Vm) && s.OperationOf(c.Vm) is { IsMigrating: true, Migration: null };
+    }
 
     private static bool MigratesByRestart(ClusterState s, VmName vm) =>
         s.Config.Vms.GetValueOrDefault(vm)?.Capabilities.WhyNeverLive is not null;

@@ -99,6 +99,9 @@ public sealed record VmActivity
     /// </summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>A start by ActorHa goes on in the background, as a container's does while it waits for its mount.</summary>
+    public bool IsStarting { get; init; }
+
     /// <summary>How many percent of its memory a migration that ActorHa leads has copied from here; null = none is copying.</summary>
     public int? CopiedPercent { get; init; }
 

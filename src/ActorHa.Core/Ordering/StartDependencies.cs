@@ -4,11 +4,12 @@ namespace ActorHa.Core;
 public static class StartDependencies
 {
     /// <summary>
-    /// The VMs that it starts after and that are not in service. One that an operator has stopped, or that a strict rule keeps down, is not
-    /// among them.
+    /// The VMs that it starts after and that are not in service. One that an operator has stopped, that a strict rule keeps down, or that
+    /// waits for its dead host is not among them.
     /// </summary>
     public static IEnumerable<VmName> Missing(ClusterState s, VmName vm) => s.Derived.Relations.After(vm)
-        .Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)) && !IsKeptDown(s, other));
+        .Where(other => s.Vm(other).Wanted && (!s.Answers(other) || IsAboutToStop(s, other)) && !IsKeptDown(s, other))
+        .Where(other => !WaitsForDeadHost(s, other));
 
     /// <summary>Why the VM may not start yet, as in "waits for db to answer"; null if its order allows the start.</summary>
     public static string? WhyWait(ClusterState s, VmName vm) =>
@@ -18,6 +19,21 @@ public static class StartDependencies
     public static bool IsWaiting(ClusterState s, VmName vm) =>
         s.PhaseOf(vm) is VmPhase.Assigned or VmPhase.Starting && s.Vm(vm) is { Wanted: true } state
         && (state.Start is null || state.Waiting is not null) && WhyWait(s, vm) is not null;
+
+    /// <summary>Whether an awaited VM has not been tried since the <c>after-timeout</c> of the waiting one has passed.</summary>
+    internal static bool NeedsAnotherTry(ClusterState s, View v, VmName awaited, VmName waiting)
+    {
+        var overdue = v.SinceLearned(s.Vm(waiting).Since) - s.Config.Vms[waiting].AfterTimeout;
+        return overdue > TimeSpan.Zero && v.SinceLearned(s.Vm(awaited).Since) > overdue;
+    }
+
+    /// <summary>Whether every host that could run the VM is proven off.</summary>
+    private static bool WaitsForDeadHost(ClusterState s, VmName vm)
+    {
+        if (s.IsOwned(vm) || ReplicaHosts.IsReportDue(s, vm)) return false;
+        var hosts = HostCapacity.Allowed(s, vm).Select(s.Host).ToList();
+        return hosts.Count > 0 && hosts.TrueForAll(host => host.Joined != Incarnation.None && !host.IsLiving);
+    }
 
     /// <summary>A VM that only waits for the end of a related VM's move is not.</summary>
     private static bool IsKeptDown(ClusterState s, VmName vm)

@@ -58,7 +58,10 @@ internal static class StartOrderRules
     {
         var state = s.Vm(vm);
         if (state is { Owner: null, GaveUpOn.IsEmpty: false }) return true;
-        if (!s.Owns(v.Self, vm) || state is not { Phase: VmPhase.Assigned, Failures: > 1 }) return false;
+        if (!s.Owns(v.Self, vm)) return false;
+        var hasFailed = state is { Phase: VmPhase.Assigned, Failures: > 1 };
+        var areBothBlocked = IsBlockedHere(s, v, vm) && StartDependencies.Missing(s, vm).Any(other => IsBlocked(s, other));
+        if (!hasFailed && !areBothBlocked) return false;
         // Otherwise its new wait would have timed out already.
         return v.SinceLearned(state.Since) < s.Config.Vms.GetValueOrDefault(vm)?.AfterTimeout;
     }
@@ -73,18 +76,46 @@ internal static class StartOrderRules
 
     /// <summary>
     /// Along a chain each VM gets its own timeout, counted from the last progress of those before it. Otherwise all would time out at once.
-    /// A VM that crashes again and again makes progress forever, so the sum of the timeouts is the limit.
+    /// A VM that crashes again and again makes progress forever, so the sum of the timeouts is the limit. It is extended once for a VM
+    /// that may just be coming up.
     /// </summary>
     private static bool HasTimedOut(ClusterState s, View v, VmName vm)
     {
         var (timeout, waited) = (s.Config.Vms[vm].AfterTimeout, v.SinceLearned(s.Vm(vm).Since));
         if (waited <= timeout) return false;
-        if (waited > s.Derived.Relations.LongestWait(vm)) return true;
+        var overdue = waited - s.Derived.Relations.LongestWait(vm);
+        if (overdue > timeout) return true;
+        if (StartDependencies.Missing(s, vm).Any(other => MayBeComingUp(s, v, other, vm))) return false;
+        if (overdue > TimeSpan.Zero) return true;
         return StartDependencies.Missing(s, vm)
             .All(other => !StartDependencies.IsWaiting(s, other) && !IsLate(other) && v.SinceLearned(s.Vm(other).Since) > timeout);
 
         // Its own wait has just timed out, and its start is the next entry.
         bool IsLate(VmName other) => s.Vm(other).IsOutOfOrder && s.PhaseOf(other) == VmPhase.Assigned;
+    }
+
+    /// <summary>
+    /// Whether an awaited VM has just been started, or is about to be tried again. The storage that kept it down may have returned a
+    /// moment ago, and the waiting VM would then start first.
+    /// </summary>
+    private static bool MayBeComingUp(ClusterState s, View v, VmName awaited, VmName waiting)
+    {
+        var state = s.Vm(awaited);
+        var hasFailedHere = state is { Phase: VmPhase.Assigned, Failures: > 0 };
+        var hasFailed = s.IsOwned(awaited) ? hasFailedHere || IsBlockedHere(s, v, awaited) : !state.GaveUpOn.IsEmpty;
+        if (hasFailed) return StartDependencies.NeedsAnotherTry(s, v, awaited, waiting);
+        var isBeingPlaced = !s.IsOwned(awaited) && state.Waiting is null;
+        var isStarted = s.IsOwned(awaited) && !StartDependencies.IsWaiting(s, awaited);
+        return (isBeingPlaced || isStarted) && v.SinceLearned(state.Since) <= s.Config.Vms[waiting].AfterTimeout;
+    }
+
+    private static bool IsBlocked(ClusterState s, VmName vm) => s.PhaseOf(vm) == VmPhase.Starting && s.Vm(vm).Waiting is not null;
+
+    /// <summary>Only the owner knows that the newest try of a blocked start has been blocked too.</summary>
+    private static bool IsBlockedHere(ClusterState s, View v, VmName vm)
+    {
+        if (!IsBlocked(s, vm) || !s.Owns(v.Self, vm)) return false;
+        return v.Vms.GetValueOrDefault(vm) is { Blocked: > 0 } seen && seen.Order == s.Vm(vm).Start?.Index;
     }
 
     private static string Silent(List<VmName> vms) => $"{string.Join(", ", vms)}, which {(vms.Count == 1 ? "does" : "do")} not answer";

@@ -38,7 +38,7 @@ public static class Placer
             {
                 // It is leaving a host that is being shut down, so its memory is reserved against less important VMs.
                 var leaves = state.Wanted && !s.HasStray(name) && s.Host(state.Owner!.Host).Leaving && s.MayMove(name);
-                if (leaves && Choose(s, name, usable, free, affinity).Host is { } kept)
+                if (leaves && Choose(s, name, usable, free, affinity, placed).Host is { } kept)
                 {
                     free[kept] -= vm.MemoryMb;
                     affinity.Hold(name, kept);
@@ -47,7 +47,7 @@ public static class Placer
                 if (afterIsolation is not null) KeepRoomForMove(afterIsolation, name, vm);
                 continue;
             }
-            var choice = Choose(s, name, usable, free, affinity);
+            var choice = Choose(s, name, usable, free, affinity, placed);
             if (choice.Host is { } host)
             {
                 free[host] -= vm.MemoryMb;
@@ -141,7 +141,12 @@ public static class Placer
     private static Obstacle? ObstacleOf(ClusterState s, VmName vm) => Eligibility.Of(Purpose.Assignment, s, null, vm);
 
     private static Placed Choose(
-        ClusterState s, VmName name, IReadOnlySet<MemberName> usable, Dictionary<MemberName, long> free, Affinity affinity)
+        ClusterState s,
+        VmName name,
+        IReadOnlySet<MemberName> usable,
+        Dictionary<MemberName, long> free,
+        Affinity affinity,
+        IEnumerable<Placed> planned)
     {
         if (ObstacleOf(s, name) is { } obstacle)
         {
@@ -160,19 +165,21 @@ public static class Placer
         // Standby bars a host only while another can take the VM: the last one left takes all.
         var here = allowed.Where(usable.Contains).OrderBy(h => Eligibility.Reluctance(s, h)).ToList();
         var willing = here.Where(h => !state.GaveUpOn.Contains(h)).ToList();
-        var fitting = willing.Where(h => free[h] >= vm.MemoryMb).ToList();
+        var fitting = willing.Where(HasRoom).ToList();
         if (fitting.Count > 0) return new(name, fitting[0], "");
 
         // It ran well until it lost its host: an older failure on the last host that is left is no reason to wait.
         var hasJustFailed = state.Owner is null && state.LastHost is { } last && state.GaveUpOn.Contains(last);
-        if (!hasJustFailed && here.FindIndex(h => free[h] >= vm.MemoryMb) is >= 0 and var left) return new(name, here[left], "");
+        if (!hasJustFailed && here.FindIndex(HasRoom) is >= 0 and var left) return new(name, here[left], "");
 
         if (here.Count == 0) return new(name, null, rule is null ? WhyNoHost(s, name, allowed) : $"waits for a host: it {rule}");
         var andRule = rule is null ? "" : $"; it {rule}";
         if (willing.Count > 0)
-            return new(name, null, WhyNoRoom(vm, free, willing, here.Except(willing)) + andRule) { Kind = WaitKind.Memory };
+            return new(name, null, WhyNoRoom(s, vm, free, willing, here.Except(willing)) + andRule) { Kind = WaitKind.Memory };
         var failed = $"failed too often on {string.Join(", ", here)}: it is tried again in ever longer pauses";
         return new(name, null, $"{failed} (actorha vm start tries at once){andRule}") { Kind = WaitKind.FailedEverywhere };
+
+        bool HasRoom(MemberName host) => HostCapacity.HasRoom(s, host, name, free[host], planned);
     }
 
     private static string WhyNoHost(ClusterState s, VmName name, List<MemberName> allowed)
@@ -197,11 +204,15 @@ public static class Placer
     }
 
     private static string WhyNoRoom(
-        VmConfig vm, Dictionary<MemberName, long> free, List<MemberName> willing, IEnumerable<MemberName> gaveUp)
+        ClusterState s, VmConfig vm, Dictionary<MemberName, long> free, List<MemberName> willing, IEnumerable<MemberName> gaveUp)
     {
-        var room = string.Join(", ", willing.Select(h => $"{h} has {Math.Max(0, free[h])}"));
+        var room = string.Join(", ", willing.Select(h => $"{h} has {Math.Max(0, free[h])}{Unmanaged(h)}"));
         var failed = string.Join(", ", gaveUp);
         var reason = $"waits for memory: needs {vm.MemoryMb} MiB, {room}";
         return failed.Length == 0 ? reason : $"{reason}; it failed too often on {failed} (actorha vm start tries again)";
+
+        string Unmanaged(MemberName host) => HostCapacity.UnmanagedMemory(s, host) is > 0 and var taken
+            ? $" (its unmanaged guests take {taken})"
+            : "";
     }
 }

@@ -91,7 +91,7 @@ internal static class Takeover
         var first = HostCapacity.Allowed(s, vm).FirstOrDefault();
         return s.Vm(vm).Epoch == Epoch.None && first != chosen && s.Host(first) is { Leaving: false, IsAvoided: false }
             && (s.Host(first).IsLiving || s.Host(first).Joined == Incarnation.None)
-            && HostCapacity.HasRoom(s, first, s.Config.Vms[vm])
+            && HostCapacity.HasRoom(s, first, vm)
             && v.Now - v.Started < s.Config.Timers.StartupGrace;
     }
 

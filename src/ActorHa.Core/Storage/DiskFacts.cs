@@ -94,7 +94,10 @@ public sealed record StorageClient(string Kind, string Place, string Id)
     public TimeSpan Lease { get; init; }
 }
 
-/// <summary>How long the storage keeps a dead host's locks, and why ActorHa cannot shorten that.</summary>
+/// <summary>How long the storage waits for a dead host, and why ActorHa cannot shorten that.</summary>
+/// <param name="Length">The wait.</param>
+/// <param name="Reason">What waits.</param>
+/// <param name="Remedy">What would shorten it; empty = it is usual for this storage.</param>
 public sealed record StorageDelay(TimeSpan Length, string Reason, string Remedy);
 
 /// <summary>This host's newest facts about the VMs' disks.</summary>

@@ -23,6 +23,7 @@ public sealed record DriverCapabilities
         WhyNeverLive = "it is a container",
         StartsInPlace = false,
         WaitsAtOnce = 16,
+        IsMemoryALimit = true,
     };
 
     /// <summary>Operators, and the hypervisor itself at boot, can start its VMs.</summary>
@@ -48,6 +49,9 @@ public sealed record DriverCapabilities
 
     /// <summary>A VM on shared storage starts without waiting for <see cref="DefinitionsLocked"/>.</summary>
     public bool StartsInPlace { get; private init; } = true;
+
+    /// <summary>The memory of its guests is a limit, of which they usually take a small part.</summary>
+    public bool IsMemoryALimit { get; private init; }
 
     /// <summary>So many starts on one host can wait for their storage at the same time.</summary>
     public int WaitsAtOnce { get; private init; } = int.MaxValue;

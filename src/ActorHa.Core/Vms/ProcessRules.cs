@@ -8,6 +8,9 @@ internal static class ProcessRules
     /// </summary>
     private const int QuickTries = 40;
 
+    /// <summary>A start that goes on by itself raises no alarm for so long. ext4 holds each volume of a container up for 42 s.</summary>
+    private static readonly TimeSpan UsualBackgroundStart = TimeSpan.FromMinutes(2);
+
     /// <summary>Records the supervisors' observations of this host's VMs: running, ended or failed.</summary>
     public static Decision? Observe(ClusterState s, View v, Refusals no)
     {
@@ -39,7 +42,9 @@ internal static class ProcessRules
             if (s.Maintenance is not null && !(lost && Searches.CanSearch(s))) continue;
             if (seen.Blocked > 0)
             {
-                if (Retry(s, v, own) is { } retry) return retry;
+                var goesOnByItself = seen.Activity.IsStarting && v.Now - seen.Since < UsualBackgroundStart;
+                if (goesOnByItself) no.Say(vm.Value, $"{vm} is being started on {v.Self}: {seen.Detail}");
+                else if (Retry(s, v, own) is { } retry) return retry;
                 continue;
             }
             if (OperationRules.Exit(s, v, own) is { } exit) return exit;

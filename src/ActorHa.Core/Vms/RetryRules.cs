@@ -18,7 +18,7 @@ internal static class RetryRules
         if (HostReports.Awaited(s) is not null) return null;
         if (!s.Derived.AnyHomeless) return null;
         var usable = Eligibility.UsableHosts(s, v);
-        foreach (var (vm, config) in s.Config.Vms)
+        foreach (var vm in s.Config.Vms.Keys)
         {
             var state = s.Vm(vm);
             if (state.GaveUpOn.IsEmpty || !Placer.IsHomeless(s, vm)) continue;
@@ -26,7 +26,7 @@ internal static class RetryRules
             // A host with room on which it has not failed yet is left to placement.
             var others = HostCapacity.Allowed(s, vm).Where(h => usable.Contains(h) && !state.GaveUpOn.Contains(h));
             others = others.Where(h => new Affinity(s).Allows(vm, h));
-            if (others.Any(h => HostCapacity.HasRoom(s, h, config))) continue;
+            if (others.Any(h => HostCapacity.HasRoom(s, h, vm))) continue;
             var again = new VmTriedAgain(vm, state.Tries + 1);
             var isCounted = s.AllRead(again);
             if (WhyNow(s, v, vm, state, usable, isCounted) is not { } why) continue;
@@ -53,11 +53,19 @@ internal static class RetryRules
     {
         var since = v.Learned.Of(state.Since, v.Now);
         if (usable.Contains(v.Self) && IsBack(v, vm, since)) return $"what was missing on {v.Self} is available again";
+        if (LastToWait(s, v, vm) is { } waiting) return $"it is tried again before {waiting} starts without it";
         // Otherwise the first usable host records it, and the others read the entry.
         if (usable.Count == 0 || usable.Min() != v.Self) return null;
         if (MendedBy(s, v, vm, state, since) is { } other) return $"{other}, which had failed there as well, runs again";
         return v.Now - since < (isCounted ? Pause(state.Tries) : Uncounted) ? null : "it is tried again";
     }
+
+    /// <summary>A VM of this host whose wait for this one is over, unless it starts now; null = none.</summary>
+    private static VmName? LastToWait(ClusterState s, View v, VmName vm) => s.Derived.Relations.Ordered
+        .Where(waiting => s.Owns(v.Self, waiting) && StartDependencies.IsWaiting(s, waiting))
+        .Where(waiting => StartDependencies.Missing(s, waiting).Contains(vm) && StartDependencies.NeedsAnotherTry(s, v, vm, waiting))
+        .Cast<VmName?>()
+        .FirstOrDefault();
 
     private static bool IsBack(View v, VmName vm, Instant since) => v.Lacks.BackSince.TryGetValue(vm, out var back) && back > since;
 

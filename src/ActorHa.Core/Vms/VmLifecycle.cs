@@ -66,6 +66,9 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
     /// <summary>What is seen now.</summary>
     public VmObservation Seen => _seen;
 
+    /// <summary>Whether something is under way whose end only a scan shows.</summary>
+    private bool IsPolled => _order.IsPolled || _activity.IsStarting;
+
     /// <summary>Processes a message, and returns the effects.</summary>
     /// <param name="message">The message.</param>
     /// <param name="now">This member's clock.</param>
@@ -106,6 +109,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmStarted a:
                 _blocked = a.IsBlocked ? _blocked + 1 : 0;
+                _activity = _activity with { IsStarting = a.GoesOn };
                 See(a.Started
                     ? new(VmCondition.Running, a.Epoch, _busy, a.Pid, a.Detail, now)
                     : new(VmCondition.StartFailed, a.Epoch, _busy, 0, a.Detail, now)
@@ -138,7 +142,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
                 break;
             case VmPoll:
                 _isPolling = false;
-                if (_order.IsPolled) todo.Add(new LookForVm());
+                if (IsPolled) todo.Add(new LookForVm());
                 break;
         }
         Work(now, todo);
@@ -149,7 +153,7 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             todo.Add(new ReplicateVm(step));
         }
         if (_known || disks is not null) See(_seen, todo);
-        if (_order.IsPolled && !_isPolling)
+        if (IsPolled && !_isPolling)
         {
             _isPolling = true;
             todo.Add(new PollVm(PollEvery));

@@ -27,6 +27,9 @@ public sealed record VmStarted(Epoch Epoch, bool Started, int Pid, string Detail
     /// <summary>A temporary obstacle kept it from starting, which does not count as a failure.</summary>
     public bool IsBlocked { get; init; }
 
+    /// <summary>It is blocked, but goes on by itself. See <see cref="VmActivity.IsStarting"/>.</summary>
+    public bool GoesOn { get; init; }
+
     /// <summary>It was not started because it may run on another host.</summary>
     public bool MayHaveMoved { get; init; }
 }

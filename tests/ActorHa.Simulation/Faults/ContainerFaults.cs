@@ -22,7 +22,8 @@ internal static class ContainerFaults
         }),
         Kind("a container is migrated by a restart", (s, host) =>
         {
-            HypervisorTasks.Begin(s.World, host, First, TaskScript.Migrate, TimeSpan.FromSeconds(s.UpTo(3)));
+            var script = s.OneIn(3) ? TaskScript.MigrationFails : TaskScript.Migrate;
+            HypervisorTasks.Begin(s.World, host, First, script, TimeSpan.FromSeconds(s.UpTo(3)));
             if (s.OneIn(2)) s.After(s.UpTo(6), () => s.PowerOff(s.Pick(s.World.Hosts)));
         }),
         Kind("a container is started elsewhere while it shuts down for a migration", (s, host) =>

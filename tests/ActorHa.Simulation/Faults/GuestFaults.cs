@@ -58,7 +58,7 @@ internal static class GuestFaults
     public static readonly FaultKind UnderPowerOff = Script.Kind("unmanaged guest on a host that is drilled", Class, s =>
     {
         var host = s.OtherHost();
-        s.World.Inventory.Create(host, "printer", new(["printer"]));
+        s.World.Inventory.Create(host, "printer", new(["printer"]), memoryMb: 64);
         s.Standby(host);
         var force = s.OneIn(4);
         var order = s.Pick<Command>(
