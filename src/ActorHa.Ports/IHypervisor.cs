@@ -127,6 +127,9 @@ public sealed record StartAnswer(VmName Vm, Epoch Epoch, bool Started, int Pid, 
     /// </summary>
     public bool IsBlocked { get; init; }
 
+    /// <summary>It is blocked, but goes on by itself for as long as searches report <see cref="VmActivity.IsStarting"/>.</summary>
+    public bool GoesOn { get; init; }
+
     /// <summary>It was not started because it may run on another host: all hosts search for it before the next try.</summary>
     public bool MayHaveMoved { get; init; }
 }

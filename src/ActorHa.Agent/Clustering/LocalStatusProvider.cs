@@ -23,6 +23,9 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     /// <summary>What the checks of this machine have found; null before they have run.</summary>
     public Func<IReadOnlyList<FindingDto>?> Findings { get; set; } = () => null;
 
+    /// <summary>See <see cref="OwnWordDto.Bridges"/>.</summary>
+    public IReadOnlyDictionary<string, bool>? Bridges { get; set; }
+
     /// <summary>What this host lacks for VMs that it might have to take over.</summary>
     public Func<IReadOnlyDictionary<string, string>?> Lacks { get; set; } = () => null;
 
@@ -37,6 +40,7 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
         var word = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks())
         {
             Findings = Findings(),
+            Bridges = Bridges,
             Clock = DateTimeOffset.UtcNow,
             Lacks = Lacks(),
             Dashboard = Dashboard,

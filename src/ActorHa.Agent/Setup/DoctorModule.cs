@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.NetworkInformation;
 using ActorHa.Agent.Clustering;
 using ActorHa.Agent.Guests;
@@ -21,9 +22,7 @@ public static class DoctorModule
     {
         IReadOnlyList<FindingDto>? findings = null;
         cluster.LocalStatus.Findings = () => findings;
-        var card = new Lazy<string?>(() => NetworkInterface.GetAllNetworkInterfaces()
-            .FirstOrDefault(
-                n => n.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(agent.Settings.Heartbeat.Listen.Address)))?.Name);
+        var card = new Lazy<string?>(() => InterfaceOf(agent.Settings.Heartbeat.Listen.Address));
         agent.Jobs.Add("machine checks", async stop =>
         {
             while (findings is null)
@@ -42,15 +41,26 @@ public static class DoctorModule
             var machine = CheckedMachine.Of(Host.This, agent.Settings, state.Config) with
             {
                 Interface = card.Value,
+                LinkInterfaces = LinkInterfaces(LinkPlan.Of(state.Config), self),
                 Secrets = agent.Parts.Secrets,
                 Unfenced = [.. view.Protections.Where(check => !check.Value.Ready).Select(check => check.Key)],
                 IsObserving = state.IsObserving,
             };
             var waiting = machine.IsHost ? Foresight.IfLost(state, view, self).Select(vm => WouldWait(vm.Key, self, vm.Value)) : [];
             var storage = Delays(state, self).Concat(DiskWarnings.OfStoppedVms(state, view));
-            findings = [.. waiting, .. storage, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
+            var grown = MemoryChecks.GrownVms(state.Config, view.Described.Values);
+            cluster.LocalStatus.Bridges = GuestBridges.Of(machine);
+            findings = [.. waiting, .. storage, .. grown, .. DeviceWarnings(view), .. Trust(agent, state), .. MachineChecks.Run(machine)];
         }
     }
+
+    private static string? InterfaceOf(IPAddress address) => NetworkInterface.GetAllNetworkInterfaces()
+        .FirstOrDefault(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)))?.Name;
+
+    private static Dictionary<string, string> LinkInterfaces(LinkPlan plan, MemberName self) => plan.LinksOf(self)
+        .Select(link => (Link: link, Card: InterfaceOf(IPAddress.Parse(plan.AddressOf(link, self)!))))
+        .Where(each => each.Card is not null)
+        .ToDictionary(each => each.Link, each => each.Card!);
 
     private static IEnumerable<FindingDto> Trust(AgentContext agent, ClusterState s)
     {
@@ -68,7 +78,7 @@ public static class DoctorModule
         from vm in s.Config.Vms
         let readsOff = s.Config.Hosts.TryGetValue(host, out var config) && !WatchdogProtection.IsAllOf(config)
         let delay = Evictions.DelayOf(s.Vm(vm.Key), host, host, readsOff)
-        where vm.Value.Failover && delay is not null
+        where vm.Value.Failover && delay is { Remedy: not "" }
         group vm.Key.Value by delay into vms
         select new FindingDto(
             "storage-delay",

@@ -117,6 +117,7 @@ public sealed class VmSupervisorActor(
         return new VmStarted(answer.Epoch, answer.Started, answer.Pid, answer.Detail)
         {
             IsBlocked = answer.IsBlocked,
+            GoesOn = answer.GoesOn,
             MayHaveMoved = answer.MayHaveMoved,
         };
     }

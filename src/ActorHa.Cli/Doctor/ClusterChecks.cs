@@ -35,7 +35,7 @@ internal static class ClusterChecks
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(90);
 
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
-        [Alarms, Members, Fencing, Capacity, Hooks, Clocks, Certificates, Versions, Notifications, GuestChecks.Unprotected];
+        [Alarms, Members, Fencing, Capacity, Hooks, Bridges, Clocks, Certificates, Versions, Notifications, GuestChecks.Unprotected];
 
     /// <summary>All findings, the serious ones first.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>
@@ -135,9 +135,14 @@ internal static class ClusterChecks
     private static IEnumerable<FindingDto> Hooks(CheckedCluster c) =>
         from member in c.Reports
         from hook in member.Report.Hooks?.Hypervisors ?? []
-        where !c.Status.Observing && hook is { On: false, Vms: > 0 }
-        select new FindingDto(
-            "hook", member.Name, true, $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}", "actorha hook on, there");
+        let cannotBeInstalled = hook.Obstacle is not null && member.Report.Hooks!.Planned == hook.Driver
+        where c.Status.Observing ? cannotBeInstalled : hook is { On: false, Vms: > 0 }
+        let problem = c.Status.Observing
+            ? $"actorha protect could not install the {hook.Driver} hook"
+            : $"{hook.Driver} can start a VM that runs elsewhere: {hook.Detail}"
+        select new FindingDto("hook", member.Name, true, problem, hook.Obstacle ?? "actorha hook on, there");
+
+    private static IEnumerable<FindingDto> Bridges(CheckedCluster c) => GuestBridges.Compare([.. c.Reports]);
 
     private static IEnumerable<FindingDto> Clocks(CheckedCluster c) =>
         from member in c.Reports

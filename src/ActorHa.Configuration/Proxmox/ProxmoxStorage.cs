@@ -57,6 +57,13 @@ public sealed class ProxmoxStorage(ProxmoxSection section)
 
     private string Root => section["path"] ?? $"/mnt/pve/{Id}";
 
+    /// <summary>Its server's name or address, for NFS, SMB and iSCSI; otherwise null.</summary>
+    public string? Server => section["server"] ?? section["portal"];
+
+    /// <summary>Whether a path lies in its directory.</summary>
+    public bool Holds(string path) =>
+        HasFiles && !path.Split('/').Contains("..") && $"{path}/".StartsWith($"{Root.TrimEnd('/')}/", StringComparison.Ordinal);
+
     /// <summary>Whether a node has it.</summary>
     public bool IsFor(string node) => Nodes.Count == 0 || Nodes.Contains(node);
 

@@ -39,6 +39,10 @@ public sealed record OwnWordDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<FindingDto>? Findings { get; init; }
 
+    /// <summary>For each bridge of the managed guests, whether it has a port that leads out of the host; null = not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, bool>? Bridges { get; init; }
+
     /// <summary>Its clock; null before version 0.3.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Clock { get; init; }

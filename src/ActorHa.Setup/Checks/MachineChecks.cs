@@ -1,5 +1,6 @@
 using System.Net;
 using ActorHa.Configuration;
+using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
@@ -14,6 +15,12 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
 {
     /// <summary>The network interface of its heartbeats; null if that is not known.</summary>
     public string? Interface { get; init; }
+
+    /// <summary>The network interface of each further link, as far as that is known.</summary>
+    public IReadOnlyDictionary<string, string> LinkInterfaces { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The folders of etcd's data and of the agent's state.</summary>
+    public IReadOnlyList<string> DataFolders { get; init; } = ["/var/lib/actorha-etcd/data"];
 
     /// <summary>The address of its heartbeats; null if that is not known.</summary>
     public IPAddress? Address { get; init; }
@@ -40,6 +47,7 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
     public static CheckedMachine Of(Host host, MemberSettings settings, ClusterConfig config) => new(host, settings.Name, config)
     {
         Address = settings.Heartbeat.Listen.Address,
+        DataFolders = [settings.Etcd.DataDir, settings.StateDir],
         DashboardPort = settings.Dashboard is { Listen: var at } && !IPAddress.IsLoopback(at.Address) ? at.Port : null,
         Peers = [.. MemberAddress.AllOf(settings).Skip(1)],
     };
@@ -66,6 +74,29 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
         ? Directory.GetFileSystemEntries(Host.At(folder), pattern).Select(path => $"{folder}/{Path.GetFileName(path)}").Order()
         : [];
 
+    /// <summary>What defines a managed VM, with its file on any node of Proxmox VE.</summary>
+    internal string DefinitionOf(VmConfig vm) => ProxmoxKind.Of(vm.Driver) is { } kind
+        ? string.Concat(List("/etc/pve/nodes", "*").Select(node => Read($"{node}/{kind.Folder}/{vm.Definition}.conf")))
+        : vm.Definition;
+
+    /// <summary>The MAC address that it has learned for a neighbour; null = none.</summary>
+    internal string? MacOf(IPAddress address) =>
+        Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{address}")?[3];
+
+    /// <summary>The managed VM that has a MAC address; null = none.</summary>
+    internal string? ManagedVmWith(string mac) => Config.Vms
+        .Where(vm => DefinitionOf(vm.Value).Contains(mac, StringComparison.OrdinalIgnoreCase))
+        .Select(vm => vm.Key.Value)
+        .FirstOrDefault();
+
+    /// <summary>The file of this host's guest that has a MAC address, whether it is managed or not; null = none.</summary>
+    internal string? LocalGuestWith(string mac)
+    {
+        string[] folders = ["/etc/pve/local/qemu-server", "/etc/pve/local/lxc", "/etc/libvirt/qemu"];
+        var files = folders.SelectMany(folder => List(folder, "*"));
+        return files.FirstOrDefault(file => Read(file).Contains(mac, StringComparison.OrdinalIgnoreCase));
+    }
+
     internal FindingDto Serious(string check, string problem, string fix) => new(check, Name.Value, true, problem, fix);
 
     internal FindingDto Warning(string check, string problem, string fix) => new(check, Name.Value, false, problem, fix);
@@ -77,7 +108,8 @@ public static class MachineChecks
     private static readonly Func<CheckedMachine, IEnumerable<FindingDto>>[] OfHosts =
     [
         NetworkChecks.Bond, NetworkChecks.WitnessOnHost, HypervisorChecks.ProxmoxQuorum, HypervisorChecks.ProxmoxHa,
-        HypervisorChecks.Autostart, NfsMounts, Memory, WatchdogChecks.Device, NetworkChecks.PathThroughGuest,
+        HypervisorChecks.Autostart, StorageChecks.NfsMounts, StorageChecks.ServerIsGuest, MemoryChecks.HostSize, WatchdogChecks.Device,
+        NetworkChecks.PathThroughGuest, NetworkChecks.LinksOnOneCard,
     ];
 
     /// <summary>Runs them all.</summary>
@@ -88,37 +120,6 @@ public static class MachineChecks
     public static IReadOnlyList<FindingDto> OfSetup(CheckedMachine machine) =>
     [
         .. FirewallChecks.Run(machine), .. FenceChecks.Agents(machine), .. FenceChecks.Passwords(machine),
-        .. machine.IsHost ? FenceChecks.Sleep(machine) : [],
+        .. machine.IsHost ? FenceChecks.Sleep(machine) : [], .. StorageChecks.DataInMemory(machine),
     ];
-
-    private static IEnumerable<FindingDto> NfsMounts(CheckedMachine machine)
-    {
-        foreach (var row in machine.Rows("/proc/mounts"))
-        {
-            if (row is not [_, var place, "nfs" or "nfs4", var text, ..]) continue;
-            var options = text.Split(',');
-            var users = machine.Config.Vms.Where(vm => vm.Value.Definition.Contains($"{place}/", StringComparison.Ordinal)).ToList();
-            var holdsDisks = users.Count > 0 || place.StartsWith("/mnt/pve/", StringComparison.Ordinal);
-            if (holdsDisks && options.Any(option => option is "soft" or "softerr"))
-                yield return machine.Serious(
-                    "storage", $"{place} is mounted soft, so a slow server gives guests write errors", $"mount {place} with hard");
-            // Proxmox VE's QEMU takes no locks.
-            if (users.Count > 0 && options.Contains("vers=3") && !options.Contains("nolock") && !options.Contains("local_lock=all"))
-                yield return machine.Serious(
-                    "storage-locks",
-                    $"{place} is NFSv3 with locks: they may keep {users[0].Key} from failing over, and may also protect nothing",
-                    $"mount {place} with nolock, or with vers=4");
-        }
-    }
-
-    private static IEnumerable<FindingDto> Memory(CheckedMachine machine)
-    {
-        var row = machine.Rows("/proc/meminfo").FirstOrDefault(words => words is ["MemTotal:", _, "kB"]);
-        var configured = machine.Config.Hosts[machine.Name].MemoryMb;
-        if (row is not null && long.TryParse(row[1], out var kibibytes) && kibibytes / 1024 < configured)
-            yield return machine.Serious(
-                "memory",
-                $"the configuration gives VMs {configured} MiB, and the machine has {kibibytes / 1024} MiB",
-                $"lower cluster.hosts.{machine.Name}.memory, then actorha config apply FILE");
-    }
 }

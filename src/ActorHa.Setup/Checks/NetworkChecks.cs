@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -16,12 +15,16 @@ internal static class NetworkChecks
     /// <summary>IEEE 802.1AX: a partner is given up after three missed frames, which come every 30 s or every second.</summary>
     private static readonly TimeSpan SlowLacp = TimeSpan.FromSeconds(90), FastLacp = TimeSpan.FromSeconds(3);
 
-    /// <summary>A link that fails without losing its carrier swallows heartbeats until LACP drops it. A second link bridges that.</summary>
+    /// <summary>
+    /// A cable that fails without losing its carrier swallows heartbeats until LACP drops it. A second link bridges that time, unless it
+    /// runs over the same bond.
+    /// </summary>
     public static IEnumerable<FindingDto> Bond(CheckedMachine machine)
     {
-        if (LinkPlan.Of(machine.Config).LinksOf(machine.Name).Any()) yield break;
-        foreach (var (bond, isFast, option) in KernelBonds(machine).Concat(OpenVSwitchBonds(machine)))
+        var further = LinkPlan.Of(machine.Config).LinksOf(machine.Name).Select(machine.LinkInterfaces.GetValueOrDefault).ToList();
+        foreach (var (bond, isFast, option) in LacpBonds(machine, machine.Interface))
         {
+            if (further.Exists(card => LacpBonds(machine, card).All(other => other.Name != bond))) continue;
             var (drop, limit) = (isFast ? FastLacp : SlowLacp, machine.Config.Timers.SuspectAfter);
             if (drop < limit) continue;
             var rate = isFast ? "" : $"set {option} for {bond} in /etc/network/interfaces and the same on the switch; ";
@@ -29,8 +32,24 @@ internal static class NetworkChecks
                 "bond",
                 $"the LACP bond {bond} needs up to {drop.TotalSeconds:0} s to drop a failed link, "
                 + $"and a host is fenced after {Units.Print(limit)}",
-                $"{rate}set cluster.timers.suspect-after to 5s or more, or add a second link (docs/network.md)");
+                $"{rate}set cluster.timers.suspect-after to 5s or more, or add a link that does not use {bond} (docs/network.md)");
         }
+    }
+
+    /// <summary>A second link that is a VLAN on the first one's card or bond fails with it.</summary>
+    public static IEnumerable<FindingDto> LinksOnOneCard(CheckedMachine machine)
+    {
+        foreach (var (link, card) in machine.LinkInterfaces)
+        {
+            if (Carriers(machine.Interface).Intersect(Carriers(card)).FirstOrDefault() is not { } common) continue;
+            yield return machine.Warning(
+                "links",
+                $"the links {LinkConfig.Main} and {link} both run over {common}, so they fail together",
+                $"give {link} a network card of its own (docs/network.md)");
+        }
+
+        IEnumerable<string> Carriers(string? card) =>
+            LacpBonds(machine, card).Select(bond => bond.Name).Concat(Below(machine, card, MostLayers));
     }
 
     /// <summary>A virtual router is down when its host is, just when the witness and the fence devices are needed.</summary>
@@ -41,19 +60,13 @@ internal static class NetworkChecks
         var devices = machine.Config.Devices.Select(device => (Name: device.Key, Address: AddressOf(device.Value)));
         foreach (var (name, address) in witnesses.Concat(devices))
         {
-            if (GatewayTo(machine, address) is not { } gateway || MacOf(machine, gateway) is not { } mac) continue;
-            if (machine.Config.Vms.FirstOrDefault(vm => HasMac(vm.Value, mac)) is not { Value: not null } router) continue;
+            if (GatewayTo(machine, address) is not { } gateway || machine.MacOf(gateway) is not { } mac) continue;
+            if (machine.ManagedVmWith(mac) is not { } router) continue;
             yield return machine.Serious(
                 "path-through-guest",
-                $"{name} is reached through {router.Key} ({gateway}): if the host of that VM fails, nothing can fail over",
+                $"{name} is reached through {router} ({gateway}): if the host of that VM fails, nothing can fail over",
                 $"give this host an address in the network of {name}");
         }
-
-        bool HasMac(VmConfig vm, string mac) => machine.List("/etc/pve/nodes", "*")
-            .Where(_ => vm.Definition.All(char.IsAsciiDigit))
-            .Select(node => machine.Read($"{node}/{ProxmoxKind.Of(vm.Driver)?.Folder}/{vm.Definition}.conf"))
-            .Prepend(vm.Definition)
-            .Any(text => text.Contains(mac, StringComparison.OrdinalIgnoreCase));
 
         static string AddressOf(DeviceConfig device) =>
             device.Options.FirstOrDefault(option => option.Key is "address" or "option.ip" or "option.ipaddr").Value ?? "";
@@ -64,10 +77,8 @@ internal static class NetworkChecks
     {
         foreach (var witness in machine.Peers.Where(peer => machine.Config.Witnesses.Contains(new(peer.Name))))
         {
-            if (MacOf(machine, witness.Address) is not { } mac) continue;
-            string[] folders = ["/etc/pve/local/qemu-server", "/etc/pve/local/lxc", "/etc/libvirt/qemu"];
-            var files = folders.SelectMany(folder => machine.List(folder, "*"));
-            if (files.FirstOrDefault(file => machine.Read(file).Contains(mac, StringComparison.OrdinalIgnoreCase)) is { } guest)
+            if (machine.MacOf(witness.Address) is not { } mac) continue;
+            if (machine.LocalGuestWith(mac) is { } guest)
                 yield return machine.Serious(
                     "witness-on-host",
                     $"{witness.Name} is a guest of this host ({guest}): "
@@ -75,9 +86,6 @@ internal static class NetworkChecks
                     $"move it to another machine: actorha member replace {witness.Name} ADDRESS");
         }
     }
-
-    private static string? MacOf(CheckedMachine machine, IPAddress address) =>
-        machine.Rows("/proc/net/arp").FirstOrDefault(words => words is [var ip, _, not "0x0", _, ..] && ip == $"{address}")?[3];
 
     /// <summary>IPv4 only. The columns are device, destination, gateway, flags, two counters, metric and mask.</summary>
     private static IPAddress? GatewayTo(CheckedMachine machine, string address)
@@ -90,15 +98,18 @@ internal static class NetworkChecks
         return route is null || Number(route[2]) == 0 ? null : new(BitConverter.GetBytes(Number(route[2])));
     }
 
-    private static IEnumerable<(string Name, bool IsFast, string Option)> KernelBonds(CheckedMachine machine)
+    private static IEnumerable<(string Name, bool IsFast, string Option)> LacpBonds(CheckedMachine machine, string? top) =>
+        KernelBonds(machine, top).Concat(OpenVSwitchBonds(machine, top));
+
+    private static IEnumerable<(string Name, bool IsFast, string Option)> KernelBonds(CheckedMachine machine, string? top)
     {
         string Setting(string bond, string name) => machine.Read($"/sys/class/net/{bond}/bonding/{name}").Split(' ')[0];
-        return Below(machine, machine.Interface, MostLayers).Distinct().Where(bond => Setting(bond, "mode") == "802.3ad")
+        return Below(machine, top, MostLayers).Distinct().Where(bond => Setting(bond, "mode") == "802.3ad")
             .Select(bond => (bond, Setting(bond, "lacp_rate") == "fast", "bond-lacp-rate 1"));
     }
 
     /// <summary>sysfs does not show them. The heartbeats' card is their bridge, or a port of it.</summary>
-    private static IEnumerable<(string Name, bool IsFast, string Option)> OpenVSwitchBonds(CheckedMachine machine)
+    private static IEnumerable<(string Name, bool IsFast, string Option)> OpenVSwitchBonds(CheckedMachine machine, string? top)
     {
         const string fast = "other_config:lacp-time=fast";
         List<(string Card, string[] Words)> lines = [];
@@ -111,7 +122,7 @@ internal static class NetworkChecks
 
         string[] Of(string? name, string key) =>
             [.. lines.Where(l => l.Card == name && l.Words.FirstOrDefault() == key).SelectMany(l => l.Words)];
-        var bridge = Of(machine.Interface, "ovs_bridge").LastOrDefault() ?? machine.Interface;
+        var bridge = Of(top, "ovs_bridge").LastOrDefault() ?? top;
         return lines.Select(line => line.Card).Distinct()
             .Where(bond => Of(bond, "ovs_bridge").Contains(bridge))
             .Where(bond => Of(bond, "ovs_options").Any(o => o is "lacp=active" or "lacp=passive"))
