@@ -10,5 +10,9 @@ internal static class DiskFindings
 
     public static DiskFacts WithLack(this DiskFacts facts, string? lack) => facts with { Lack = facts.Lack ?? lack };
 
+    /// <summary>The storage servers wait at the same time, so the longest delay counts.</summary>
+    public static DiskFacts WithDelay(this DiskFacts facts, StorageDelay? delay) =>
+        delay is null || facts.Delay?.Length > delay.Length ? facts : facts with { Delay = delay };
+
     public static DiskFacts WithMissing(this DiskFacts facts, string disk) => facts with { Missing = facts.Missing.Union(new([disk])) };
 }

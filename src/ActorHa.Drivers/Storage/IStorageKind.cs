@@ -66,6 +66,9 @@ internal sealed record VmStorageParts(IReadOnlyList<string> Paths, IReadOnlyList
     /// <summary>The shared disks that its hypervisor prepares itself, by their names there. They are only looked at.</summary>
     public IReadOnlyList<(string Name, string Path)> OfHypervisor { get; init; } = [];
 
+    /// <summary>The files that its hypervisor opens without a lock, and whether it opens each through the page cache.</summary>
+    public IReadOnlyList<(string Path, bool IsCached)> UnlockedFiles { get; init; } = [];
+
     /// <summary>The folders that it gets from this host.</summary>
     public IReadOnlyList<HostFolder> Folders { get; init; } = [];
 

@@ -47,6 +47,37 @@ public sealed class EvictionTests
         Assert.Equal(steps, string.Join(", ", _host.Steps));
     }
 
+    [Theory]
+    [InlineData(true, "0x1a", 1, null)]
+    [InlineData(false, "0x1a", 1, null)]
+    [InlineData(true, null, 0, 22)]
+    [InlineData(false, null, 0, null)]
+    public async Task A_file_without_a_lock_waits_for_the_lease_only_if_it_is_cached(bool isCached, string? id, int clients, int? seconds)
+    {
+        _host.Outputs["ssh root@192.0.2.9 list"] = id;
+        var facts = await _host.LookAsync(VmStorageParts.None with { UnlockedFiles = [(Image, isCached)] });
+        Assert.Equal((clients, seconds), (facts.Clients.Length, (int?)facts.Delay?.Length.TotalSeconds));
+    }
+
+    [Theory]
+    [InlineData("/srv/none", 2, "2", null, null)]
+    [InlineData("/var/lib/ceph/osd/ceph-0", 2, "2", 900, "run ceph config set mon mon_osd_min_down_reporters 1")]
+    [InlineData("/var/lib/ceph/osd/ceph-0", 2, "1", 20, "")]
+    [InlineData("/var/lib/ceph/2a5b08e4-3dca-4ff9-bdb8-0123456789ab/osd.3", 3, "2", 20, "")]
+    public async Task The_osds_of_a_host_delay_its_failover(string folder, int hosts, string reporters, int? seconds, string? remedy)
+    {
+        var nodes = Enumerable.Repeat("""{"type": "host", "children": [0]}""", hosts).Append("""{"type": "host", "children": []}""");
+        _host.Files[folder] = "";
+        _host.Outputs["rbd status"] = "{}";
+        _host.Outputs["ceph-conf"] = null;
+        _host.Outputs["ceph osd tree"] = $$"""{"nodes": [{{string.Join(',', nodes)}}]}""";
+        _host.Outputs["ceph config get mon mon_osd_min_down_reporters"] = $"{reporters}\n";
+        _host.Outputs["ceph config get mon osd_heartbeat_grace"] = "20\n";
+        _host.Outputs["ceph config get mon mon_osd_report_timeout"] = "900\n";
+        var delay = (await _host.LookAsync(new VmStorageParts([], [new("rbd/mail", RbdImage.Given())]))).Delay;
+        Assert.Equal((seconds, remedy), ((int?)delay?.Length.TotalSeconds, delay?.Remedy));
+    }
+
     [Fact]
     public void A_random_NFS_reply_is_read_or_refused()
     {

@@ -20,6 +20,11 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>The removal of a lock may have to wait until the dead host's OSDs are marked down, which takes over 20 s.</summary>
+    private static readonly TimeSpan EvictionTimeout = TimeSpan.FromSeconds(35);
+
+    private readonly LocalOsds _osds = new(system);
+
     private readonly AnswerCache<List<StorageClient>> _clients = new(system.Time, TimeSpan.FromMinutes(10), TimeSpan.FromSeconds(25));
 
     public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
@@ -39,10 +44,10 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
                     WatchTimeout,
                     $"Ceph keeps a dead host's lock for {Spans.Of(WatchTimeout)}",
                     e is IOException && Programs.OnPath("rbd") is null ? "install ceph-common" : $"make \"rbd status {image.Spec}\" work");
-                facts = facts with { Delay = facts.Delay?.Length > delay.Length ? facts.Delay : delay };
+                facts = facts.WithDelay(delay);
             }
         }
-        return facts;
+        return vm.Images.Count > 0 ? facts.WithDelay(_osds.Delay()) : facts;
     }
 
     /// <summary>librbd names its lock after its watch.</summary>
@@ -50,7 +55,7 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
     {
         if (client.Kind != Kind || vm.Images.FirstOrDefault(one => one.Spec == client.Place) is not { } image) return false;
         if (client.Id.Split(' ') is not [var name, var cookie] || !isAllowed()) return false;
-        Rbd(vm, image, "lock", "remove", "--", image.Spec, $"auto {cookie}", name);
+        Rbd(vm, image, EvictionTimeout, "lock", "remove", "--", image.Spec, $"auto {cookie}", name);
         return true;
     }
 
@@ -79,14 +84,14 @@ internal sealed class CephStorage(StorageSystem system) : IStorageKind
     {
         var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses)
             .Select(a => a.Address);
-        return Watchers(Rbd(vm, image, "status", "--format", "json", "--", image.Spec), image.Spec, own.ToHashSet().Contains);
+        return Watchers(Rbd(vm, image, Timeout, "status", "--format", "json", "--", image.Spec), image.Spec, own.ToHashSet().Contains);
     }
 
     /// <summary>The options go into a variable, because anybody can read a program's arguments.</summary>
-    private string Rbd(VmStorageParts vm, RbdImage image, params string[] words)
+    private string Rbd(VmStorageParts vm, RbdImage image, TimeSpan timeout, params string[] words)
     {
         var options = image.Options.Concat(RbdImage.Given(("key", vm.KeyOf(image)))).Select(option => $"--{option.Key}={option.Value}");
-        return StorageSystem.Checked("rbd", system.Run(Timeout, ["rbd", .. words], ("CEPH_ARGS", string.Join(' ', options))));
+        return StorageSystem.Checked("rbd", system.Run(timeout, ["rbd", .. words], ("CEPH_ARGS", string.Join(' ', options))));
     }
 
     private sealed record Status(List<Watcher?>? Watchers);

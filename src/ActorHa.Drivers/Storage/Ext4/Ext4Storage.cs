@@ -41,7 +41,10 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
         var remedy = vm.FileSystems.Any(volume => volume.Path is null)
             ? "policies.clear-mmp avoids that only for volumes in files and on LVM"
             : "set policies.clear-mmp = yes";
-        return facts with { Delay = new(wait + (facts.Delay?.Length ?? TimeSpan.Zero), reason, remedy) };
+        if (facts.Delay is not { } before) return facts with { Delay = new(wait, reason, remedy) };
+        // The mount begins only when the storage below it answers.
+        var remedies = before.Remedy.Length > 0 ? $"{before.Remedy}; {remedy}" : remedy;
+        return facts with { Delay = new(before.Length + wait, $"{before.Reason}, and then {reason}", remedies) };
     }
 
     public bool Evict(StorageClient client, VmStorageParts vm, Policies policies, Func<bool> isAllowed)

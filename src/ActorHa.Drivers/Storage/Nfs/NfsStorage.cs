@@ -19,14 +19,18 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
 
     public DiskFacts CheckLocks(VmStorageParts vm, DiskFacts facts, Policies policies)
     {
-        // A container's image is not locked, but its host may hold a delegation of it.
-        var paths = vm.Paths.Concat(vm.FileSystems.Select(volume => volume.Path).OfType<string>());
-        foreach (var mount in paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct())
+        // A file that is open through the page cache needs no lock to hold a start up: the server delegates it to its host.
+        var cached = vm.UnlockedFiles.Where(file => file.IsCached).Select(file => file.Path);
+        var held = MountsOf([.. vm.Paths, .. vm.FileSystems.Select(volume => volume.Path).OfType<string>(), .. cached]);
+        // A tool that has just read any other file leaves a delegation too. That is worth an eviction, but no warning.
+        foreach (var mount in held.Union(MountsOf(vm.UnlockedFiles.Select(file => file.Path))))
         {
+            var isHeld = held.Contains(mount);
             try
             {
                 var clients = _clients.Get((mount, policies.NfsCommand, policies.NfsEviction), () => OwnClients(mount, policies));
-                facts = facts with { Clients = [.. facts.Clients.Union(clients)] };
+                var counted = clients.Select(client => isHeld ? client : client with { Lease = TimeSpan.Zero });
+                facts = facts with { Clients = [.. facts.Clients.UnionBy(counted, client => (client.Place, client.Id))] };
             }
             catch (IOException e) when (e is not StorageTimeoutException)
             {
@@ -34,7 +38,7 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
                     mount.Lease + UntilNextTry,
                     $"the NFS server {mount.Server.Address} keeps a dead host's locks for {Spans.Of(mount.Lease)}",
                     $"{PlainText.Short(e.Message, 200)}; or shorten the server's lease time");
-                facts = facts with { Delay = facts.Delay?.Length > delay.Length ? facts.Delay : delay };
+                if (isHeld) facts = facts.WithDelay(delay);
             }
         }
         return facts;
@@ -49,6 +53,9 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
         Run(command, server, "expire", client.Id);
         return true;
     }
+
+    private List<NfsMount> MountsOf(IEnumerable<string> paths) =>
+        [.. paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct()];
 
     /// <exception cref="IOException">They could not be evicted; the message says what would help.</exception>
     private List<StorageClient> OwnClients(NfsMount mount, Policies policies)
