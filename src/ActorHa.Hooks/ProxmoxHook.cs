@@ -9,8 +9,13 @@ namespace ActorHa.Hooks;
 public sealed class ProxmoxHook(Host host) : IHook
 {
     private const string Name = "actorha-hook";
+
+    /// <summary>A file among the notes. It says that every guest to which ActorHa has given its script has a note.</summary>
+    private const string AllNoted = "all-noted";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly string _cluster = host.At("/etc/pve");
+    private readonly ProxmoxGuests _guests = new(host.At("/etc/pve"));
     private readonly string _earlier = host.At("/etc/pve/actorha/hookscripts");
 
     /// <inheritdoc/>
@@ -28,11 +33,12 @@ public sealed class ProxmoxHook(Host host) : IHook
         if (place is null) return new HookState(Driver, false, false, vms, "no hook") { Obstacle = NoPlace() };
         if (text is null) return new HookState(Driver, false, false, vms, "no hook");
         if (HookFile.WhyNot(FileOn(place), text, list) is { } why) return new HookState(Driver, true, false, vms, why);
-        var (come, left) = Changed(HookScript.ListOf(text)!, place);
+        var used = HookScript.ListOf(text)!;
+        var (come, left) = Changed(used, place);
         var detail = come.Count == 0 ? "" : $"{string.Join(", ", come)} do not use it yet";
         return new HookState(Driver, true, come.Count == 0, vms, detail)
         {
-            IsToFinish = come.Count + left.Count > 0 || Unnoted(HookScript.ListOf(text)!).Any(),
+            IsToFinish = come.Count + left.Count > 0 || AreNotesIncomplete(used) || Unnoted(used).Any(),
         };
     }
 
@@ -65,6 +71,8 @@ public sealed class ProxmoxHook(Host host) : IHook
         var trouble = new List<string>();
         // One that was taken back, and lets every start pass, is no longer asked for.
         if (Place() is not { } place || HookScript.ListOf(WholeFile.Read(FileOn(place))) != list) return new HookReport([], []);
+        if (AreNotesIncomplete(list) && CompleteNotes(list) is { } failure)
+            return new HookReport([], [$"the guests' own hookscripts cannot be noted: {failure}"]);
         var (come, left) = Changed(list, place);
         foreach (var vm in come)
         {
@@ -73,7 +81,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         }
 
         foreach (var vm in Unnoted(list).ToList())
-            if (Keep(vm, $"\n\n{IdentityOf(vm)}\n") is { } why) trouble.Add($"VM {vm} had no hookscript, which cannot be noted: {why}");
+            if (Note(vm, InheritedBy(vm)) is { } why) trouble.Add($"the own hookscript of VM {vm} cannot be noted: {why}");
         foreach (var vm in mayGiveBack ? left : [])
         {
             if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} is no longer managed but still uses ActorHa's hookscript: {why}");
@@ -93,7 +101,7 @@ public sealed class ProxmoxHook(Host host) : IHook
             // First what needs nobody: from now on it lets every start pass.
             var file = FileOn(place);
             WholeFile.Write(file, HookScript.Silent(WholeFile.Read(file)!), WholeFile.Program, Path.GetDirectoryName(file)!);
-            foreach (var vm in VmsHere().Where(vm => ScriptOf(vm) == VolumeOn(place)))
+            foreach (var vm in _guests.Here().Where(vm => ScriptOf(vm) == VolumeOn(place)))
             {
                 if (GiveBack(vm) is { } why) trouble.Add($"VM {vm} still names {VolumeOn(place)}, which lets it start: {why}");
                 else done.Add($"VM {vm} has its original hookscript setting again");
@@ -120,9 +128,25 @@ public sealed class ProxmoxHook(Host host) : IHook
         WholeFile.Write(file, HookScript.Text(settings with { Earlier = _earlier }, host.Root), WholeFile.Program, folder);
     }
 
-    /// <summary>Managed VMs that had no script, and would be taken for a clone of one that had.</summary>
-    private IEnumerable<string> Unnoted(string list) => new ManagedList(list).Ids(Driver)
-        .Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null && InheritedBy(vm) is not null);
+    /// <summary>Managed guests of this host that name our script and have no note: clones, and restored backups.</summary>
+    private IEnumerable<string> Unnoted(string list) =>
+        new ManagedList(list).Ids(Driver).Where(vm => ScriptOf(vm) is { } script && IsOurs(script) && NoteOf(vm) is null);
+
+    private bool AreNotesIncomplete(string list) =>
+        new ManagedList(list).Ids(Driver).Any() && !File.Exists(Path.Combine(_earlier, AllNoted));
+
+    /// <summary>Before 0.5.0, a guest without a script of its own got no note. It needs one, or it would be taken for a clone.</summary>
+    private string? CompleteNotes(string list)
+    {
+        foreach (var vm in new ManagedList(list).Ids(Driver))
+        {
+            // A node writes its note before it names our script, so the note is looked for second.
+            var settings = _guests.OnAnyNode(vm);
+            if (!IsOurs(settings.GetValueOrDefault("hookscript", "")) || File.Exists(Path.Combine(_earlier, vm))) continue;
+            if (Keep(vm, $"\n\n{ProxmoxIdentity.Of(settings.GetValueOrDefault)}\n") is { } why) return why;
+        }
+        return Keep(AllNoted, "");
+    }
 
     /// <summary>What a VM named before our script: empty = nothing, null = not noted.</summary>
     private string? NoteOf(string vm)
@@ -133,46 +157,45 @@ public sealed class ProxmoxHook(Host host) : IHook
     }
 
     /// <summary>
-    /// The script of the VM that this one was cloned or restored from; null = none, or not known. Proxmox VE records no source, but copies
-    /// <c>meta</c> with its creation time. VMs from one template share that, so their scripts must agree.
+    /// The script of the guest that this one was cloned or restored from; null = none, or not known. Proxmox VE records no source, so the
+    /// scripts of all guests that it may have come from must agree.
     /// </summary>
     private string? InheritedBy(string vm)
     {
-        var nodes = Path.Combine(_cluster, "nodes");
-        if (SettingOf(vm, "meta") is not { } meta || !Directory.Exists(_earlier)) return null;
-        var folders = Directory.Exists(nodes) ? Directory.GetDirectories(nodes).Select(node => Path.Combine(node, "qemu-server")) : [];
+        if (_guests.OriginOf(vm) is not { } origin || !Directory.Exists(_earlier)) return null;
         var scripts = Directory.GetFiles(_earlier)
-            .Where(note => folders.Append(FolderOf(ProxmoxKind.Vm))
-                .Any(folder => SettingOf(Path.GetFileName(note), "meta", folder) == meta))
+            .Where(note => Path.GetFileName(note) is var other && other != vm && _guests.OriginOf(other) == origin)
             .Select(note => WholeFile.Read(note)?.Split('\n')[0]);
         return scripts.Distinct().ToList() is [{ Length: > 0 } script] ? script : null;
+    }
+
+    /// <summary>Notes a guest's own script, or that it has none; null, or why not.</summary>
+    private string? Note(string vm, string? script)
+    {
+        var path = script is null ? "" : PathOf(script);
+        if (path is null) return $"its hookscript {script} is on an unknown storage";
+        var identity = IdentityOf(vm) is { } known ? $"{known}\n" : "";
+        return Keep(vm, $"{script}\n{path}\n{identity}");
     }
 
     /// <summary>Names our script in a VM's configuration; null, or why not.</summary>
     private string? MakeAsk(string vm, ProxmoxStorage place)
     {
         var before = ScriptOf(vm);
-        if (before is not null && !IsOurs(before))
-        {
-            if (PathOf(before) is not { } path) return $"its hookscript {before} is on an unknown storage";
-            var identity = IdentityOf(vm) is { } known ? $"{known}\n" : "";
-            if (Keep(vm, $"{before}\n{path}\n{identity}") is { } why) return why;
-        }
-        else if (before is null && Keep(vm, null) is { } why)
-        {
-            return why;
-        }
-
-        return host.Run(KindOf(vm).Program, ["set", vm, "--hookscript", VolumeOn(place)]);
+        var isItsOwn = before is null || !IsOurs(before);
+        if (isItsOwn && Note(vm, before) is { } why) return why;
+        return host.Run(_guests.KindOf(vm).Program, ["set", vm, "--hookscript", VolumeOn(place)]);
     }
 
     private string? GiveBack(string vm)
     {
         var before = NoteOf(vm) ?? InheritedBy(vm);
         var why = string.IsNullOrEmpty(before)
-            ? host.Run(KindOf(vm).Program, ["set", vm, "--delete", "hookscript"])
-            : host.Run(KindOf(vm).Program, ["set", vm, "--hookscript", before]);
-        return why ?? Keep(vm, null);
+            ? host.Run(_guests.KindOf(vm).Program, ["set", vm, "--delete", "hookscript"])
+            : host.Run(_guests.KindOf(vm).Program, ["set", vm, "--hookscript", before]);
+        if ((why ?? Keep(vm, null)) is { } failure) return failure;
+        var wasTheLast = Directory.Exists(_earlier) && Directory.GetFiles(_earlier).Length == 1;
+        return wasTheLast ? Keep(AllNoted, null) : null;
     }
 
     /// <summary>Keeps what a VM had before, or forgets it. A cluster's file system may stand still: not for ever.</summary>
@@ -230,16 +253,6 @@ public sealed class ProxmoxHook(Host host) : IHook
         return Storages().FirstOrDefault(s => s.Id == id)?.FileOf(name) is { } file ? host.At(file) : null;
     }
 
-    private IEnumerable<string> VmsHere() => ProxmoxKind.All.Select(FolderOf).Where(Directory.Exists)
-        .SelectMany(folder => Directory.GetFiles(folder, "*.conf")).Select(f => Path.GetFileNameWithoutExtension(f))
-        .Order(StringComparer.Ordinal);
-
-    /// <summary>The folder with this node's configurations of a kind.</summary>
-    private string FolderOf(ProxmoxKind kind) => Path.Combine(_cluster, kind.Folder);
-
-    private ProxmoxKind KindOf(string vm) =>
-        File.Exists(Path.Combine(FolderOf(ProxmoxKind.Container), $"{vm}.conf")) ? ProxmoxKind.Container : ProxmoxKind.Vm;
-
     /// <summary>Managed VMs of this host that do not name our script, and others that do.</summary>
     private (List<string> Come, List<string> Left) Changed(string list, ProxmoxStorage place)
     {
@@ -247,18 +260,14 @@ public sealed class ProxmoxHook(Host host) : IHook
         var listed = new ManagedList(list);
         if (!listed.Exists) return ([], []);
         var managed = listed.Ids(Driver).ToHashSet();
-        var naming = VmsHere().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
+        var naming = _guests.Here().ToLookup(vm => ScriptOf(vm) == VolumeOn(place));
         return ([.. naming[false].Where(IsManaged)], [.. naming[true].Where(vm => !managed.Contains(vm))]);
 
         bool IsManaged(string vm) => managed.Contains(vm) && !ProxmoxIdentity.Differ(listed.IdentityOf(Driver, vm), IdentityOf(vm));
     }
 
-    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(key => SettingOf(vm, key));
+    private string? IdentityOf(string vm) => ProxmoxIdentity.Of(_guests.Settings(vm).GetValueOrDefault);
 
     /// <summary>The hookscript that a VM of this host names; null = none.</summary>
-    private string? ScriptOf(string vm) => SettingOf(vm, "hookscript");
-
-    private string? SettingOf(string vm, string key, string? folder = null) =>
-        ProxmoxVmLine.Read(WholeFile.Read(Path.Combine(folder ?? FolderOf(KindOf(vm)), $"{vm}.conf")) ?? "")
-            .FirstOrDefault(line => line.Section == ProxmoxVmSection.Current && line.Key == key)?.Value;
+    private string? ScriptOf(string vm) => _guests.Settings(vm).GetValueOrDefault("hookscript");
 }

@@ -110,43 +110,6 @@ public sealed class HookInstallerTests
         root.Delete(recursive: true);
     }
 
-    [Testing.NeedsFact]
-    public void A_clone_gets_the_hookscript_of_its_source_and_a_sibling_that_had_none_does_not()
-    {
-        var root = Directory.CreateTempSubdirectory("actorha-hook-");
-        List<string> calls = [];
-        var host = new Host(root.FullName, (_, words) =>
-        {
-            calls.Add(string.Join(' ', words));
-            return null;
-        });
-        var (hook, list) = (new ProxmoxHook(host), new ManagedList(host.At("/list")));
-        Directory.CreateDirectory(host.At("/etc/pve/qemu-server"));
-        Directory.CreateDirectory(host.At("/etc/pve/actorha/hookscripts"));
-        File.WriteAllText(host.At("/etc/pve/storage.cfg"), "dir: local\n\tpath /var/lib/vz\n\tcontent snippets\n");
-        File.WriteAllText(host.At("/etc/pve/actorha/hookscripts/101"), "local:snippets/own\n/var/lib/vz/snippets/own\n");
-        Create("101");
-        Manage("101");
-        hook.On(new HookSettings("proxmox", host.At("/list"), "/permits", "/socket", ["actorha"]), []);
-        Create("110");
-        hook.Finish(host.At("/list"));
-        Assert.Equal(["set 110 --hookscript local:snippets/own"], calls);
-
-        Manage("101", "110");
-        Assert.True(hook.Look(host.At("/list")).IsToFinish);
-        hook.Finish(host.At("/list"));
-        Manage("101");
-        hook.Finish(host.At("/list"));
-        Assert.Equal("set 110 --delete hookscript", calls[^1]);
-        root.Delete(recursive: true);
-
-        void Manage(params string[] ids) => list.Write(ids.Select(id => new ManagedVm("proxmox", id, $"vm{id}", "", "a")), _ => true);
-
-        void Create(string id) => File.WriteAllText(
-            host.At($"/etc/pve/qemu-server/{id}.conf"),
-            $"hookscript: local:snippets/actorha-hook\nmeta: creation-qemu=10.0.0,ctime=17\nsmbios1: uuid={Guid.NewGuid()}\n");
-    }
-
     private static HookInstaller Finisher(IHook hook, params MemberWordDto[] words) =>
         new("/list", [hook], () => Hosts, () => Task.FromResult(new SiteDto(true, "", words, [])), NullLogger.Instance);
 

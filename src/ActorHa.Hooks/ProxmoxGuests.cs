@@ -1,0 +1,54 @@
+using ActorHa.Configuration.Proxmox;
+
+namespace ActorHa.Hooks;
+
+/// <summary>The guests' configuration files, as far as the hook's installation reads them.</summary>
+/// <param name="cluster">Proxmox VE's cluster file system.</param>
+internal sealed class ProxmoxGuests(string cluster)
+{
+    /// <summary>The settings that a container's clone gets anew, and those that ActorHa or a task changes, without their numbers.</summary>
+    private static readonly string[] NotCloned =
+        ["hostname", "net", "rootfs", "mp", "unused", "parent", "lock", "protection", "tags", "onboot", "hookscript"];
+
+    /// <summary>The IDs of this node's guests.</summary>
+    public IEnumerable<string> Here() => ProxmoxKind.All.Select(kind => Path.Combine(cluster, kind.Folder))
+        .Where(Directory.Exists)
+        .SelectMany(folder => Directory.GetFiles(folder, "*.conf"))
+        .Select(file => Path.GetFileNameWithoutExtension(file))
+        .Order(StringComparer.Ordinal);
+
+    /// <summary>The kind of a guest of this node.</summary>
+    public ProxmoxKind KindOf(string id) =>
+        File.Exists(FileOf(cluster, ProxmoxKind.Container, id)) ? ProxmoxKind.Container : ProxmoxKind.Vm;
+
+    /// <summary>The current settings of a guest of this node; empty if it is not here.</summary>
+    public Dictionary<string, string> Settings(string id) => Read(FileOf(cluster, KindOf(id), id));
+
+    /// <summary>The current settings of a guest; empty if no node has it.</summary>
+    public Dictionary<string, string> OnAnyNode(string id)
+    {
+        var folder = Path.Combine(cluster, "nodes");
+        string[] nodes = [cluster, .. Directory.Exists(folder) ? Directory.GetDirectories(folder) : []];
+        var files = nodes.SelectMany(node => ProxmoxKind.All.Select(kind => FileOf(node, kind, id)));
+        return files.FirstOrDefault(File.Exists) is { } file ? Read(file) : [];
+    }
+
+    /// <summary>
+    /// What a guest has in common with its clones; null = nothing is known. For a VM that is <c>meta</c>, with its creation time. A
+    /// container has no such setting, so all that a clone copies stands in for it.
+    /// </summary>
+    public string? OriginOf(string id)
+    {
+        var settings = OnAnyNode(id);
+        if (!settings.ContainsKey("rootfs")) return settings.GetValueOrDefault("meta");
+        var copied = settings.Where(setting => !NotCloned.Contains(setting.Key.TrimEnd([.. "0123456789"])));
+        return string.Join('\n', copied.OrderBy(setting => setting.Key, StringComparer.Ordinal));
+    }
+
+    private static string FileOf(string node, ProxmoxKind kind, string id) => Path.Combine(node, kind.Folder, $"{id}.conf");
+
+    private static Dictionary<string, string> Read(string file) => ProxmoxVmLine.Read(WholeFile.Read(file) ?? "")
+        .Where(line => line is { Section: ProxmoxVmSection.Current, Key: not null })
+        .DistinctBy(line => line.Key)
+        .ToDictionary(line => line.Key!, line => line.Value);
+}
