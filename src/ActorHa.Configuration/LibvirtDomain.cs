@@ -68,8 +68,7 @@ public sealed class LibvirtDomain
         get
         {
             var most = Bytes(_domain.Element("maxMemory"));
-            var bytes = most > 0 ? most : Bytes(_domain.Element("memory"));
-            return bytes == 0 ? 0 : (bytes + Mebibyte - 1) / Mebibyte + ProcessMb(bytes / Mebibyte);
+            return HostMemoryMb(most > 0 ? most : GuestBytes);
         }
     }
 
@@ -80,6 +79,9 @@ public sealed class LibvirtDomain
     public IReadOnlyList<long> HugePageSizes => _domain.Element("memoryBacking")?.Element("hugepages") is { } pages
         ? [.. pages.Elements("page").Select(page => Bytes(page, (string?)page.Attribute("size"))).DefaultIfEmpty(0).Distinct()]
         : [];
+
+    /// <summary>What a guest with so many bytes of memory takes on a host, MiB.</summary>
+    public static long HostMemoryMb(long bytes) => bytes == 0 ? 0 : (bytes + Mebibyte - 1) / Mebibyte + ProcessMb(bytes / Mebibyte);
 
     /// <summary>What a QEMU process needs beside the memory of its guest, MiB.</summary>
     public static long ProcessMb(long guestMb) => 96 + guestMb / 256;

@@ -215,6 +215,29 @@ public sealed class GuestCommandTests : IAsyncLifetime
     private static ListedGuestDto Managed(string name, string id) =>
         new(name, "proxmox", id, $"proxmox/{id}/old", "applejack", true, true, GuestProtection.Protected, "");
 
+    [Theory]
+    [InlineData(true, "--all", true)]
+    [InlineData(true, "--all --yes", false)]
+    [InlineData(false, "--all", false)]
+    public async Task Only_a_persons_answer_sets_clear_mmp(bool isPerson, string options, bool isSet)
+    {
+        agent.Answers["GET /config"] = new ConfigDto(7, "", $$"""
+            {{Config}}
+            cluster.devices.bmcs { driver = ipmi, user = fencer }
+            cluster.hosts.applejack.fencing = [ { device = bmcs, plug = "192.0.2.21" } ]
+            """);
+        agent.Answers["GET /status"] = Samples.Well with { Vms = [Samples.Well.Vms[2] with { Name = "wiki" }] };
+        Add("proxmox-lxc", "110", "wiki", false, new()
+        {
+            ["nodes/rainbowdash/lxc/110.conf"] = "hostname: wiki\nrootfs: nas:110/vm-110-disk-0.raw\n",
+            ["storage.cfg"] = "nfs: nas\n\tpath /mnt/pve/nas\n",
+        });
+        var run = new Run { Person = isPerson, Typed = "yes\n" };
+        var (_, text, _) = await run.Of(["--socket", agent.Socket, "vm", "add", .. options.Split(' ')]);
+        Assert.Contains("second guard", text);
+        Assert.Equal(isSet, AppliedConfig.Policies.ClearMmp);
+    }
+
     private void Vm(string id, string name, string setting = "", bool running = true, string ha = "") =>
         Add("proxmox", id, name, running, new()
         {

@@ -34,6 +34,10 @@ public sealed partial class ProxmoxOperationTests
         Assert.Equal(run, await WritesAsync(A));
         await RestartsAsync("vzdump", Wiki, "--mode", "stop");
         await RestartsAsync("api", Ann, "rollback", Wiki, "before", "--start", "1");
+        await DoAsync(A, "/usr/bin/touch", $"/run/qemu-server/ct-{Wiki}.migration-fails");
+        Assert.Contains("migration aborted", (await Site.RunAsync(A, "api", Ann, "migrate", Wiki, B, "--restart")).Said);
+        run = await WritesAsync(A, not: run);
+        await DoAsync(A, "/bin/rm", $"/run/qemu-server/ct-{Wiki}.migration-fails");
         await DoAsync(A, "api", Ann, "migrate", Wiki, B, "--restart");
         await WritesAsync(B);
         await NothingWasRestartedAsync();

@@ -1,4 +1,5 @@
 using ActorHa.Cli.Commands;
+using ActorHa.Cli.Setup;
 using ActorHa.Configuration;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
@@ -45,7 +46,7 @@ internal sealed class AddGuests(Call call, bool yes)
         }
 
         if (wanted.Count == 0) call.Terminal.Out.WriteLine("every guest is managed or ignored already");
-        var code = Plan(current, import) is var (text, names) ? await ApplyAsync(current, text, names) : ExitCodes.Ok;
+        var code = Plan(current, import) is var (text, names) ? await ApplyAsync(current, import, text, names) : ExitCodes.Ok;
         return code == ExitCodes.Ok && hasRefused ? ExitCodes.Refused : code;
     }
 
@@ -87,12 +88,18 @@ internal sealed class AddGuests(Call call, bool yes)
         static string VmOf(HoconError error) => error.Key.Split('.') is ["cluster", "vms", var vm, ..] ? vm : "";
     }
 
-    private async Task<int> ApplyAsync(CurrentConfig current, string text, Dictionary<ListedGuestDto, string> names)
+    private async Task<int> ApplyAsync(CurrentConfig current, GuestImport import, string text, Dictionary<ListedGuestDto, string> names)
     {
         var all = warnings.Values.SelectMany(each => each).ToList();
         foreach (var warning in all) call.Terminal.Out.WriteLine($"warning: {Terminal.Plain(warning)}");
         var question = $"Add {UnprotectedGuests.List([.. names.Values])} to the cluster?";
         if ((all.Count > 0 || AlwaysAsks) && !yes && !call.Terminal.Confirm(question)) return ExitCodes.Bad;
+        if (import.HasClearableMmp([.. names.Keys]))
+        {
+            var answers = new InitAnswers(call.Terminal, asks: call.Terminal.InputIsTerminal && !yes);
+            text = MmpProposal.Offer(text, current.Config, answers, call.Terminal.Out.WriteLine);
+        }
+
         List<string> stopped = [.. names.Where(each => !each.Key.Running).Select(each => each.Value)];
         var code = await current.ReplaceAsync(text, command => command with { KeepStopped = stopped });
         if (code == ExitCodes.Ok) await ReportAsync(names.ToDictionary(each => each.Value, each => each.Key));

@@ -33,7 +33,8 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
 
         if (kind is not null) CheckProxmox(guest, kind.ResourceOf(guest.Id));
         var (report, secrets) = (new ImportReport(), new SecretFiles(null));
-        if (Read([guest], report, secrets).Vms.Count == 0) throw Refusal.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
+        if (Read([guest], report, secrets).Vms is not [var vm, ..]) throw Refusal.Of(guest.Id, report.Findings[^1].Text, "a QEMU guest");
+        if (kind == ProxmoxKind.Vm) CheckSize(guest, vm);
         var warnings = report.Findings.Where(finding => finding.Fate == Fate.Unsafe).Select(finding => finding.Text);
         return [.. warnings, .. secrets.Count > 0 ? [$"{guest.Name}: passwords in its definition are left out"] : Array.Empty<string>()];
     }
@@ -48,7 +49,19 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
         return (new DraftPrinter("").PrintVmKeys(draft), guests.ToDictionary(guest => guest, guest => vms[(guest.Driver, guest.Id)].Name));
     }
 
+    /// <summary>See <see cref="Draft.HasClearableMmp"/>.</summary>
+    public bool HasClearableMmp(IReadOnlyList<ListedGuestDto> guests) =>
+        Read(guests, new ImportReport(), new SecretFiles(null)).HasClearableMmp;
+
     public void Dispose() => folder.Delete(recursive: true);
+
+    /// <summary>The configuration does not hold the size of a Proxmox VM, so its reader cannot check this.</summary>
+    private void CheckSize(ListedGuestDto guest, VmDraft vm)
+    {
+        var most = config.Hosts.Values.Max(host => host.MemoryMb);
+        if (vm.MemoryMb > most)
+            throw Refusal.Of(guest.Id, $"{vm.MemoryMb} MiB", $"at most {most} MiB", "no host has more, so it could never start");
+    }
 
     private void CheckProxmox(ListedGuestDto guest, string resource)
     {

@@ -16,6 +16,7 @@ internal sealed class CorosyncConf
     {
         var read = new CorosyncFile(file.Text);
         (Name, NameAt, NeedsBothNodes) = (read.Name, new(file.Name, read.NameLine, 1), read.NeedsBothNodes);
+        Nodes = read.Nodes;
         foreach (var node in read.Nodes.Where(n => n.Name.Length > 0))
         {
             // Of several links the first one; a name would need a name server, which may be lost with a host.
@@ -32,6 +33,9 @@ internal sealed class CorosyncConf
 
     /// <summary>Two nodes and no QDevice.</summary>
     public bool NeedsBothNodes { get; }
+
+    /// <summary>The nodes as the file has them.</summary>
+    public IReadOnlyList<CorosyncMember> Nodes { get; }
 
     /// <summary>The names of all members.</summary>
     public IEnumerable<string> Members => members.Keys;

@@ -29,6 +29,12 @@ internal sealed class Draft
     /// <summary>Virtual machines.</summary>
     public List<VmDraft> Vms { get; } = [];
 
+    /// <summary>The lines of the further links.</summary>
+    public List<string> Links { get; } = [];
+
+    /// <summary>A container that fails over would wait for ext4's multi-mount protection, unless <c>clear-mmp</c> is set.</summary>
+    public bool HasClearableMmp { get; set; }
+
     /// <summary>Those of one driver, by what their hypervisor calls them.</summary>
     public Dictionary<string, VmDraft> VmsOf(string driver) =>
         Vms.Where(v => v.Driver == driver).ToDictionary(v => v.Source, StringComparer.Ordinal);
@@ -117,7 +123,7 @@ internal sealed record VmDraft(string Name, string Driver)
     /// <summary>What the driver starts; null = another source says it.</summary>
     public string? Definition { get; set; }
 
-    /// <summary>Memory that it takes on a host; null = no source says it.</summary>
+    /// <summary>Memory that it takes on a host at present; null = no source says it.</summary>
     public long? MemoryMb { get; set; }
 
     /// <summary>Which one goes first where not all fit; null = as all.</summary>

@@ -77,7 +77,6 @@ internal sealed class DraftPrinter(string source)
     private void PrintVms(Draft draft)
     {
         Open("vms");
-        if (draft.Vms.Exists(v => v.MemoryMb is not null)) Note("memory: guest memory plus the overhead of its QEMU process.");
         foreach (var vm in draft.Vms)
         {
             if (vm != draft.Vms[0]) text.Append('\n');
@@ -102,6 +101,8 @@ internal sealed class DraftPrinter(string source)
         text.Append('\n');
         PrintDevices(draft);
         PrintHosts(draft.Hosts);
+        if (draft.Links.Count > 0) Note(CorosyncLinks.Comment);
+        foreach (var link in draft.Links) Line(link);
         text.Append('\n');
         if (draft.Hosts.Count <= 2)
         {
@@ -114,7 +115,7 @@ internal sealed class DraftPrinter(string source)
     private void PrintHosts(IReadOnlyList<HostDraft> hosts)
     {
         Open("hosts");
-        Note("memory: the total available to VMs. Reserve about 2G for the host itself.");
+        Note("memory: the total available to VMs. Reserve about 2G for the host itself, and the limit of ZFS's cache.");
         foreach (var host in hosts) PrintHost(host.Name, host.Fencing);
         foreach (var missing in Missing(hosts)) PrintHost(missing, []);
         Close();
@@ -209,7 +210,7 @@ internal sealed class DraftPrinter(string source)
         Open(vm.Name);
         Line($"driver = {vm.Driver}");
         if (vm.Priority is { } priority) Line(string.Create(CultureInfo.InvariantCulture, $"priority = {priority}"));
-        if (vm.MemoryMb is { } memory) Line($"memory = {Units.PrintMebibytes(memory)}");
+        if (vm.MemoryMb is { } memory) Note($"Its memory follows its hypervisor, and was {Units.PrintMebibytes(memory)}.");
         if (!vm.Placement.Failover) Line("failover = no");
         if (vm.Placement.Hosts is not { } hosts)
         {

@@ -37,8 +37,11 @@ internal sealed partial class ProxmoxConfig
             : ProxmoxKind.Vm;
 
     /// <summary>See <see cref="ContainerTies"/>.</summary>
-    public IEnumerable<(string Why, Origin At)> Ties =>
-        from line in ProxmoxVmLine.Read(file.Text) let why = ContainerTies.Of(line) where why is not null select (why, At(line.Number));
+    public IEnumerable<(string Why, Origin At)> Ties(ProxmoxStorages storages) =>
+        from line in ProxmoxVmLine.Read(file.Text)
+        let why = ContainerTies.Of(line, storages.All)
+        where why is not null
+        select (why, At(line.Number));
 
     /// <summary>Where changes stand that wait for the next start; null = there are none.</summary>
     public Origin? Pending { get; }

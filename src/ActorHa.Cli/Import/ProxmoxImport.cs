@@ -42,6 +42,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
             if (corosync is null || corosync.Find(node) is not null) AddHost(node, corosync?.Find(node));
             else report.LeftOut(new(files.Corosync!, 1, 1), $"the node {node}, which is no longer a member of the cluster");
         }
+        if (corosync is not null) ReadLinks(corosync, new(files.Corosync!, 1, 1));
         foreach (var vm in files.Vms) ReadVm(vm);
         draft.Vms.RemoveAll(replaced.Contains);
         startup.Apply();
@@ -55,6 +56,13 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         draft.Name ??= new NewNames("cluster").For(name);
         if (draft.Name != name) report.Changed(at, $"the cluster {name} is called {draft.Name}");
         else report.TakenOver(at, $"the cluster {name}");
+    }
+
+    private void ReadLinks(CorosyncConf corosync, Origin at)
+    {
+        var hosts = draft.Hosts.Where(host => host.Address is not null).Select(host => (host.Name, host.Address!)).ToList();
+        draft.Links.AddRange(CorosyncLinks.Further(corosync.Nodes, hosts, MemberDraft.AddressIn));
+        if (draft.Links.Count > 0) report.TakenOver(at, CorosyncLinks.Advice);
     }
 
     private void AddHost(string node, CorosyncNode? member)
@@ -111,6 +119,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         var replication = new ProxmoxReplication(storages, from);
         var ties = new ProxmoxNodeDependencies(config, storages, from.Vmid, draft, replication);
         Bind(ties, vm, home);
+        draft.HasClearableMmp |= ties.HasClearableMmp && vm.Placement.Failover;
         replication.Propose(vm, ties, report);
         ReadStart(config, vm);
         ReadState(config, from.Vmid, vm);

@@ -18,10 +18,11 @@ internal sealed class ProxmoxNodeDependencies
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);
         foreach (var (key, value, at) in config.Named("rootfs").Concat(config.Numbered("mp")))
         {
+            HasClearableMmp |= IsSharedImage(First(value, "volume"));
             if (!First(value, "volume").StartsWith('/')) Disk(key, value, at);
             else HasSharedDisks |= new ProxmoxValue(value) is var options && options.Is("shared") && !options.Is("ro");
         }
-        foreach (var (why, at) in config.Ties) Bind(at, why);
+        foreach (var (why, at) in config.Ties(storages)) Bind(at, why);
         foreach (var (key, value, at) in config.Numbered("hostpci", "usb")) PassedThrough(key, value, at);
         foreach (var (key, value, at) in config.Numbered("serial", "parallel"))
             if (value.StartsWith("/dev/", StringComparison.Ordinal)) Bind(at, $"the port {value} is passed through to it ({key})");
@@ -45,6 +46,16 @@ internal sealed class ProxmoxNodeDependencies
 
     /// <summary>Whether it writes to a disk on shared storage.</summary>
     public bool HasSharedDisks { get; private set; }
+
+    /// <summary>Whether it is a container with an ext4 volume to which <c>clear-mmp</c> applies.</summary>
+    public bool HasClearableMmp { get; }
+
+    /// <summary>Whether a container's volume is a file or a logical volume on shared storage.</summary>
+    private bool IsSharedImage(string volume)
+    {
+        if (storages.Find(volume.Split(':')[0]) is not { IsShared: true } storage) return false;
+        return storage.VolumeGroup is not null || (storage.HasFiles && volume.EndsWith(".raw", StringComparison.Ordinal));
+    }
 
     private void Disk(string key, string value, Origin at)
     {

@@ -12,6 +12,9 @@ internal sealed class ProxmoxStorages
     /// <summary>Whether a storage.cfg was read.</summary>
     public bool IsGiven { get; private set; }
 
+    /// <summary>The storages that were read.</summary>
+    public IEnumerable<ProxmoxStorage> All => storages.Values;
+
     /// <summary>Takes a storage.cfg.</summary>
     public void Read(SourceFile file)
     {

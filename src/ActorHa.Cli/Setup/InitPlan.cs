@@ -1,3 +1,4 @@
+using ActorHa.Cli.Guests;
 using ActorHa.Cli.Import;
 using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
@@ -6,6 +7,7 @@ using ActorHa.Hocon;
 using ActorHa.Hooks;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Checks;
 
 namespace ActorHa.Cli.Setup;
 
@@ -34,21 +36,22 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
         foreach (var added in hosts.Skip(draft.Hosts.Count)) draft.AddHost(added.Name, new Origin("--host", 1, 1));
         var name = answers.Assume(options.Name, "--name", "Name of the cluster", draft.Name ?? "actorha", InitAnswers.WhyNoName);
         draft.Name = name.ToLowerInvariant();
-        var memory = answers.Assume(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(), WhyNoSize);
+        var memory = answers.Assume(options.Memory, "--memory", "Memory for VMs on each host", UsualMemory(host), WhyNoSize);
         FenceChoices.Add(draft, options, answers);
         if (!isProxmox) FindDomains(host, draft, report);
         if (options.NoVms) draft.Vms.Clear();
         var text = new DraftPrinter("actorha init").PrintNew(draft, witness?.Name, memory);
         if (choices.FurtherLinks(members).ToList() is [_, ..] links)
         {
-            text += $"\n# Corosync's other links. A host that is heard on any link is not powered off.\n{string.Join('\n', links)}\n";
-            choices.Notes.Add("corosync's other links are used too; if the guests are on one of them, set policies.guest-link");
+            text += $"\n# {CorosyncLinks.Comment}\n{string.Join('\n', links)}\n";
+            choices.Notes.Add(CorosyncLinks.Advice);
         }
 
         const string share = "Give the witness the fence passwords";
         var hasChoice = witness is not null && draft.Devices.Count > 0;
         if (hasChoice && !answers.AssumeYesOrNo(options.WitnessFences, "--witness-fences", share, usual: true))
             text += "\ncluster.policies.witness-fences = no\n";
+        if (draft.HasClearableMmp && !options.NoVms) text = MmpProposal.Offer(text, Generated(text), answers, choices.Notes.Add);
         var notes = report.Findings.Where(f => !options.NoVms && f.Fate is Fate.Unsafe or Fate.LeftOut).Select(f => f.Text);
         return new(text, Generated(text), members, [.. choices.Notes, .. notes]);
     }
@@ -116,10 +119,12 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
             : throw new BadRequestException($"two members have {twice.Key}: each needs its own name and address");
     }
 
-    /// <summary>This machine's memory in whole GiB, less what the host itself needs.</summary>
-    private static string UsualMemory()
+    /// <summary>This machine's memory in whole GiB, less what the host itself and ZFS's cache need.</summary>
+    private static string UsualMemory(Host host)
     {
         var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Mebibyte;
+        // By default the cache may take nearly all memory. doctor then asks for a lower limit.
+        total -= Math.Min(MemoryChecks.ZfsCacheMb(host), total / 2);
         return Units.PrintMebibytes(total > 2 * HostReserveMb ? (total - HostReserveMb) / 1024 * 1024 : total / 2);
     }
 

@@ -51,22 +51,9 @@ internal sealed class MemberChoices(InitOptions options, InitAnswers answers, IR
     /// <summary>
     /// Lines for <c>cluster.links</c>: each link of corosync, for the members that do not have it as their main one.
     /// </summary>
-    public IEnumerable<string> FurtherLinks(IReadOnlyList<MemberAddress> members)
-    {
-        for (var number = 0; number < corosync.Select(node => node.Links.Count).DefaultIfEmpty().Max(); number++)
-        {
-            List<string> entries = [];
-            foreach (var member in members)
-            {
-                var written = corosync.FirstOrDefault(node => node.Name.Equals(member.Name, StringComparison.OrdinalIgnoreCase))?.Links;
-                var address = written?.ElementAtOrDefault(number) is { } text ? _network.AddressOf(text) : null;
-                if (address?.AddressFamily == member.Address.AddressFamily && !address.Equals(member.Address))
-                    entries.Add($"{member.Name} = \"{address}\"");
-            }
-
-            if (entries.Count > 1) yield return $"cluster.links.link{number} {{ {string.Join(", ", entries)} }}";
-        }
-    }
+    public IEnumerable<string> FurtherLinks(IReadOnlyList<MemberAddress> members) => CorosyncLinks
+        .Further(corosync, [.. members.Select(member => (member.Name, member.Address))], _network.AddressOf)
+        .Select(line => $"cluster.{line}");
 
     private static string Take(List<string> given, string name)
     {

@@ -33,5 +33,11 @@ public static class ProxmoxIdentity
     /// common is enough.
     /// </summary>
     public static bool Differ(string? one, string? other) =>
-        !string.IsNullOrEmpty(one) && !string.IsNullOrEmpty(other) && one != other && !one.Split(',').Intersect(other.Split(',')).Any();
+        Parts(one) is [_, ..] these && Parts(other) is [_, ..] those && !these.Intersect(those).Any();
+
+    /// <summary>A container's default host name is CT and its ID, which the next container with that ID has too.</summary>
+    private static List<string> Parts(string? identity) =>
+        [.. (identity ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).Where(part => !IsDefaultName(part))];
+
+    private static bool IsDefaultName(string part) => part is ['c', 't', _, _, _, ..] && part[2..].All(char.IsAsciiDigit);
 }

@@ -16,6 +16,11 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
 {
     private readonly ConcurrentDictionary<VmName, Task<string?>> _calls = new();
 
+    /// <summary>
+    /// The hypervisor can start a guest without the hook. A process that it has started meanwhile is not killed, but left to the rules.
+    /// </summary>
+    internal bool SparesOtherStarts { get; init; }
+
     /// <summary>Whether a start of this VM was called for and has not ended.</summary>
     internal bool IsOpen(VmName vm) => _calls.TryGetValue(vm, out var call) && !call.IsCompleted;
 
@@ -41,6 +46,8 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
         await Task.WhenAny(answer, Task.Delay(patience, mayGoOn));
         var trouble = Trouble(answer, mayGoOn);
         var vm = await processes.FindAsync(order.Vm, CancellationToken.None);
+        if (SparesOtherStarts && vm is { Process.Epoch: null })
+            return No(order, "its hypervisor has just started it") with { IsBlocked = true };
         if (trouble is null)
         {
             if (vm is null) return No(order, "it was started, but its process was not found");

@@ -52,7 +52,7 @@ public sealed class ClusterConfTests : IDisposable
               }
 
               hosts {
-                # memory: the total available to VMs. Reserve about 2G for the host itself.
+                # memory: the total available to VMs. Reserve about 2G for the host itself, and the limit of ZFS's cache.
                 celestia {
                   memory = FILL_IN
                   fencing = [ { device = chassis, plug = 1 } ]

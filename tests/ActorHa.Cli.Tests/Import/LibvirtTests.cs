@@ -50,7 +50,7 @@ public sealed class LibvirtTests : IDisposable
                 # Each of its hosts needs /dev/mapper/mail on shared storage, the bridge br0.
                 mail {
                   driver = libvirt
-                  memory = 4208M
+                  # Its memory follows its hypervisor, and was 4208M.
             """.ReplaceLineEndings("\n"), text, StringComparison.Ordinal);
         Assert.Equal(Mail.Replace("twilight", "", StringComparison.Ordinal).ReplaceLineEndings("\n"), DefinitionOf(text, "mail"));
         Assert.DoesNotContain("twilight", text + error, StringComparison.Ordinal);
@@ -169,7 +169,7 @@ public sealed class LibvirtTests : IDisposable
         const string most = "<maxMemory slots='16' unit='GiB'>64</maxMemory>\n  <memory ";
         var file = bench.File("mail.xml", Mail.Replace("<memory ", most, StringComparison.Ordinal));
         var (_, text, error) = await bench.Import("libvirt", file);
-        Assert.Contains("      memory = 65888M\n", text, StringComparison.Ordinal);
+        Assert.Contains("      # Its memory follows its hypervisor, and was 65888M.\n", text, StringComparison.Ordinal);
         Assert.Contains("mail.xml:5: changed: mail: planned with 65888M, the most it can grow to", error, StringComparison.Ordinal);
     }
 
@@ -199,7 +199,7 @@ public sealed class LibvirtTests : IDisposable
     {
         var domain = Mail.Replace("<memory unit='KiB'>4194304</memory>", memory, StringComparison.Ordinal);
         var (_, text, _) = await bench.Import("libvirt", bench.File("mail.xml", domain));
-        Assert.Contains($"      memory = {taken}\n", text, StringComparison.Ordinal);
+        Assert.Contains($"      # Its memory follows its hypervisor, and was {taken}.\n", text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -328,7 +328,7 @@ public sealed class LibvirtTests : IDisposable
         var (code, text, _) = await bench.Import("libvirt", bench.File("mail.xml", Mail), "--cluster-conf", cluster);
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains(
-            "memory = 4208M\n      hosts = [ luna, celestia ]\n      definition = \"\"\"<domain ",
+            "# Its memory follows its hypervisor, and was 4208M.\n      hosts = [ luna, celestia ]\n      definition = \"\"\"<domain ",
             text,
             StringComparison.Ordinal);
         Assert.Equal("OK: harmony, 2 hosts, 1 witness, 1 virtual machine", await bench.Check(text));

@@ -88,7 +88,7 @@ public sealed class ProxmoxRuleTests : IDisposable
         var (text, report) = await Import(rules, "startup: order=1");
         Assert.Equal(("wiki [ a ]", "wiki [ a ]"), (Keys(text, "with"), Keys(text, "after")));
         Assert.Contains("wiki proxmox-lxc", Keys(text, "driver"), StringComparison.Ordinal);
-        Assert.Contains("wiki 256M", Keys(text, "memory"), StringComparison.Ordinal);
+        Assert.Contains("and was 256M", text, StringComparison.Ordinal);
         Assert.Contains("ha-manager remove ct:200", report, StringComparison.Ordinal);
         Assert.Contains("only with failback-restart = yes", report, StringComparison.Ordinal);
     }

@@ -50,12 +50,11 @@ public sealed class ProxmoxTests : IDisposable
         Assert.Equal(ExitCodes.Ok, code);
         Assert.Contains("""
               vms {
-                # memory: guest memory plus the overhead of its QEMU process.
                 # 101 in Proxmox VE, called mail there.
                 mail {
                   driver = proxmox
                   priority = 890
-                  memory = 4208M
+                  # Its memory follows its hypervisor, and was 4208M.
                   hosts = [ celestia, luna ]
                   after = [ lists-example-org ]
                   stop-grace = 2m
@@ -66,7 +65,7 @@ public sealed class ProxmoxTests : IDisposable
                 lists-example-org {
                   driver = proxmox
                   priority = 900
-                  memory = 2152M
+                  # Its memory follows its hypervisor, and was 2152M.
                   hosts = [ luna, celestia ]
                   definition = "102"
                 }
@@ -139,7 +138,7 @@ public sealed class ProxmoxTests : IDisposable
         const string snapshot = "[before-upgrade]";
         var waiting = Mail.Replace(snapshot, $"[PENDING]\ncores: 4\nmemory: {pending}\n\n{snapshot}", StringComparison.Ordinal);
         var (_, text, error) = await bench.Import("proxmox", Site(waiting));
-        Assert.Contains($"      memory = {planned}\n", text, StringComparison.Ordinal);
+        Assert.Contains($"      # Its memory follows its hypervisor, and was {planned}.\n", text, StringComparison.Ordinal);
         Assert.Contains("101.conf:11: changed: mail: pending changes take effect at its next start", error, StringComparison.Ordinal);
     }
 

@@ -199,6 +199,30 @@ public sealed class InitPlanTests : IDisposable
         Assert.Contains("must be a third machine", refusal.Message);
     }
 
+    [Theory]
+    [InlineData("yes\n", true)]
+    [InlineData("\n", false)]
+    [InlineData(null, false)]
+    public void Only_a_persons_answer_sets_clear_mmp(string? typed, bool isSet)
+    {
+        WithNodes("ash 192.0.2.11", "elm 192.0.2.12");
+        _machine.With("/etc/pve/storage.cfg", "lvm: san\n\tvgname vms\n\tshared 1\n");
+        _machine.With("/etc/pve/nodes/ash/lxc/110.conf", "hostname: wiki\nrootfs: san:vm-110-disk-0\n");
+        var plan = Make(Bmcs with { Hosts = [], Watchdog = "no", Plugs = ["ash=192.0.2.21", "elm=192.0.2.22"] }, typed);
+        Assert.Equal(isSet, plan.Config.Policies.ClearMmp);
+        Assert.Contains("second guard", $"{_asked}{string.Concat(plan.Notes)}");
+        Assert.All(plan.Config.Vms.Values, vm => Assert.True(vm.MemoryIsTold));
+    }
+
+    [Fact]
+    public async Task The_import_keeps_the_second_link_too()
+    {
+        WithNodes("ash 192.0.2.11 198.51.100.1", "elm 192.0.2.12 198.51.100.2");
+        using var bench = new Import.ImportBench();
+        var (_, text, _) = await bench.Import("proxmox", _machine.Host.At("/etc/pve"));
+        Assert.Contains("""links.link1 { ash = "198.51.100.1", elm = "198.51.100.2" }""", text);
+    }
+
     private static IEnumerable<string> Members(InitPlan plan) => plan.Members.Select(member => $"{member.Name} {member.Address}");
 
     /// <summary>Each node is its name and its links, and has one VM.</summary>

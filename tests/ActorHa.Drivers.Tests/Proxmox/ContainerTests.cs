@@ -55,6 +55,79 @@ public sealed class ContainerTests
     }
 
     [NeedsFact(Needs, root: true)]
+    public async Task A_reboot_from_inside_with_a_slow_hook_is_busy_and_is_not_killed_by_a_start()
+    {
+        await using var cluster = new StandInCluster(true, A);
+        var ct = cluster.AddContainer(A);
+        var agent = cluster.Agent(A, [ct], patience: 8);
+        await StartAsync(cluster, agent, ct);
+        var files = $"{cluster.NodeOf(A).Run}/ct-{ct.Id}";
+        await File.WriteAllTextAsync($"{files}.slow-pre-start", "");
+        cluster.Call(A, "pct", "exec", ct.Id, "--", "/bin/bash", "-c", "kill -INT 1");
+        await Bench.UntilAsync(() => File.Exists($"{files}.in-pre-start"));
+
+        await ActivityAsync(agent, ct.Vm);
+        // This start waits for longer than a request for a reboot counts by itself.
+        Assert.True((await agent.StartAsync(Order(ct), None)).IsBlocked);
+        Assert.True((await ActivityAsync(agent, ct.Vm)).IsBusy);
+
+        var racing = agent.StartAsync(Order(ct), None);
+        File.Delete($"{files}.slow-pre-start");
+        Assert.False((await racing).Started);
+        await Bench.UntilAsync(() => agent.FindAsync(None).Result.Any(found => found.Vm == ct.Vm && found.Epoch is null));
+    }
+
+    [NeedsFact(Needs + " mke2fs /dev/loop-control", root: true)]
+    public async Task A_start_that_waits_for_its_mount_on_its_own_host_goes_on_in_the_background()
+    {
+        await using var cluster = new StandInCluster(true, A);
+        Programs.Run("mke2fs", "-q", "-t", "ext4", $"{Directory.CreateDirectory($"{cluster.Dir}/images/9")}/vm-9-disk-1.raw", "8M");
+        var (ct, agent) = Add(cluster, "mp0: nas:9/vm-9-disk-1.raw,mp=/data");
+        var slow = $"{cluster.NodeOf(A).Run}/ct-{ct.Id}.slow-pre-start";
+        await File.WriteAllTextAsync(slow, "");
+
+        Assert.True(await agent.StartAsync(Order(ct), None).WaitAsync(Generous) is { IsBlocked: true, GoesOn: true });
+        await Bench.UntilAsync(() => ActivityAsync(agent, ct.Vm).Result.IsStarting);
+        File.Delete(slow);
+        await Bench.UntilAsync(() => agent.FindAsync(None).Result.Any(found => found.Vm == ct.Vm && found.Epoch == new Epoch(3)));
+        await agent.StopAsync(ct.Vm, TimeSpan.Zero, None);
+    }
+
+    [Fact]
+    public async Task A_failure_from_before_the_last_run_is_not_the_answer_to_the_next_start()
+    {
+        int? init = null;
+        using var starts = new BackgroundStarts(1, _ => init);
+        var order = Order((new("mail"), "101"));
+        var first = new TaskCompletionSource<StartAnswer>();
+        await starts.RunAsync(order, _ => first.Task, _ => "mounting", None);
+        init = 7;
+        first.SetResult(new(order.Vm, order.Epoch, false, 0, "old"));
+        await Bench.UntilAsync(() => !starts.IsRunning(order.Vm));
+
+        var next = new StartAnswer(order.Vm, order.Epoch, false, 0, "new");
+        Assert.Equal(next, await starts.RunAsync(order, _ => Task.FromResult(next), _ => null, None));
+    }
+
+    [NeedsFact]
+    public void A_containers_memory_leaves_out_its_page_cache()
+    {
+        var root = Directory.CreateTempSubdirectory("actorha-groups-");
+        File.WriteAllText($"{root.CreateSubdirectory("lxc/101").FullName}/memory.stat", "anon 300\nfile 9000\nshmem 20\nanon_thp 100\n");
+        var groups = new ContainerGroups(root.FullName);
+        var (known, unknown) = (groups.MemoryOf("101"), groups.MemoryOf("102"));
+        root.Delete(recursive: true);
+        Assert.Equal((320, null), (known, unknown));
+    }
+
+    [Theory]
+    [InlineData("ct102,bc:24:11:00:00:01", "ct102,bc:24:11:00:00:02", true)]
+    [InlineData("ct102,bc:24:11:00:00:01", "wiki,bc:24:11:00:00:01", false)]
+    [InlineData("ct102", "ct102,bc:24:11:00:00:01", false)]
+    public void The_default_host_name_identifies_no_container(string one, string other, bool differ) =>
+        Assert.Equal(differ, Configuration.Proxmox.ProxmoxIdentity.Differ(one, other));
+
+    [NeedsFact(Needs, root: true)]
     public async Task It_is_not_released_while_its_unit_may_restart_or_a_control_group_has_a_process()
     {
         await using var cluster = new StandInCluster(true, A);
@@ -176,6 +249,9 @@ public sealed class ContainerTests
         var ct = cluster.AddContainer(A, lines);
         return (ct, cluster.Agent(A, [ct]));
     }
+
+    private static async Task<VmActivity> ActivityAsync(IFollowsOperations agent, VmName vm) =>
+        (await agent.SearchAsync(None)).Activities[vm];
 
     private static StartOrder Order((VmName Vm, string Id) ct) => new(ct.Vm, new(3), ct.Id) { Driver = "proxmox-lxc" };
 

@@ -223,6 +223,46 @@ public sealed class PrerequisitesTests : IDisposable
         Assert.Equal([new("/mnt/pve/away"), new("/srv/own", false), new("/srv/b")], new Prerequisites(_files, Self, _root).Folders(file));
     }
 
+    [Theory]
+    [InlineData("/dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file", false)]
+    [InlineData("/dev/serial/by-id\tdev/serial/by-id none bind,optional,create=dir", false)]
+    [InlineData("/dev/null sys/module/apparmor/parameters/enabled none bind 0 0", false)]
+    [InlineData("/mnt/pve/nas/scans srv none bind,create=dir", false)]
+    [InlineData("/dev/ttyUSB0 dev/ttyUSB0 none bind,create=file", true)]
+    [InlineData("/dev/sdb1 dev/sdb1 none bind,optional,create=file", true)]
+    [InlineData("/dev/data/photos dev/photos none bind,optional,create=file", true)]
+    [InlineData("/srv/photos srv none bind,optional", true)]
+    [InlineData("/mnt/pve/nas2/scans srv none bind", true)]
+    [InlineData("/mnt/pve/nas/../../../srv srv none bind", true)]
+    [InlineData("/var/lib/vz/scans srv none bind", true)]
+    public void A_raw_mount_ties_a_container_unless_it_is_an_optional_device_or_on_shared_storage(string entry, bool ties) =>
+        Assert.Equal(ties, WhyLocal($"lxc.mount.entry: {entry}").Length > 0);
+
+    [Theory]
+    [InlineData("lxc.idmap: u 0 100000 70000", null)]
+    [InlineData("lxc.idmap: u 0 100000 70001", "the line root:100000:70001 in /etc/subuid (lxc.idmap)")]
+    [InlineData("lxc.idmap = u 1000 1000 1", "the line root:1000:1 in /etc/subuid (lxc.idmap)")]
+    [InlineData("lxc.idmap: g 44 44 1", "the line root:44:1 in /etc/subgid (lxc.idmap)")]
+    [InlineData("lxc.hook.pre-start: /opt/prepare now", "/opt/prepare (lxc.hook.pre-start)")]
+    [InlineData("lxc.hook.start: /inside", null)]
+    [InlineData("lxc.hook.autodev: sh -c true", null)]
+    [InlineData("lxc.net.1.link: wlan7", "network card wlan7 (lxc.net.1.link)")]
+    [InlineData("lxc.mount.entry: /dev/dri/card7 dev/card none bind", "/dev/dri/card7 (lxc.mount.entry)")]
+    [InlineData("lxc.mount.entry: /dev/dri/card7 dev/card none bind,optional", null)]
+    public void What_a_raw_setting_needs_is_checked_on_this_host(string line, string? missing)
+    {
+        Write("/etc/subuid", "root:165536:4464\nann:1000:1\n0:100000:65536\n");
+        Assert.Equal(missing, Missing(line).SingleOrDefault());
+    }
+
+    [Fact]
+    public void The_efi_disk_and_disks_with_a_cache_count_as_cached_files()
+    {
+        var file = Read("efidisk0: nas:101/a.raw", "scsi0: nas:101/b.raw", "scsi1: nas:101/c.raw,cache=writeback", "scsi2: san:d");
+        var files = ProxmoxDisks.Files(file, _files.Storages()).Select(one => (Path.GetFileName(one.Path), one.IsCached));
+        Assert.Equal([("a.raw", true), ("b.raw", false), ("c.raw", true)], files);
+    }
+
     private static VmFile Read(params string[] lines) => new(new MemberName("hosta"), string.Join('\n', lines));
 
     private List<string> Missing(params string[] lines) => [.. new Prerequisites(_files, Self, _root).Missing("101", Read(lines))];

@@ -39,4 +39,5 @@ internal interface IGuestHandle : IDisposable
 /// <param name="Claimed">What its hypervisor says of it; null if it has no name.</param>
 /// <param name="Name">The name that it shows by itself; null = none.</param>
 /// <param name="Disks">The disks that it shows by itself.</param>
-internal sealed record ScannedGuest(int Pid, VmProcess? Claimed, string? Name, DiskSet Disks);
+/// <param name="MemoryMb">The memory that it shows by itself, MiB; 0 = none.</param>
+internal sealed record ScannedGuest(int Pid, VmProcess? Claimed, string? Name, DiskSet Disks, long MemoryMb = 0);

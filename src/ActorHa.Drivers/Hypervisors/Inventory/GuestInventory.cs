@@ -58,6 +58,7 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
         return new HostGuest(process.Claimed?.Driver ?? PlainQemu, process.Claimed?.Id ?? name, name)
         {
             Identity = process.Claimed?.Identity ?? "",
+            MemoryMb = process.MemoryMb,
             Disks = new(process.Disks.Names.Take(MostDisks).Select(disk => Cut(disk, LongestDisk))),
         };
     }

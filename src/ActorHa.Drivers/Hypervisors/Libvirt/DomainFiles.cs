@@ -56,7 +56,12 @@ internal sealed class DomainFiles(LibvirtOptions options, string driver)
         var name = Path.GetFileNameWithoutExtension(file.Name);
         var status = isStatus ? DomainStatus.Read(options.RuntimeDirectory, name) : null;
         if ((isStatus ? Running(status?.Domain) : Defined(options, name)) is not { } domain) return null;
-        var guest = new HostGuest(driver, name, name) { Identity = $"{domain.Uuid}", Disks = VmDisks.Of(domain) };
+        var guest = new HostGuest(driver, name, name)
+        {
+            Identity = $"{domain.Uuid}",
+            Disks = VmDisks.Of(domain),
+            MemoryMb = LibvirtDomain.HostMemoryMb(domain.GuestBytes),
+        };
         return new Parsed(stamp, guest, status?.Pid ?? 0);
 
         static LibvirtDomain? Running(XElement? element) => element is null ? null : LibvirtDomain.Of(element);

@@ -24,7 +24,8 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
 
     /// <summary>All QEMU processes as of the last scan, also those that are no VM of the cluster; the lowest pid first.</summary>
     public IEnumerable<ScannedGuest> Guests =>
-        _qemus.Values.OrderBy(qemu => qemu.Pid).Select(qemu => new ScannedGuest(qemu.Pid, qemu.Claimed, qemu.Named?.Vm.Value, qemu.Disks));
+        _qemus.Values.OrderBy(qemu => qemu.Pid)
+            .Select(qemu => new ScannedGuest(qemu.Pid, qemu.Claimed, qemu.Named?.Vm.Value, qemu.Disks, qemu.MemoryMb));
 
     /// <summary>The process that is being looked at. Its arguments lie in its memory: where that is locked by a stuck thread, the look hangs.</summary>
     internal int At => _at;

@@ -18,6 +18,7 @@ internal sealed class QemuProcess
         (Pid, _line) = (pid, line);
         Words = Encoding.UTF8.GetString(line).TrimEnd('\0').Split('\0');
         Named = Arguments.Read(pid, Words);
+        MemoryMb = QemuArguments.HostMemoryMb(Words);
         _disks = new(ReadDisks);
     }
 
@@ -28,6 +29,9 @@ internal sealed class QemuProcess
 
     /// <summary>What its arguments say; null where they give it no name.</summary>
     internal VmProcess? Named { get; }
+
+    /// <summary>What it takes on this host according to its arguments, MiB; 0 = they do not say.</summary>
+    internal long MemoryMb { get; }
 
     /// <summary>What its hypervisor made of it at the last look.</summary>
     internal VmProcess? Claimed

@@ -38,6 +38,12 @@ internal sealed class Drive(VmSetting setting)
     /// <summary>The cloud-init image, which Proxmox VE writes again at each ordinary start.</summary>
     internal bool IsCloudInit => Path.GetFileNameWithoutExtension(Volume).EndsWith("-cloudinit", StringComparison.Ordinal);
 
+    /// <summary>
+    /// Whether it is opened through the page cache. Proxmox VE does that for EFI variables, the TPM's state and the cloud-init image.
+    /// </summary>
+    internal bool IsCached =>
+        setting.Key is "efidisk0" or "tpmstate0" || IsCloudInit || Value["cache"] is not (null or "none" or "directsync");
+
     /// <summary>Whether it is a disk that the guest can write to.</summary>
     internal bool IsWritable
     {

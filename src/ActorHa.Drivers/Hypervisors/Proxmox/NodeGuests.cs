@@ -30,6 +30,7 @@ internal sealed class NodeGuests(ClusterFiles files, MemberName self)
             Identity = file.Identity ?? "",
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
+            MemoryMb = file.MemoryMb,
             HasSavedMemory = file.HasSavedMemory,
             IsTagged = file.HasTag(ManagedTag.Name),
         };

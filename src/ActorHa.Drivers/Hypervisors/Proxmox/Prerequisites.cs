@@ -1,5 +1,6 @@
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
+using ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
@@ -28,6 +29,7 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
             .. file.Next("serial", "parallel").Select(port => OfPath(port.Value.Main(), port.Label)),
             .. file.Next("dev").Select(device => OfPath(device.Value.Main("path"), device.Label)),
             .. file.Next("virtiofs").Select(share => OfMapping("directory", share.Value.Main("dirid"), share.Label)),
+            .. new ContainerNeeds(root).Missing(file, isHere: file.Node == self),
             OfHugePages(file.NextValue("hugepages")),
             OfProcessors(file.NextValue("affinity")),
         ];
@@ -40,7 +42,10 @@ internal sealed class Prerequisites(ClusterFiles files, MemberName self, string 
     {
         var bound = file.NextDrives.Where(d => d.IsBindMount).Select(d => new HostFolder(d.Volume, d.Value.Is("shared")));
         var mapped = file.Next("virtiofs").SelectMany(share => MapsHere("directory", share.Value.Main("dirid"))).Select(map => map["path"]);
-        return bound.Concat(mapped.OfType<string>().Select(path => new HostFolder(path)));
+        // A raw entry either ties the container, or lies in a storage that is declared shared, so an empty folder raises no doubt.
+        var raw = file.MountEntries.Where(entry => !entry.IsDevice && (entry.IsWritableFolder || !entry.IsOptional))
+            .Select(entry => new HostFolder(entry.Source, MayBeShared: false));
+        return bound.Concat(raw).Concat(mapped.OfType<string>().Select(path => new HostFolder(path)));
     }
 
     private string? OfDrive(Drive drive, VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)

@@ -11,7 +11,8 @@ internal abstract partial class ProxmoxBackend
         _files.Find(config.Definition) is { } file ? ProxmoxDisks.Paths(file, _files.Storages(), _options.HostRoot) : [];
 
     /// <summary>
-    /// Proxmox VE activates its volumes and knows which are shared, and its QEMU locks no files. It breaks no lock on Ceph.
+    /// Proxmox VE activates its volumes and knows which are shared, and its QEMU locks no files. It breaks no lock on Ceph,
+    /// and ends no delegation on NFS.
     /// </summary>
     public virtual VmStorageParts StorageOf(VmName vm, string definition)
     {
@@ -23,6 +24,7 @@ internal abstract partial class ProxmoxBackend
         return new([], [.. images.OfType<RbdImage>()])
         {
             OfHypervisor = [.. ProxmoxDisks.OnDevices(file, storages)],
+            UnlockedFiles = [.. ProxmoxDisks.Files(file, storages)],
             Folders = [.. _prerequisites.Folders(file)],
             MountPoints = [.. storages.Values.Select(storage => storage.MountPoint).OfType<string>()],
         };

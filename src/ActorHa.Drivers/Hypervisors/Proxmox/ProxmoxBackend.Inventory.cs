@@ -12,7 +12,7 @@ internal abstract partial class ProxmoxBackend
 
     public void KnowIdentities(IReadOnlyDictionary<VmName, string> identities) => _numbers.KnowIdentities(identities);
 
-    public IReadOnlyList<HostGuest> ListGuests() => _inventory.List();
+    public virtual IReadOnlyList<HostGuest> ListGuests() => _inventory.List();
 
     public VmName? VmOf(HostGuest guest) =>
         _numbers.Managed.TryGetValue(guest.Id, out var vm) && !_numbers.IsOther(guest.Id, guest.Identity) ? vm : null;

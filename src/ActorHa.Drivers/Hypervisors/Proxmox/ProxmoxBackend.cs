@@ -90,12 +90,15 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// <summary>How long one start may take.</summary>
     protected virtual TimeSpan StartTimeout => _options.StartPatience;
 
+    /// <summary>See <see cref="DelegatedStart.SparesOtherStarts"/>.</summary>
+    protected virtual bool StartsGuestsUnasked => false;
+
     private string Program => _options.ProgramOf(_files.Kind);
 
     public virtual void Begin(IVmProcessMonitor processes)
     {
         _processes = processes;
-        _starts = new DelegatedStart(processes, StartTimeout);
+        _starts = new DelegatedStart(processes, StartTimeout) { SparesOtherStarts = StartsGuestsUnasked };
     }
 
     public void Know(IReadOnlyDictionary<VmName, string> definitions) => _numbers.Know(definitions);

@@ -19,10 +19,9 @@ internal static class ProxmoxDisks
     internal static string WhyLocal(string id, VmFile file, ClusterFiles files)
     {
         var writable = file.AllDrives.Where(d => d.IsWritable && !(d.IsMountPoint && d.IsPath)).ToList();
-        if (writable.Count == 0) return string.Join("; ", file.Ties);
         var storages = files.Storages();
         var reasons = writable.Where(d => !IsShared(d, storages)).GroupBy(d => d.Storage ?? d.Volume);
-        return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)).Concat(file.Ties));
+        return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)).Concat(file.Ties(storages)));
     }
 
     /// <summary>What to read to find out whether this node reaches the VM's disks; a volume's own name where nothing can be read.</summary>
@@ -34,6 +33,17 @@ internal static class ProxmoxDisks
             if (drive.IsPath || storage?.FileOf(name) is not null) yield return root + (storage?.FileOf(name) ?? drive.Volume);
             else if (storage?.VolumeGroup is { } group) yield return ActiveVolume($"{root}/dev/{group}", name) ?? drive.Volume;
             else yield return drive.Volume;
+        }
+    }
+
+    /// <summary>The files on shared storage that a VM or its start writes to.</summary>
+    internal static IEnumerable<(string Path, bool IsCached)> Files(VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages)
+    {
+        var written = file.AllDrives.Where(drive => drive.IsWritable || drive.IsCloudInit);
+        foreach (var drive in written.Where(drive => !drive.IsMountPoint && IsShared(drive, storages)))
+        {
+            var path = drive.Storage is { } storage ? storages[storage].FileOf(drive.Volume.Split(':', 2)[1]) : drive.Volume;
+            if (path is not null) yield return (path, drive.IsCached);
         }
     }
 

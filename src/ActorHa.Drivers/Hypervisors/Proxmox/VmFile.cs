@@ -23,7 +23,7 @@ internal sealed class VmFile
     private const long DefaultMemoryMb = 512;
     private readonly Dictionary<string, string> _now = [];
     private readonly Dictionary<string, string> _next = [];
-    private readonly List<string> _ties = [];
+    private readonly List<ProxmoxVmLine> _lines = [];
 
     /// <summary>Reads it.</summary>
     /// <param name="node">In whose directory it stands: that node has the VM.</param>
@@ -36,7 +36,7 @@ internal sealed class VmFile
             var isPending = line.Section == ProxmoxVmSection.Pending;
             HasPending |= isPending;
             if (line.Key is { } key) (isPending ? _next : _now)[key] = line.Value;
-            if (ContainerTies.Of(line) is { } tie) _ties.Add(tie);
+            _lines.Add(line);
         }
     }
 
@@ -46,7 +46,18 @@ internal sealed class VmFile
     internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
 
     /// <summary>See <see cref="ContainerTies"/>.</summary>
-    internal IEnumerable<string> Ties => _ties.Distinct();
+    internal IEnumerable<string> Ties(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
+        _lines.Select(line => ContainerTies.Of(line, storages.Values)).OfType<string>().Distinct();
+
+    /// <summary>The settings that Proxmox hands to LXC as they are. Their keys can repeat.</summary>
+    internal IEnumerable<ProxmoxVmLine> RawSettings => _lines.Where(line => line.Key?.StartsWith("lxc.", StringComparison.Ordinal) == true);
+
+    /// <summary>The paths of the host that those settings mount.</summary>
+    internal IEnumerable<LxcMountEntry> MountEntries => _lines.Select(LxcMountEntry.Of).OfType<LxcMountEntry>();
+
+    /// <summary>Those of them that are folders of a shared storage, and that the container writes to.</summary>
+    internal IEnumerable<string> SharedEntries(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
+        MountEntries.Where(entry => entry.IsWritableFolder && entry.IsShared(storages.Values)).Select(entry => entry.Source);
 
     /// <summary>The folders of the host, or of a storage, that a container writes to.</summary>
     internal IEnumerable<Drive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));

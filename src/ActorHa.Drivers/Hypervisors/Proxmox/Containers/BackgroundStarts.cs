@@ -9,7 +9,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// not count against <c>starts-at-once</c> meanwhile: that would hold the VMs up.
 /// </summary>
 /// <param name="most">So many run at once. Each takes some hundred megabytes for Proxmox's programs.</param>
-internal sealed class BackgroundStarts(int most) : IDisposable
+/// <param name="newestInit">The process 1 of a container's newest run, which may have ended.</param>
+internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -27,18 +28,20 @@ internal sealed class BackgroundStarts(int most) : IDisposable
         StartOrder order, Func<CancellationToken, Task<StartAnswer>> start, Func<TimeSpan, string?> whyWaiting, CancellationToken cancel)
     {
         if (_open.GetValueOrDefault(order.Vm) is { } old && old.Epoch != order.Epoch) await CancelAsync(order.Vm);
-        var open = _open.GetOrAdd(order.Vm, _ => new Start(order.Epoch, token => InSlotAsync(start, token)));
+        var open = _open.GetOrAdd(order.Vm, _ => new Start(order.Epoch, newestInit(order.Definition), token => InSlotAsync(start, token)));
         using var cancelled = cancel.Register(open.Cancel);
         for (var age = TimeSpan.Zero; !open.Answer.IsCompleted; age += Pause)
         {
-            if ((open.Why ??= whyWaiting(age)) is { } why) return new(order.Vm, order.Epoch, false, 0, why) { IsBlocked = true };
+            if ((open.Why ??= whyWaiting(age)) is { } why)
+                return new(order.Vm, order.Epoch, false, 0, why) { IsBlocked = true, GoesOn = true };
             await Task.WhenAny(open.Answer, Task.Delay(Pause, CancellationToken.None));
         }
 
         _open.TryRemove(order.Vm, out _);
         var answer = await open.Answer;
-        // A search has found that run, and it is over by now.
-        var isPast = open.Why is not null && answer.Started && ProcessStamp.Of(answer.Pid) is null;
+        // An answer that nobody has collected says nothing of this try if the container has run since, and has ended.
+        var hasRun = newestInit(order.Definition) != open.InitBefore;
+        var isPast = open.Why is not null && (answer.Started ? ProcessStamp.Of(answer.Pid) is null : hasRun);
         return isPast ? await RunAsync(order, start, whyWaiting, cancel) : answer;
     }
 
@@ -70,13 +73,15 @@ internal sealed class BackgroundStarts(int most) : IDisposable
 
     private sealed class Start
     {
-        internal Start(Epoch epoch, Func<CancellationToken, Task<StartAnswer>> run)
+        internal Start(Epoch epoch, int? initBefore, Func<CancellationToken, Task<StartAnswer>> run)
         {
             var cancel = new CancellationTokenSource();
-            (Epoch, Cancel, Answer) = (epoch, cancel.Cancel, run(cancel.Token));
+            (Epoch, InitBefore, Cancel, Answer) = (epoch, initBefore, cancel.Cancel, run(cancel.Token));
         }
 
         internal Epoch Epoch { get; }
+
+        internal int? InitBefore { get; }
 
         internal Action Cancel { get; }
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
@@ -15,11 +13,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// <summary>Proxmox VE's containers. <c>pct</c> has systemd start each as <c>pve-container@ID.service</c>.</summary>
 internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 {
-    /// <summary>SIGPWR, and SIGRTMIN+3.</summary>
-    private const int PowerFailure = 30, SystemdHalt = 37;
-
-    /// <summary>A start that has not mounted its volumes by then is waiting for them.</summary>
-    private static readonly TimeSpan MountsWithin = TimeSpan.FromSeconds(10);
+    /// <summary>A start that has not mounted its volumes by then is waiting for them. Images are likely to, after a crash.</summary>
+    private static readonly TimeSpan MountsImagesWithin = TimeSpan.FromSeconds(2), MountsFoldersWithin = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan HeardWithin = TimeSpan.FromMilliseconds(200);
 
@@ -28,20 +23,25 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
     private readonly StorageSystem _system = new();
     private readonly ContainerGroups _groups;
+    private readonly ContainerUnits _units;
     private readonly ContainerRuntime _runtime;
     private readonly ContainerExits _exits;
     private readonly ContainerVolumes _volumes;
     private readonly BackgroundStarts _background;
     private readonly ConcurrentDictionary<string, Task<string?>> _leftovers = new();
 
+    /// <summary>For each container whose unit was seen at rest, the last init before that; null = it had none.</summary>
+    private readonly ConcurrentDictionary<string, int?> _atRestAfter = new();
+
     internal ContainerBackend(HypervisorOptions options)
         : base(options, ProxmoxKind.Container)
     {
         _groups = new(_options.ControlGroups);
+        _units = new(_system, _options);
         _runtime = new(_groups, _numbers, Path.Combine(options.Qemu.RuntimeDirectory, ".proxmox"));
         _exits = new(_options.LxcPath, PidOf);
         _volumes = new(_system, _files, _options);
-        _background = new(DriverCapabilities.Of(Driver).WaitsAtOnce);
+        _background = new(DriverCapabilities.Of(Driver).WaitsAtOnce, PidOf);
     }
 
     public IGuestRuntime Runtime => _runtime;
@@ -51,20 +51,26 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     /// <summary>Multi-mount protection holds up each volume in turn.</summary>
     protected override TimeSpan StartTimeout => _options.StartPatience * 5;
 
-    /// <summary>An earlier agent may have begun it, which only the control groups show.</summary>
-    public bool HasBegun(StartOrder order) => _background.IsRunning(order.Vm) || _groups.ArePopulated(order.Definition);
+    /// <summary>A reboot from inside starts a container without asking the hook.</summary>
+    protected override bool StartsGuestsUnasked => true;
+
+    /// <summary>An earlier agent may have begun the start.</summary>
+    public bool HasBegun(StartOrder order) =>
+        _background.IsRunning(order.Vm) || IsRunning(order.Definition) || IsChanging(order.Definition);
 
     public override async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
     {
         var id = order.Definition;
-        var home = (await TryReadAsync(id, mayGoOn))?.Node;
+        var file = await TryReadAsync(id, mayGoOn);
+        var hasImages = file?.AllDrives.Any(drive => !drive.IsFolder) == true;
+        var mountsWithin = hasImages ? MountsImagesWithin : MountsFoldersWithin;
         return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, mayGoOn);
 
         string? WhyWaiting(TimeSpan age)
         {
-            if (home is { } node && node != _self && _hosts.IsOver(node))
+            if (file?.Node is { } node && node != _self && _hosts.IsOver(node))
                 return $"Proxmox is taking its configuration and its volumes over from {node}";
-            return age > MountsWithin && IsChanging(id) ? "Proxmox is still mounting its volumes, which ext4 delays after a crash" : null;
+            return age > mountsWithin && IsChanging(id) ? "Proxmox is still mounting its volumes, which ext4 delays after a crash" : null;
         }
     }
 
@@ -80,9 +86,14 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
             _say($"pct cannot shut {vm.Process.Vm} down: {e.Message}");
         }
 
-        var pid = vm.Process.Pid;
-        return _runtime.Find(vm.Process.Id!)?.Init.Pid != pid || Native.Kill(pid, HaltSignalOf(pid)) == 0;
+        var (id, pid) = (vm.Process.Id!, vm.Process.Pid);
+        var configured = (await TryReadAsync(id, cancel))?.Value("lxc.signal.halt");
+        return _runtime.Find(id)?.Init.Pid != pid || Native.Kill(pid, HaltSignal.Named(configured) ?? HaltSignal.UsualFor(pid)) == 0;
     }
+
+    /// <summary>A container counts with the memory that it uses, because its limit is no reservation.</summary>
+    public override IReadOnlyList<HostGuest> ListGuests() =>
+        [.. base.ListGuests().Select(guest => guest with { MemoryMb = _runtime.MemoryOf(guest.Id, guest.MemoryMb) })];
 
     public override async Task<string?> SettleAsync(VmName vm, CancellationToken cancel)
     {
@@ -138,14 +149,21 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         return base.DisposeAsync();
     }
 
-    protected override StartRefusal? Start(StartOrder order, CancellationToken mayGoOn) => IsChanging(order.Definition)
-        ? new("its control groups still have processes of an earlier start or run") { IsBlocked = true }
-        : base.Start(order, mayGoOn);
+    protected override StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
+    {
+        // After a crash the unit outlives the container by a moment.
+        AwaitCleanupAsync(order.Definition, CancellationToken.None).GetAwaiter().GetResult();
+        if (IsRunning(order.Definition)) return null;
+        if (!IsChanging(order.Definition)) return base.Start(order, mayGoOn);
+        return new("its unit or its control groups are still busy with an earlier start or run") { IsBlocked = true };
+    }
 
     protected override string? Run(StartOrder order, string[] words)
     {
         _runtime.Expect(order);
         var why = base.Run(order, words);
+        // Proxmox has begun a start of its own while pct was loading.
+        if (why?.Contains("already running", StringComparison.Ordinal) == true) why = null;
         // Without lxc-monitord, pct does not wait for the container.
         for (var began = Stopwatch.GetTimestamp(); why is null && !IsRunning(order.Definition); Thread.Sleep(LookAgain))
             if (Stopwatch.GetElapsedTime(began) > (IsChanging(order.Definition) ? StartTimeout : CleanupWithin)) break;
@@ -171,8 +189,11 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         if (File.Exists($"{_options.LxcPath}/{id}/reboot")) File.Delete($"{_options.LxcPath}/{id}/reboot");
     }
 
-    protected override Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout) =>
-        Task.FromResult(activity with { IsBusy = activity.IsBusy || IsChanging(id) });
+    protected override Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
+    {
+        var isStarting = _numbers.Managed.TryGetValue(id, out var vm) && _background.IsRunning(vm);
+        return Task.FromResult(activity with { IsBusy = activity.IsBusy || IsStillChanging(id), IsStarting = isStarting });
+    }
 
     protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
     {
@@ -194,18 +215,27 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         return await Task.WhenAny(check, Task.Delay(_options.Patience, cancel)) == check ? await check : HostStorage.Silent;
     }
 
-    /// <summary>It has no init, but is being started or cleaned up.</summary>
-    private bool IsChanging(string id) => !IsRunning(id) && _groups.ArePopulated(id);
+    /// <summary>Whether a container has no init, but is being started or cleaned up.</summary>
+    private bool IsChanging(string id) => !IsRunning(id) && (_groups.ArePopulated(id) || _units.MayBeActive(id));
 
-    /// <summary>After a reboot from inside, the unit queues its own restart while it stops.</summary>
+    /// <summary>
+    /// The same for searches, which come every few seconds. Once a unit is at rest, systemd is not asked until the container has run
+    /// again: only a task of Proxmox starts such a unit, and the search sees that task.
+    /// </summary>
+    private bool IsStillChanging(string id)
+    {
+        if (IsRunning(id)) return false;
+        var lastInit = PidOf(id);
+        if (_atRestAfter.TryGetValue(id, out var known) && known == lastInit) return _groups.ArePopulated(id);
+        if (IsChanging(id)) return true;
+        _atRestAfter[id] = lastInit;
+        return false;
+    }
+
     private string? WhyUnitMayStart(string id)
     {
-        string[] question = ["show", "--property=ActiveState,Job", $"pve-container@{id}.service", $"pve-container-debug@{id}.service"];
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < CleanupWithin; Thread.Sleep(LookAgain))
-        {
-            var lines = _system.Ask(_options.Patience, [_options.Systemctl, .. question]).Split('\n');
-            if (lines.All(line => line is "" or "Job=" or "ActiveState=inactive" or "ActiveState=failed")) return null;
-        }
+            if (!_units.Active().Contains(id)) return null;
         return $"its unit pve-container@{id} has not stopped";
     }
 
@@ -214,14 +244,5 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain))
             if (_exits.Of(process.Id!, process.Pid) is var how && (how is not null || Stopwatch.GetElapsedTime(began) > HeardWithin))
                 return how;
-    }
-
-    /// <summary>As LXC chooses it: systemd blocks its own signal, to read it from a descriptor.</summary>
-    private static int HaltSignalOf(int pid)
-    {
-        var status = Encoding.UTF8.GetString(ProcessTable.ReadFile($"/proc/{pid}/status") ?? []).Split('\n');
-        var blocked = status.FirstOrDefault(line => line.StartsWith("SigBlk:", StringComparison.Ordinal))?.Split('\t')[1] ?? "0";
-        var mask = ulong.Parse(blocked, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
-        return (mask >> (SystemdHalt - 1) & 1) == 1 ? SystemdHalt : PowerFailure;
     }
 }

@@ -33,8 +33,8 @@ internal sealed class ProcessStamp(int pid, string started)
 }
 
 /// <summary>
-/// The containers' control groups: <c>lxc/ID</c> has a container's own processes, and <c>lxc.monitor/ID</c> has <c>lxc-start</c> and the
-/// hooks that mount its volumes. Proxmox asks that monitor whether a container runs, and is wrong when the monitor has died.
+/// The containers' control groups: <c>lxc/ID</c> has a container's own processes, and <c>lxc.monitor/ID</c> has <c>lxc-start</c>.
+/// Proxmox asks that monitor whether a container runs, and is wrong when the monitor has died.
 /// </summary>
 /// <param name="mount">Where control groups are mounted. In the hybrid layout, version 2 is below that.</param>
 internal sealed class ContainerGroups(string mount)
@@ -51,6 +51,14 @@ internal sealed class ContainerGroups(string mount)
 
     /// <summary>Whether either group has a process.</summary>
     internal bool ArePopulated(string id) => IsPopulated($"{_root}/lxc/{id}") || IsPopulated($"{_root}/lxc.monitor/{id}");
+
+    /// <summary>The bytes of a container's memory that the kernel cannot simply drop; null if the kernel does not say.</summary>
+    internal long? MemoryOf(string id)
+    {
+        var rows = Lines($"{_root}/lxc/{id}/memory.stat").Select(line => line.Split(' ')).ToList();
+        if (rows.Count == 0) return null;
+        return rows.Where(row => row is ["anon" or "shmem", _]).Sum(row => long.Parse(row[1], CultureInfo.InvariantCulture));
+    }
 
     /// <summary>The first processes of both groups, for messages.</summary>
     internal string Describe(string id) =>

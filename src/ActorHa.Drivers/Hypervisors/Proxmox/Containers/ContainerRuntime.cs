@@ -12,7 +12,11 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// <param name="Init">Its process 1.</param>
 /// <param name="Monitor">Its <c>lxc-start</c>; null if that had died before the container was found.</param>
 /// <param name="Ours">The order that has started it; null if somebody else has.</param>
-internal sealed record ContainerRun(ProcessStamp Init, ProcessStamp? Monitor, (VmName Vm, Epoch Epoch)? Ours);
+internal sealed record ContainerRun(ProcessStamp Init, ProcessStamp? Monitor, (VmName Vm, Epoch Epoch)? Ours)
+{
+    /// <summary>The most memory that it was seen to use, MiB.</summary>
+    internal long PeakMb { get; set; }
+}
 
 /// <summary>
 /// Finds containers by their control groups. systemd starts them, so nothing of ours gets into their environment: a note in memory holds
@@ -23,6 +27,8 @@ internal sealed record ContainerRun(ProcessStamp Init, ProcessStamp? Monitor, (V
 /// <param name="notes">The folder of the notes.</param>
 internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers, string notes) : IGuestRuntime
 {
+    private const long MemoryStepMb = 256;
+
     private readonly ConcurrentDictionary<string, ContainerRun> _newest = new();
     private readonly Lock _noting = new();
     private volatile List<VmProcess> _scanned = [];
@@ -44,6 +50,18 @@ internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers
     {
         if (Newest(id) is { Init.IsAlive: true } known) return known;
         return groups.InitOf(id) is { } init ? _newest[id] = new(init, groups.MonitorOf(id, init), OrderOf(id, init)) : null;
+    }
+
+    /// <summary>
+    /// The most memory that the present run has used, MiB, or its limit if that is not known. Each change is an entry of the journal, so
+    /// the figure only rises, and in large steps.
+    /// </summary>
+    internal long MemoryOf(string id, long limitMb)
+    {
+        if (Find(id) is not { } run || groups.MemoryOf(id) is not { } bytes) return limitMb;
+        var steps = ((bytes >> 20) / MemoryStepMb) + 1;
+        run.PeakMb = Math.Max(run.PeakMb, steps * MemoryStepMb);
+        return Math.Min(limitMb, run.PeakMb);
     }
 
     /// <summary>The next init under this order's ID belongs to it.</summary>

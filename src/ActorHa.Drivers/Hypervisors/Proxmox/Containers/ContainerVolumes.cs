@@ -45,7 +45,8 @@ internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files,
     private string? Flush(VmFile file)
     {
         var storages = files.Storages();
-        foreach (var folder in file.Folders.Where(drive => ProxmoxDisks.IsShared(drive, storages)).Select(drive => PathOf(drive, storages)))
+        var shared = file.Folders.Where(drive => ProxmoxDisks.IsShared(drive, storages)).Select(drive => PathOf(drive, storages));
+        foreach (var folder in shared.Concat(file.SharedEntries(storages)))
         {
             if (folder is null || FileOwner.Open(folder, out _) is not (>= 0 and var fd)) continue;
             var error = SyncFileSystem(fd) == 0 ? null : Marshal.GetLastPInvokeErrorMessage();

@@ -36,8 +36,8 @@ internal sealed class ReplicatedVm
     {
         (Id, File, _files, Home, Jobs) = (id, file, files, files.NodeOf(file.Node), files.JobsOf(id));
         var storages = files.Storages();
-        _unreplicated.AddRange(file.Ties);
-        HasSharedDisks = file.Folders.Any(folder => ProxmoxDisks.IsShared(folder, storages));
+        _unreplicated.AddRange(file.Ties(storages));
+        HasSharedDisks = file.Folders.Any(folder => ProxmoxDisks.IsShared(folder, storages)) || file.SharedEntries(storages).Any();
         foreach (var drive in file.AllDrives.Where(drive => drive.IsWritable))
         {
             var storage = storages.GetValueOrDefault(drive.Storage ?? "");
