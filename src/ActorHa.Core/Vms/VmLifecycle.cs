@@ -90,7 +90,8 @@ public sealed class VmLifecycle(Instant started, TimeSpan retry)
             case VmLooked l when l.Asked < _migratedAt:
                 break;
             case VmLooked l when _busy == 0 && (l.Asked > _seen.Since || (!_known && l.Asked == _seen.Since)):
-                _activity = l.Activity;
+                // A hypervisor that has not answered in time says nothing about a start that goes on.
+                _activity = l.Activity.IsIncomplete ? l.Activity with { IsStarting = _activity.IsStarting } : l.Activity;
                 _migration.Copied(l.Activity.CopiedPercent, now);
                 if (l.Pid is null) _endedBy ??= l.Activity.EndedBy;
                 // Later it would be out of date, because the VM may have had other owners since.

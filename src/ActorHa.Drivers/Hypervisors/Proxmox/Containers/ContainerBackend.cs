@@ -155,7 +155,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         AwaitCleanupAsync(order.Definition, CancellationToken.None).GetAwaiter().GetResult();
         if (IsRunning(order.Definition)) return null;
         if (!IsChanging(order.Definition)) return base.Start(order, mayGoOn);
-        return new("its unit or its control groups are still busy with an earlier start or run") { IsBlocked = true };
+        return new(_units.WhyUnknown() ?? "its unit or its control groups are busy with an earlier start or run") { IsBlocked = true };
     }
 
     protected override string? Run(StartOrder order, string[] words)

@@ -12,17 +12,10 @@ internal sealed class ContainerUnits(StorageSystem system, ProxmoxOptions option
     private readonly AnswerCache<HashSet<string>> _recent = new(system.Time, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
 
     /// <summary>Whether a container's unit was active or had a job a moment ago. If systemd does not answer, it may.</summary>
-    internal bool MayBeActive(string id)
-    {
-        try
-        {
-            return _recent.Get(this, Active).Contains(id);
-        }
-        catch (IOException)
-        {
-            return true;
-        }
-    }
+    internal bool MayBeActive(string id) => Recent().Active?.Contains(id) != false;
+
+    /// <summary>Why systemd has not answered; null = it has.</summary>
+    internal string? WhyUnknown() => Recent().Failure;
 
     /// <summary>The containers whose unit is active or has a job. After a reboot from inside, a unit queues its own restart.</summary>
     /// <exception cref="IOException">systemd does not answer.</exception>
@@ -37,5 +30,17 @@ internal sealed class ContainerUnits(StorageSystem system, ProxmoxOptions option
             if (!isAtRest) active.UnionWith(lines[true].Select(line => line.Split('@', '.')[1]));
         }
         return active;
+    }
+
+    private (HashSet<string>? Active, string? Failure) Recent()
+    {
+        try
+        {
+            return (_recent.Get(this, Active), null);
+        }
+        catch (IOException e)
+        {
+            return (null, $"systemd does not say whether its unit is active: {e.Message}");
+        }
     }
 }
