@@ -25,6 +25,9 @@ internal sealed class DiskChanges
                 _notes.Add($"{vm} cannot start before {holder.Vm} is stopped, which still has one of its disks");
         Refusal ??= WhyUnknown(isRecorded ? [] : kept);
         _events.AddRange(s.Config.Vms.Where(vm => LosesPin(vm.Key, vm.Value)).Select(vm => new VmPinned(vm.Key, null)));
+        var handOvers = new DiskHandOvers(s, v, Config);
+        Refusal ??= handOvers.Refusal;
+        _events.AddRange(handOvers.Events);
     }
 
     /// <summary>The configuration to apply: the file's, with the definitions that have followed running VMs.</summary>

@@ -42,7 +42,7 @@ internal static class DiskFactRules
         }
 
         // A report is a comparison with the record, so it waits for the record's next state.
-        if (Record(s, self, vm, facts) is { } record) yield return record;
+        if (Record(s, v, vm, facts) is { } record) yield return record;
         else foreach (var report in Report(s, self, vm, facts)) yield return report;
 
         if (!IsOfItsProcess(state, facts) || !s.Owns(self, vm) || !state.Active) yield break;
@@ -73,9 +73,9 @@ internal static class DiskFactRules
         && Presence.Of(s, vm, v.Self).Reason != PresenceReason.Migration;
 
     /// <summary>The new record of what a VM's disks are, and which host has used them last; null = it stays.</summary>
-    private static (string, Event)? Record(ClusterState s, MemberName self, VmName vm, DiskFacts facts)
+    private static (string, Event)? Record(ClusterState s, View v, VmName vm, DiskFacts facts)
     {
-        var (state, storage) = (s.Vm(vm), VmStorage.Of(s, vm, self, facts));
+        var (self, state, storage) = (v.Self, s.Vm(vm), VmStorage.Of(s, vm, v.Self, facts));
         // An operator can accept a copy only of disks that are recorded, and a start that is refused records none.
         var hasNewReplica = storage?.Replicas.Except(state.Storage?.Replicas ?? DiskSet.Empty).IsEmpty == false;
         if (state.Waiting is not null && s.Owns(self, vm) && hasNewReplica)
@@ -84,7 +84,10 @@ internal static class DiskFactRules
             return ($"{vm} needs the DRBD resource {storage.Replicas}", new VmStorageRecorded(vm, recorded));
         }
 
-        if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, self, vm)) return null;
+        if (!IsOfItsProcess(state, facts) || !IsLastWriter(s, v, vm)) return null;
+        // The look may be older than the configuration that has given the VM a recorded disk.
+        var forgotten = state.Storage?.Names().Except(storage?.Names() ?? DiskSet.Empty) ?? DiskSet.Empty;
+        if (!Presence.HasProcess(s, vm, self) && forgotten.Names.Any(disk => v.DisksOf(vm, s.Config.Vms[vm]).Has(disk))) return null;
         var isRecorded = VmStorage.AreAlike(storage, state.Storage) && storage?.Host == state.Storage?.Host;
         return isRecorded ? null : ($"{self} has the disks of {vm}", new VmStorageRecorded(vm, storage));
     }
@@ -95,11 +98,14 @@ internal static class DiskFactRules
     private static bool IsOfItsProcess(VmState state, DiskFacts facts) => facts.AsOf >= state.Since && state.Writes is null;
 
     /// <summary>A guest that people run during maintenance counts before the journal's owner, which may be a host that is down.</summary>
-    private static bool IsLastWriter(ClusterState real, MemberName self, VmName vm)
+    private static bool IsLastWriter(ClusterState real, View v, VmName vm)
     {
-        var s = Trial.Of(real);
+        var (s, self) = (Trial.Of(real), v.Self);
         if (Presence.Hosts(s, vm).Any(other => other != self && Presence.IsReported(s, vm, other))) return false;
-        if (Presence.HasProcess(s, vm, self)) return true;
-        return !s.IsOwned(vm) && (real.Vm(vm).Storage?.Host ?? real.Vm(vm).LastHost) == self;
+        var wasLast = (real.Vm(vm).Storage?.Host ?? real.Vm(vm).LastHost) == self;
+        if (!Presence.HasProcess(s, vm, self)) return wasLast && !s.IsOwned(vm);
+        // The backup of a stopped VM starts a process that writes nothing.
+        var mayWrite = v.Vms.GetValueOrDefault(vm) is { Condition: VmCondition.Running, Activity.IsBackup: false };
+        return wasLast || mayWrite || real.Owns(self, vm);
     }
 }

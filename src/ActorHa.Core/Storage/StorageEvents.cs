@@ -40,13 +40,14 @@ public sealed record VmStorage(MemberName Host, ImmutableArray<DiskIdentity> Ide
         ? a == b
         : a.Identities.SequenceEqual(b.Identities) && a.Replicas.Equals(b.Replicas) && a.Doubts.SequenceEqual(b.Doubts);
 
+    /// <summary>The files and devices that it knows something of.</summary>
+    internal DiskSet Names() => new(Identities.Select(disk => disk.Name).Concat(Doubts.Select(disk => disk.Name)));
+
     /// <summary>One of these disks that a look has not found; null = none.</summary>
     internal string? WhichIsMissing(DiskFacts facts)
     {
         var lacksAReplica = Replicas.Names.Any(resource => facts.Replicas.All(copy => copy.Resource != resource));
-        return facts.Missing.Names.FirstOrDefault(name => lacksAReplica || IsRecorded(name));
-
-        bool IsRecorded(string name) => Identities.Any(disk => disk.Name == name) || Doubts.Any(disk => disk.Name == name);
+        return facts.Missing.Names.FirstOrDefault(name => lacksAReplica || Names().Has(name));
     }
 }
 

@@ -1,0 +1,61 @@
+namespace ActorHa.Core;
+
+/// <summary>What is recorded of a disk goes with it when a configuration renames its VM, or gives it to another one.</summary>
+internal sealed class DiskHandOvers
+{
+    private readonly ClusterState _s;
+    private readonly List<Event> _events = [];
+
+    /// <summary>Compares the records with the disks that the VMs will have.</summary>
+    public DiskHandOvers(ClusterState s, View v, ClusterConfig next)
+    {
+        _s = s;
+        var recorded = s.Config.Vms.Where(vm => s.Vm(vm.Key).Storage is not null).ToList();
+        var byDisk = recorded.SelectMany(vm => RecordOf(vm.Key).Names().Names, (vm, disk) => (Vm: vm.Key, Disk: disk))
+            .ToLookup(use => use.Disk, use => use.Vm);
+        var dropped = recorded.Where(vm => !next.Vms.ContainsKey(vm.Key)).ToLookup(vm => GuestOf(vm.Value), vm => vm.Key);
+        foreach (var (vm, config) in next.Vms)
+        {
+            var before = s.Config.Vms.GetValueOrDefault(vm);
+            if (before is not null && GuestOf(before) == GuestOf(config)) continue;
+            if (dropped[GuestOf(config)].ToList() is [var oldName, ..])
+            {
+                _events.Add(new VmStorageRecorded(vm, RecordOf(oldName)));
+                continue;
+            }
+
+            var disks = v.DisksOf(vm, config);
+            var users = disks.Names.SelectMany(disk => byDisk[disk]).Distinct().OrderBy(user => user == vm).ToList();
+            if (users.Exists(user => user != vm)) Merge(vm, disks, users);
+        }
+    }
+
+    /// <summary>What is recorded after the configuration.</summary>
+    public IEnumerable<Event> Events => _events.Where(record => _s.AllRead(record));
+
+    /// <summary>Why it may not be applied; null where it may.</summary>
+    public string? Refusal { get; private set; }
+
+    private static (string Driver, string Definition) GuestOf(VmConfig config) => (config.Driver, config.Definition);
+
+    private VmStorage RecordOf(VmName vm) => _s.Vm(vm).Storage!;
+
+    /// <summary>One record names one host, so that host must have the newest data of all former users.</summary>
+    private void Merge(VmName vm, DiskSet disks, List<VmName> users)
+    {
+        var records = users.ConvertAll(RecordOf);
+        if (records.Find(record => users.TrueForAll(user => HasNewest(user, record.Host))) is not { } newest)
+        {
+            Refusal ??= $"the file gives {vm} disks of {string.Join(" and ", users)}, whose newest data is on different hosts: "
+                + "copy the disks to one host, and accept them with actorha vm start VM --use-copy-on HOST";
+            return;
+        }
+
+        var identities = records.SelectMany(record => record.Identities).Where(disk => disks.Has(disk.Name));
+        var doubts = records.SelectMany(record => record.Doubts).Where(disk => disks.Has(disk.Name));
+        var replicas = _s.Vm(vm).Storage?.Replicas ?? DiskSet.Empty;
+        _events.Add(new VmStorageRecorded(vm, new(newest.Host, [.. identities], replicas) { Doubts = [.. doubts] }));
+    }
+
+    private bool HasNewest(VmName vm, MemberName host) => RecordOf(vm).Host == host || NewestData.OfCopies(_s, vm, host).IsYes;
+}
