@@ -28,7 +28,10 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
         }
 
         _isAccepted |= entry.Command == "use copy" && entry.Events.OfType<VmWanted>().Any(e => e.Vm == replication.Vm);
-        _stated.AddRange(entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm));
+        var changes = entry.Events.OfType<VmSourceChanged>().Where(e => e.Vm == replication.Vm).ToList();
+        _stated.AddRange(changes);
+        // In observe mode only people fail over. They may have run the VM on the old source again before an entry could say so.
+        _isAccepted |= world.Journal.State.IsObserving && changes.Exists(change => LacksWrites(change.Host));
         _givenUp.UnionWith(entry.Events.OfType<KeptCopyGivenUp>().Where(e => e.Vm == replication.Vm).Select(e => e.Copy));
     }
 
@@ -102,6 +105,9 @@ internal sealed class AuditReplication(WorldModel world, SimReplication replicat
     /// has made that host the source.
     /// </summary>
     private bool IsOutdated(SimMember host) => world.Journal.State.Vm(replication.Vm).Replication?.On(host.Name).Outdated is not null;
+
+    private bool LacksWrites(MemberName host) =>
+        replication.PoolOf(world.Member(host)).Disks[0] is { } disk && !_newest.IsSubsetOf(disk.Writes);
 
     /// <summary>The writes of a volume that has just been destroyed which no other copy has.</summary>
     private List<DateTimeOffset> OnlyIn(int disk, SimVolume volume)
