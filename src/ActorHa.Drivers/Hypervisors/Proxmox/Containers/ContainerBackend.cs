@@ -189,15 +189,15 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         if (File.Exists($"{_options.LxcPath}/{id}/reboot")) File.Delete($"{_options.LxcPath}/{id}/reboot");
     }
 
-    protected override Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
+    protected override async Task<VmActivity> CompleteAsync(string id, VmActivity activity, List<PveTask> work, TimeSpan readTimeout)
     {
         var isStarting = _numbers.Managed.TryGetValue(id, out var vm) && _background.IsRunning(vm);
-        return Task.FromResult(activity with { IsBusy = activity.IsBusy || IsStillChanging(id), IsStarting = isStarting });
+        return activity with { IsBusy = activity.IsBusy || await IsStillChangingAsync(id), IsStarting = isStarting };
     }
 
     protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
     {
-        for (var began = Stopwatch.GetTimestamp(); IsChanging(id) && Stopwatch.GetElapsedTime(began) < CleanupWithin;)
+        for (var began = Stopwatch.GetTimestamp(); await IsChangingAsync(id) && Stopwatch.GetElapsedTime(began) < CleanupWithin;)
             await Task.Delay(LookAgain, cancel);
     }
 
@@ -218,16 +218,19 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     /// <summary>Whether a container has no init, but is being started or cleaned up.</summary>
     private bool IsChanging(string id) => !IsRunning(id) && (_groups.ArePopulated(id) || _units.MayBeActive(id));
 
+    /// <summary>The same on a thread of its own, because systemd may be slow to answer.</summary>
+    private Task<bool> IsChangingAsync(string id) => HostStorage.OnThread(() => IsChanging(id));
+
     /// <summary>
     /// The same for searches, which come every few seconds. Once a unit is at rest, systemd is not asked until the container has run
     /// again: only a task of Proxmox starts such a unit, and the search sees that task.
     /// </summary>
-    private bool IsStillChanging(string id)
+    private async Task<bool> IsStillChangingAsync(string id)
     {
         if (IsRunning(id)) return false;
         var lastInit = PidOf(id);
         if (_atRestAfter.TryGetValue(id, out var known) && known == lastInit) return _groups.ArePopulated(id);
-        if (IsChanging(id)) return true;
+        if (await IsChangingAsync(id)) return true;
         _atRestAfter[id] = lastInit;
         return false;
     }
