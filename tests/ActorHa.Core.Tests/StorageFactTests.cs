@@ -51,6 +51,19 @@ public sealed class StorageFactTests
     }
 
     [Fact]
+    public void The_forecast_does_not_take_the_waits_of_a_past_failover_for_the_start_of_a_container()
+    {
+        var c = Ruled.Site((Mail, vm => vm with { Driver = "proxmox-lxc" }))
+            .And(new HostReported(A, I(1), []), new HostReported(B, I(1), []));
+        var entry = new JournalEntry(1, 1, "", A, DateTimeOffset.UnixEpoch, "", "", [], "", "", []);
+        var past = new PastFailover(A, entry, entry, new(Proof.Device, []), Sec(1), [new(Mail, B, Sec(1), Sec(61))]);
+        var times = new FailoverTimes(c.State.Config, [past]) { Starts = new[] { Sec(60) }.ToLookup(_ => Mail) }
+            .Of(Forecast.Of(c.State, c.View, A, new([A, B, W])));
+        Assert.Equal(8 + 2, times[Mail].TotalSeconds);
+        Assert.InRange(times[Lists].TotalSeconds, 1, 2);
+    }
+
+    [Fact]
     public void The_forecast_promises_no_start_on_a_copy_of_which_nothing_is_known()
     {
         var c = Case.TheSite().And(new VmStorageRecorded(Mail, new(A, [], new(["r0"]))));

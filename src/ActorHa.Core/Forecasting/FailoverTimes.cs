@@ -41,10 +41,8 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
         var byDevice = Median(_past.Where(f => f.Proof.Method == Proof.Device).Select(f => f.Fenced))
             ?? timers.LookAfter + timers.Settle + (DeviceCall(forecast.Host) * CallsOfAProof);
         var fenced = forecast.WatchdogWait is { } wait ? timers.SuspectAfter - timers.Challenge + wait : byDevice;
-        var starts = _past.SelectMany(f => f.Vms)
-            .Where(vm => vm.Running >= vm.Started)
-            .ToLookup(vm => vm.Vm, vm => vm.Running!.Value - vm.Started!.Value);
-        var usual = Median(starts.SelectMany(times => times)) ?? Median(Starts.SelectMany(times => times));
+        var (inFailovers, recent) = StartsWithoutWaits();
+        var usual = Median(inFailovers.SelectMany(times => times)) ?? Median(recent.SelectMany(times => times));
         Dictionary<VmName, TimeSpan> running = [];
         // A host starts only so many at once: each further one waits for the first start that ends.
         Dictionary<MemberName, PriorityQueue<VmName, TimeSpan>> hosts = [];
@@ -57,7 +55,7 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             // How long a guest needs from its start until its probes answer is not counted.
             begins = vm.After.Select(running.GetValueOrDefault).Append(begins).Append(fenced + (vm.Timeout ?? TimeSpan.Zero)).Max();
             var driver = config.Vms[vm.Vm].Capabilities;
-            var takes = Median(starts[vm.Vm]) ?? Median(Starts[vm.Vm]) ?? usual ?? driver.UsualStart;
+            var takes = Median(inFailovers[vm.Vm]) ?? Median(recent[vm.Vm]) ?? usual ?? driver.UsualStart;
             // A start that waits for a lock keeps no other from starting.
             underWay.Enqueue(vm.Vm, driver.StartsInPlace ? begins + takes : begins);
             var rounds = (earlier[(host, driver)] = earlier.GetValueOrDefault((host, driver), -1) + 1) / driver.WaitsAtOnce;
@@ -65,6 +63,21 @@ public sealed class FailoverTimes(ClusterConfig config, IEnumerable<PastFailover
             running[vm.Vm] = (begins > delay ? begins : delay) + takes;
         }
         return running;
+    }
+
+    /// <summary>In a failover, a container's start includes its waits. The forecast counts those as they would be now.</summary>
+    private (ILookup<VmName, TimeSpan> InFailovers, ILookup<VmName, TimeSpan> Recent) StartsWithoutWaits()
+    {
+        var inFailovers = _past.SelectMany(f => f.Vms)
+            .Where(vm => vm.Running >= vm.Started)
+            .Select(vm => (vm.Vm, Took: vm.Running!.Value - vm.Started!.Value))
+            .ToList();
+        var waited = inFailovers.Where(start => config.Vms.GetValueOrDefault(start.Vm)?.Capabilities.StartsInPlace == false).ToHashSet();
+        var recent = Starts.SelectMany(times => times, (times, took) => (times.Key, took));
+        return (ByVm(inFailovers), ByVm(recent));
+
+        ILookup<VmName, TimeSpan> ByVm(IEnumerable<(VmName Vm, TimeSpan Took)> starts) =>
+            starts.Where(start => !waited.Contains(start)).ToLookup(start => start.Vm, start => start.Took);
     }
 
     /// <summary>The lower of two in the middle, because outliers are slow ones, such as the first start after a boot.</summary>
