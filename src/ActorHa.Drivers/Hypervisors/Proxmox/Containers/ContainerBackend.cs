@@ -165,8 +165,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         // Proxmox has begun a start of its own while pct was loading.
         if (why?.Contains("already running", StringComparison.Ordinal) == true) why = null;
         // Without lxc-monitord, pct does not wait for the container.
-        for (var began = Stopwatch.GetTimestamp(); why is null && !IsRunning(order.Definition); Thread.Sleep(LookAgain))
-            if (Stopwatch.GetElapsedTime(began) > (IsChanging(order.Definition) ? StartTimeout : CleanupWithin)) break;
+        if (why is null) AwaitInit(order.Definition);
         _runtime.ExpectNone(order.Definition);
         return why;
     }
@@ -213,6 +212,19 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
             return why;
         });
         return await Task.WhenAny(check, Task.Delay(_options.Patience, cancel)) == check ? await check : HostStorage.Silent;
+    }
+
+    /// <summary>Asking systemd takes processor time from the starts, so it is done far less often than the look for the init.</summary>
+    private void AwaitInit(string id)
+    {
+        var askAt = CleanupWithin;
+        for (var began = Stopwatch.GetTimestamp(); !IsRunning(id); Thread.Sleep(LookAgain))
+        {
+            var waited = Stopwatch.GetElapsedTime(began);
+            if (waited <= askAt) continue;
+            if (waited > StartTimeout || !IsChanging(id)) return;
+            askAt = waited + CleanupWithin;
+        }
     }
 
     /// <summary>Whether a container has no init, but is being started or cleaned up.</summary>
