@@ -1,4 +1,5 @@
 # Containers in ops/storage-lab: real LXC under systemd, with ext4 and multi-mount protection on NFS and on LVM. pct is the stand-in's.
+# A UEFI VM on NFS runs beside them.
 # Each host's /etc/pve is served by a stand-in node outside, which ends with the host's power.
 # shellcheck disable=SC2154 # lab and hosts are set in machines.sh, dotnet and artifacts in lib.sh
 
@@ -35,12 +36,15 @@ start_proxmox() {
     printf '%s\n' "hostname: $kind" 'memory: 32' "rootfs: $kind:${volumes[$kind]}" 'mp0: /outside/out,mp=/out,shared=1' \
       >"$tree/nodes/applejack/lxc/${container[$kind]}.conf"
   done
+  printf '%s\n' 'name: uefi' 'memory: 32' 'bios: ovmf' 'efidisk0: nfs:303/vm-303-disk-0.raw' 'virtio0: nfs:303/vm-303-disk-1.raw' \
+    >"$tree/nodes/applejack/qemu-server/303.conf"
   start_node applejack
   start_node rainbowdash
 }
 
 install_pct() {
-  tar -c -C "$repository/tests/ActorHa.ProxmoxStandIn/Containers" --exclude=systemctl . | run_on "$1" tar -x -C /usr/local/sbin
+  tar -c -C "$repository/tests/ActorHa.ProxmoxStandIn/Containers" --exclude=systemctl . -C "$repository/ops/storage" qm |
+    run_on "$1" tar -x -C /usr/local/sbin
   on "$1" "cat >/usr/local/sbin/node.env <<END
 node=$1 pve=/etc/pve run=/run/pve task_logs=/var/log/pve/tasks snippets=/var/lib/vz/snippets refused=/outside/refused backups_last=/none
 lxc_path=/var/lib/lxc groups=/sys/fs/cgroup load=0 systemctl=systemctl mount_log=/outside/mounts
@@ -58,7 +62,10 @@ make_containers() {
   on applejack 'make-root /tmp/root; mkdir -p /srv/vms/images/301; lvcreate -qq -y -L 32M -n vm-302-disk-0 vms
     mkfs.ext4 -q -O mmp -d /tmp/root /srv/vms/images/301/vm-301-disk-0.raw 32M >/dev/null &
     mkfs.ext4 -q -O mmp -d /tmp/root /dev/vms/vm-302-disk-0
-    wait; pct start 301; pct start 302'
+    wait; pct start 301; pct start 302
+    mkdir /srv/vms/images/303; cd /srv/vms/images/303; truncate -s 128K vm-303-disk-0.raw; truncate -s 1M vm-303-disk-1.raw; qm start 303'
+  ACTORHA_SITE_KEYS+=$'\nvms.uefi { driver = proxmox, definition = 303, hosts = [ applejack, rainbowdash ] }'
+  allow_slow_hosts
 }
 
 lxc_vm() { printf 'driver = proxmox-lxc, definition = %s' "${container[$1]}"; }
@@ -74,7 +81,7 @@ first_write() {
 
 # A move is ordered again, because it is dropped if its target is silent for a moment.
 is_moved_back() {
-  on witness "sleep 3; actorha vm move $1 applejack" || true
+  on witness "sleep 3; actorha vm move --offline $1 applejack" || true
   writes_on "$1" applejack
 }
 
@@ -83,16 +90,44 @@ pull_under_containers() {
   local kind pulled
   await "a forecast that all would be back" on witness 'sleep 1; actorha forecast'
   on witness 'actorha forecast'
+  run_on storage 'grep -h "type: deleg" /proc/fs/nfsd/clients/*/states' </dev/null | grep -q vm-303-disk-0 ||
+    echo "  the server has not delegated the EFI disk, so uefi would not have waited for the lease"
   pulled=$EPOCHREALTIME
   power_off applejack
   printf 'applejack unmounted %s\n' "${container[@]}" >>"$outside/mounts"
-  each 'nfs lvm' first_write rainbowdash "$pulled"
+  each 'nfs lvm uefi' first_write rainbowdash "$pulled"
   start_node applejack
   # Not through its BMC, which does not see the node's new mount.
   power_on applejack
-  for kind in nfs lvm; do await "$kind to be back" is_moved_back $kind; done
+  for kind in nfs lvm uefi; do await "$kind to be back" is_moved_back $kind; done
   # The kernel has such a thread for each mounted volume.
   on rainbowdash '! pgrep -l kmmpd'
+}
+
+# The same guests without a fault, from the command to their first write.
+start_plainly() {
+  local ordered orders
+  stop_guests
+  ordered=$EPOCHREALTIME
+  on witness 'for guest in nfs lvm uefi; do actorha vm start $guest >/dev/null & done; wait' &
+  orders=$!
+  each 'nfs lvm uefi' next_write "$ordered"
+  wait "$orders"
+}
+
+# next_write KIND SINCE
+next_write() {
+  await "$1 to write" has_grown "$1" "$(wc -l <"$outside/out/$1")"
+  printf '  %s: first write %.1f s after a plain start\n' "$1" "$((${EPOCHREALTIME/./} - ${2/./}))e-6"
+}
+
+has_grown() { [ "$(wc -l <"$outside/out/$1")" -gt "$2" ]; }
+are_stopped() { [ "$(says status '^(nfs|lvm|uefi) +stopped' | wc -l)" = 3 ]; }
+
+stop_guests() {
+  on witness 'actorha vm stop nfs; actorha vm stop lvm; actorha vm stop uefi'
+  await "the guests to end" on applejack 'sleep 1; ! pgrep "kmmpd|lxc-start|qemu"'
+  await "their release" are_stopped
 }
 
 # judge_volume KIND DEVICE
@@ -110,14 +145,15 @@ container_trials() {
   local kind clients
   step "without clear-mmp"
   for kind in nfs lvm; do await "the delay of $kind" says history "failover of $kind .*multi-mount"; done
+  await "the NFS client of uefi" says history 'uefi has 1 storage client'
   pull_under_containers
   step "with clear-mmp"
   on witness '{ actorha config show; echo cluster.policies.clear-mmp = yes; } >new.conf; actorha config apply new.conf --yes'
   for clients in 'nfs has 2' 'lvm has 1'; do await "the clients" says history "$clients storage client"; done
   pull_under_containers
   on rainbowdash 'test "$(journalctl -u actorha-agent | grep -c "was evicted from [a-z]*:")" = 2'
-  on witness 'actorha vm stop nfs; actorha vm stop lvm'
-  await "the volumes to be unmounted" on applejack 'sleep 1; ! pgrep "kmmpd|lxc-start"'
+  start_plainly
+  stop_guests
   on applejack 'lvchange -qq -ay vms/vm-302-disk-0'
   judge_volume nfs /srv/vms/images/301/vm-301-disk-0.raw
   judge_volume lvm /dev/vms/vm-302-disk-0
