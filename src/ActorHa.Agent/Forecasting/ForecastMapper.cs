@@ -41,7 +41,7 @@ public static class ForecastMapper
             vm.Vm.Value,
             vm.Target?.Value,
             times.TryGetValue(vm.Vm, out var time) ? Math.Round(time.TotalSeconds, 1) : null,
-            vm.Reason,
+            Reason(forecast, vm),
             vm.IsIntended)
         {
             LossSeconds = (long?)vm.Loss?.TotalSeconds,
@@ -52,13 +52,19 @@ public static class ForecastMapper
         };
     }
 
+    private static string Reason(HostForecast forecast, VmForecast vm)
+    {
+        if (vm.Target is null || forecast.WatchdogWait is not { } wait) return vm.Reason;
+        var forWatchdog = $"waits {wait.TotalSeconds:0} s for the watchdog of {forecast.Host}";
+        return vm.Reason.Length == 0 ? forWatchdog : $"{forWatchdog}; {vm.Reason}";
+    }
+
     private static string? Caveat(ClusterState s, HostForecast forecast)
     {
         var (config, h) = (s.Config.Hosts[forecast.Host], s.Host(forecast.Host));
-        if (WatchdogProtection.IsAllOf(config) && WatchdogProtection.WhyNot(s, forecast.Host) is { } why)
-            return $"it does not count as protected: {why}";
-        if (forecast.WatchdogWait is { } wait) return $"its VMs wait {wait.TotalSeconds:0} s for its watchdog";
-        if (!Bmcs.AreAllOf(s.Config, config)) return null;
+        if (WatchdogProtection.IsAllOf(config))
+            return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it does not count as protected: {why}" : null;
+        if (forecast.WatchdogWait is not null || !Bmcs.AreAllOf(s.Config, config)) return null;
         var isArmed = h.Watchdog is not null || (s.IsObserving && config.Watchdog is not null);
         var then = isArmed && !WatchdogProtection.HasFailed(h)
             ? $"{WatchdogProtection.ExpectedWait(s, forecast.Host).TotalSeconds:0} s for its watchdog"

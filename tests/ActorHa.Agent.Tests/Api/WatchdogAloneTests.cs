@@ -38,6 +38,7 @@ public sealed class WatchdogAloneTests
         var forecast = ForecastMapper.Of(s, AtB, new([A, B, new("w")]), new(s.Config, [])).Hosts[0];
         Assert.Equal((null, isDrilled), (forecast.Obstacle, forecast.Caveat is null));
         Assert.InRange(forecast.Vms[0].Seconds!.Value, seconds, seconds + 5);
+        Assert.EndsWith("s for the watchdog of a", forecast.Vms[0].Reason);
     }
 
     [Fact]
