@@ -24,7 +24,7 @@ public sealed class DomainInventoryTests
             """;
         Define(bench, name, uuid, Domain.Empty(Domain.Qcow2(known), arguments));
         var agent = bench.Agent(isCurrent: false);
-        var stopped = new HostGuest("libvirt", name, name) { Identity = $"{uuid}", Disks = new([known, passed]) };
+        var stopped = new HostGuest("libvirt", name, name) { Identity = $"{uuid}", Disks = new([known, passed]), MemoryMb = 64 + 96 };
         Assert.Equal(stopped, await agent.GuestAsync(name, guest => guest is not null));
 
         await bench.Daemon.VirshAsync("start", name);

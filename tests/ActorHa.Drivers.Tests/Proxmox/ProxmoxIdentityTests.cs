@@ -107,6 +107,7 @@ public sealed class ProxmoxIdentityTests
             Identity = "ctime=17",
             Disks = new(["nas:9/vm-9-disk-0.raw"]),
             SharedDisks = new(["/dev/lun"]),
+            MemoryMb = 96 + 96,
         };
         Assert.Contains(expected, guests);
         Assert.Equal(managed.Vm, guests.Single(guest => guest.Id == managed.Id).Vm);

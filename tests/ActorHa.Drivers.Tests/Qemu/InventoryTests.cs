@@ -31,7 +31,7 @@ public sealed class InventoryTests
             Assert.Equal(bench.Vm, guests.Single(guest => guest.Id == bench.Vm.Value).Vm);
             Assert.Equal(guests.Count, guests.DistinctBy(guest => guest.Key).Count());
             var nameless = new HostGuest("qemu", $"pid {others[2].Id}", $"pid {others[2].Id}") { IsRunning = true, Disks = new([image]) };
-            Assert.Contains(nameless, guests.Select(guest => guest with { DiskIds = null }));
+            Assert.Contains(nameless with { MemoryMb = 64 + 96 }, guests.Select(guest => guest with { DiskIds = null }));
         }
         finally
         {

@@ -35,7 +35,7 @@ public sealed class ReplayTests
         await using var world = kind.Make(Timeout);
         var probe = new FenceProbeDto("applejack", ["02:00:00:00:01:01"], HttpWorld.Host.Uuid, HttpWorld.Host.Serial, []);
         var options = world.Options.ToImmutableSortedDictionary(o => o.Item1, o => o.Item2, StringComparer.Ordinal);
-        var steps = await ProbeAsync(probe, new(kind.Driver, options), world.Plug, world.AgentFolder);
+        var steps = await ProbeAsync(probe, new(kind.Driver, options), world.Plug, world.AgentFolder, FenceAgentPackage.IpmiTool);
         Assert.Equal((kind.Name, "ready on", true), (kind.Name, Results(steps), world.HasPower));
         var text = JsonSerializer.Serialize(probe with { Plugs = [new("dev", kind.Driver, options, world.Plug, steps)] }, ApiContract.Json);
         Assert.DoesNotContain(HttpDeviceSimulator.UsualPassword, text);
@@ -49,15 +49,16 @@ public sealed class ReplayTests
         foreach (var plug in probe.Plugs)
         {
             await using var device = new ReplayedDevice(plug);
-            var steps = await ProbeAsync(probe, new(plug.Driver, device.Options), plug.Plug, device.Folder);
+            var steps = await ProbeAsync(probe, new(plug.Driver, device.Options), plug.Plug, device.Folder, device.IpmiTool);
             Assert.True(Results(plug.Steps) == Results(steps), string.Join("; ", steps.Select(step => $"{step.Result}: {step.Detail}")));
         }
     }
 
-    private static async Task<IReadOnlyList<ProbeStepDto>> ProbeAsync(FenceProbeDto host, DeviceConfig config, string plug, string agents)
+    private static async Task<IReadOnlyList<ProbeStepDto>> ProbeAsync(
+        FenceProbeDto host, DeviceConfig config, string plug, string agents, string ipmiTool)
     {
         var secrets = DeviceSecrets.Of("dev", config).ToDictionary(name => name, _ => new Secret(HttpDeviceSimulator.UsualPassword));
-        await using var registry = new DeviceRegistry(secrets) { AgentFolder = agents };
+        await using var registry = new DeviceRegistry(secrets) { AgentFolder = agents, IpmiProgram = ipmiTool };
         await using var device = registry.Make("dev", config, plug);
         device.Expect(new(host.Uuid, host.Serial, HasBattery: false), new(1));
         return await FenceProbe.StepsAsync(device, host.Macs, [HttpDeviceSimulator.UsualPassword], Timeout, default);

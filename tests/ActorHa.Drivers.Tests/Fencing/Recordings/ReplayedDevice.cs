@@ -20,7 +20,9 @@ internal sealed class ReplayedDevice : IAsyncDisposable
     private const string Agent = """
         #!/usr/bin/env python3
         import json, sys
-        action = [line.strip()[7:] for line in sys.stdin if line.startswith("action=")][-1]
+        lines = sys.stdin.read().splitlines()
+        if sys.argv[0].endswith("/ipmitool"): action = "; ".join(lines)
+        else: action = [line.strip()[7:] for line in lines if line.startswith("action=")][-1]
         said = next(e for e in json.load(open(sys.argv[0] + ".json")) if e["question"] == action)
         print(said["answer"], end="")
         print((said.get("headers") or {}).get("stderr", ""), end="", file=sys.stderr)
@@ -36,9 +38,9 @@ internal sealed class ReplayedDevice : IAsyncDisposable
         List<DeviceExchangeDto> exchanges = [.. recorded.Steps.SelectMany(step => step.Exchanges)];
         // The recorded address is never used.
         var options = recorded.Options.ToImmutableSortedDictionary(StringComparer.Ordinal).Remove("ca-file");
-        if (recorded.Driver == "fence-agent")
+        if (recorded.Driver is "fence-agent" or "ipmi")
         {
-            var program = Path.Combine(Folder, Path.GetFileName(options["agent"]));
+            var program = recorded.Driver == "ipmi" ? IpmiTool : Path.Combine(Folder, Path.GetFileName(options["agent"]));
             File.WriteAllText($"{program}.json", JsonSerializer.Serialize(exchanges, ApiContract.Json));
             File.WriteAllText(program, Agent);
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
@@ -70,6 +72,9 @@ internal sealed class ReplayedDevice : IAsyncDisposable
 
     /// <summary>Where a fence agent's program is.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("actorha-replay-").FullName;
+
+    /// <summary>The program that answers in place of ipmitool.</summary>
+    public string IpmiTool => Path.Combine(Folder, "ipmitool");
 
     public async ValueTask DisposeAsync()
     {
