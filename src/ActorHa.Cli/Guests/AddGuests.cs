@@ -106,14 +106,14 @@ internal sealed class AddGuests(Call call, bool yes)
         return code;
     }
 
-    /// <summary>Says what has become of each, once all hosts have looked for it.</summary>
+    /// <summary>Says what has become of each, once all hosts have looked for it, and its memory is known.</summary>
     private async Task ReportAsync(Dictionary<string, ListedGuestDto> added)
     {
         for (var waited = TimeSpan.Zero; waited < AdoptedWithin; waited += Pause)
         {
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
-            if (status.Vms.Count(vm => added.TryGetValue(vm.Name, out var was) && (!was.Running || vm.Host is not null)) == added.Count)
-                break;
+            var found = status.Vms.Where(vm => added.TryGetValue(vm.Name, out var was) && (!was.Running || vm.Host is not null));
+            if (found.Count(vm => vm.MemoryMb > 0) == added.Count) break;
             await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);
         }
         foreach (var guest in (await GuestList.GetAsync(call)).Where(guest => guest.Managed && added.ContainsKey(guest.Name)))
