@@ -20,6 +20,7 @@ public sealed class SeedTests
     [InlineData(61230178)] // an assignment that gives a host to the VM that it starts after
     [InlineData(61233943)] // a VM that is kept down only until a migration has ended
     [InlineData(61233968)] // a change of disks without quorum, and a release before it is recorded
+    [InlineData(809)] // a host is lost in a takeover, the VM runs on its source again, and the lost host returns with its own files
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

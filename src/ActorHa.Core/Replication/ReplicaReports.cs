@@ -30,7 +30,7 @@ internal static class ReplicaReports
         return ReplicaSources.Resumed(s, v, vm, r)
             ?? ReplicaSources.Moved(s, v, vm, r, facts)
             ?? ReplicaSources.Ended(s, v, vm, r)
-            ?? Abandoned(s, vm, r, facts)
+            ?? Abandoned(s, v, vm, r, facts)
             ?? UnsentWritesRules.Overwritten(s, v, vm, r, facts)
             ?? Report(s, v, vm, r, facts);
     }
@@ -43,14 +43,17 @@ internal static class ReplicaReports
     }
 
     /// <summary>Only a look from after the end of a takeover shows that it has not moved the configuration.</summary>
-    private static Decision? Abandoned(ClusterState s, VmName vm, VmReplication r, ReplicationFacts? facts)
+    private static Decision? Abandoned(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
     {
         if (r.Takeover is not { Host: var host } || r.StepOf(s, host) is not null) return null;
         if (r.On(host).Step is not null)
             return Record($"{host} was lost while it took {vm} over", new ReplicationStepEnded(vm, host, "the host was lost"));
         // The old files of a third host may have put the configuration there.
         if (facts?.Home is not { } home || home == host) return null;
-        return Record($"{r.Source} still has the current data of {vm}", new VmTakeoverDropped(vm));
+        // A host that is down may have moved the configuration in its own files, and those may win when it returns.
+        var outdated = new VmCopyOutdated(vm, host, r.On(host).Outdated ?? KeptCopy.NameAt(v.Wall), []);
+        Event[] doubt = !ReplicaSources.IsUp(s, v, host) && s.AllRead(outdated) ? [outdated] : [];
+        return Decision.Record("replica", $"{r.Source} still has the current data of {vm}", [new VmTakeoverDropped(vm), .. doubt]);
     }
 
     private static Decision? Report(ClusterState s, View v, VmName vm, VmReplication r, ReplicationFacts? facts)
