@@ -20,7 +20,8 @@ public sealed partial class Audit
         var now = world.Time.Now;
         var isHindered = _blindAt[host.Number] == now || world.Guests.PathCut.Contains(host.Name);
         Note(_lostStorage, host.Machine.StorageStalls || world.Guests.DiskErrors.Contains(host.Name));
-        Note(_lostBridge, world.Guests.BridgeDown.Contains(host.Name));
+        var isReachedByNobody = world.Members.All(member => !member.Machine.Runs || world.Guests.PathCut.Contains(member.Name));
+        Note(_lostBridge, world.Guests.BridgeDown.Contains(host.Name) || isReachedByNobody);
 
         void Note(Dictionary<MemberName, Instant> faults, bool isPresent)
         {
