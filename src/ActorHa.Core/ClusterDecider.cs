@@ -105,6 +105,7 @@ public static class ClusterDecider
         (ReplicaWarnings.Say, Modes.All),
         (MemberRules.Names, Modes.All),
         (TrustRules.Warn, Modes.All),
+        (CheckpointRules.Take, Modes.All),
     ];
 
     /// <summary>A stopped cluster can be in maintenance too. A rule must then name both.</summary>

@@ -41,6 +41,10 @@ public sealed record ClusterState
     [Since("0.2.0")]
     public Version? Needs { get; init; }
 
+    /// <summary>The newest checkpoints; null = none was taken yet.</summary>
+    [Since("0.5.0")]
+    public Checkpoint? Checkpoint { get; init; }
+
     /// <summary>The agent process that each member runs.</summary>
     public ImmutableSortedDictionary<MemberName, AgentRun> Agents { get; init; } = ImmutableSortedDictionary<MemberName, AgentRun>.Empty;
 

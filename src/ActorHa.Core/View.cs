@@ -47,6 +47,9 @@ public sealed record View
     /// <summary>Why etcd is nearly full, for the operator; empty = it has enough space, or that is unknown.</summary>
     public string NearlyFull { get; init; } = "";
 
+    /// <summary>How far the journal has grown since its newest checkpoint, and how far it is archived.</summary>
+    public JournalGrowth Growth { get; init; } = new();
+
     /// <summary>etcd is full, and rejects all writes.</summary>
     public bool Full { get; init; }
 

@@ -42,11 +42,27 @@ public static class ConfigRoutes
     /// <summary>See <see cref="ApiContract.ConfigOrigin"/>; null = not known here.</summary>
     public static ConfigDto? Origin(ClusterReadModel readModel, HistoryQueryService history, ConfigMark mark, string place)
     {
-        var entries = history.Find(new(MostSearched) { Kinds = [nameof(ConfigurationApplied)] }).Entries.Where(found => !found.IsLost);
-        var archived = entries.SelectMany(found => found.Entry.Events.OfType<ConfigurationApplied>()).Where(c => c.Text.Length > 0);
-        return archived.Concat(readModel.Configurations()).LastOrDefault(c => mark.IsInStepWith(c.Number, c.Sha256, c.Text, place))
-            is { } origin
-            ? new(origin.Number, origin.Sha256, origin.Text)
-            : null;
+        var query = new HistoryQuery(MostSearched) { Kinds = [nameof(ConfigurationApplied)], NeedsTexts = true };
+        var entries = history.Find(query).Entries.Where(found => !found.IsLost);
+        var applied = readModel.Configurations()
+            .Concat(entries.SelectMany(found => found.Entry.Events.OfType<ConfigurationApplied>()))
+            .DistinctBy(c => c.Number)
+            .OrderByDescending(c => c.Number);
+        return Texts(readModel.Now?.State ?? ClusterState.Empty, applied)
+            .FirstOrDefault(c => mark.IsInStepWith(c.Number, c.Sha256, c.Text, place));
+    }
+
+    /// <summary>The texts that can be found, newest first. Patches are undone one at a time, beginning with the current text.</summary>
+    private static IEnumerable<ConfigDto> Texts(ClusterState s, IEnumerable<ConfigurationApplied> newestFirst)
+    {
+        var number = s.ConfigNumber;
+        var text = s.ConfigText;
+        foreach (var applied in newestFirst)
+        {
+            if (applied.Text.Length > 0) (number, text) = (applied.Number, applied.Text);
+            if (applied.Number != number) continue;
+            yield return new(number, applied.Sha256, text);
+            if (applied.Patch is { } patch && TextPatch.Apply(text, patch.Undo) is { } previous) (number, text) = (number - 1, previous);
+        }
     }
 }

@@ -44,4 +44,7 @@ public sealed record AgentParts(
 
     /// <summary>Wraps each background job, by its name.</summary>
     public Func<string, BackgroundJob, BackgroundJob>? DecorateJob { get; init; }
+
+    /// <summary>Keeps the journal's checkpoints; null = its store has none.</summary>
+    public ICheckpointStore? Checkpoints { get; init; }
 }

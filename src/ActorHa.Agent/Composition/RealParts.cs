@@ -58,6 +58,7 @@ public static class RealParts
             },
             settings.Role == MemberRole.Host ? w => new LinuxWatchdog(w.Device) : null)
         {
+            Checkpoints = new EtcdCheckpointStore(members, settings.Cluster),
             Secrets = secrets,
             ProbeFencing = (state, host) => FenceProbe.RunAsync(state, host, secrets, CancellationToken.None),
             CountVoters = new EtcdVoters(members).CountAsync,

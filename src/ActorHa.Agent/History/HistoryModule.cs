@@ -41,7 +41,10 @@ public sealed class HistoryModule : IDisposable
         var database = Place(settings);
         var loader = new SnapshotLoader(database, model, log);
         var archiver = _archiver = new JournalArchiver(
-            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log);
+            database, settings.Cluster, agent.Actors.Actors, agent.Parts.Journal, model, new ArchiveTiming(), log)
+        {
+            OnArchived = position => agent.Commands.Tell(new Core.HistoryArchived(position)),
+        };
         agent.OnNewHead += _ => archiver.Wake();
         agent.Alarms.Add(() => Status.Alarms);
         var isFirstRun = true;

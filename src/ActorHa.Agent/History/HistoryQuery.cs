@@ -27,6 +27,9 @@ public sealed record HistoryQuery(int Most)
     /// <summary>The same by the index alone, among those that stand in the journal now: how followers of an older version ask.</summary>
     public long? After { get; init; }
 
+    /// <summary>Archived entries keep their configurations' texts. They are large, so fewer entries fit into an answer.</summary>
+    internal bool NeedsTexts { get; init; }
+
     /// <summary>From the oldest to the newest; else the newest are wanted.</summary>
     public bool IsForward => Behind is not null || After is not null;
 

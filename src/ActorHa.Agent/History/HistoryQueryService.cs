@@ -21,33 +21,35 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
             { After: { } after } => after + 1 >= JournalHead.IndexOf(first),
             _ => wanted.Count > question.Most,
         };
-        var (older, missing) = isEnough || first == 1 ? ([], null) : Older(question, first, recent.Count);
-        List<FoundEntry> all = [.. older, .. wanted];
-        var more = all.Count > question.Most;
+        var (older, isCut, missing) = isEnough || first == 1 ? new([], false, null) : Older(question, first, recent.Count);
+        List<FoundEntry> all = isCut && question.IsForward ? [.. older] : [.. older, .. wanted];
+        var more = isCut || all.Count > question.Most;
         return new(question.IsForward ? [.. all.Take(question.Most)] : [.. all.TakeLast(question.Most)], more, missing);
     }
 
-    private (IReadOnlyList<FoundEntry> Found, string? Missing) Older(HistoryQuery question, long first, int recent)
+    private HistoryAnswer Older(HistoryQuery question, long first, int recent)
     {
         try
         {
-            if (database?.Exists != true) return ([], $"only the newest {recent} entries are available: the others are not archived yet");
-            return (HistorySearch.Find(database, question, first, question.Most + 1), Gap(database, first));
+            if (database?.Exists != true)
+                return new([], false, $"only the newest {recent} entries are available: the others are not archived yet");
+            var (found, isCut) = HistorySearch.Find(database, question, first, question.Most + 1);
+            return new(found, isCut, Gap(database, first));
         }
         catch (Exception e) when (e is DbException or TimeoutException or UnknownEntryException or IOException)
         {
-            return ([], $"only the newest {recent} entries are available: the history database cannot be read: {e.Message}");
+            return new([], false, $"only the newest {recent} entries are available: the history database cannot be read: {e.Message}");
         }
     }
 
-    /// <summary>What the copy has not come to yet.</summary>
+    /// <summary>The entries that the database lacks: it has not come to them yet, or they were deleted before it did.</summary>
     private string? Gap(HistoryDatabase copy, long first)
     {
         if (first == long.MaxValue || readModel.Now is not { } now) return null;
         using var connection = copy.Open();
         var copied = HistoryTable.Filled(connection, now.Head.Lineage);
         var until = JournalHead.IndexOf(first) - 1;
-        return copied < until ? $"entries {copied + 1} to {until} are not archived yet" : null;
+        return copied < until ? $"entries {copied + 1} to {until} are not archived yet" : HistoryGaps.Describe(connection);
     }
 }
 

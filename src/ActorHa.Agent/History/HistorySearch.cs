@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 
 namespace ActorHa.Agent.History;
@@ -14,7 +15,8 @@ internal static class HistorySearch
     /// <param name="question">Which.</param>
     /// <param name="before">Place of the first entry that is known otherwise.</param>
     /// <param name="most">How many: the oldest where the question goes forward, else the newest.</param>
-    public static List<FoundEntry> Find(HistoryDatabase database, HistoryQuery question, long before, int most)
+    /// <returns>The entries, and whether more were left out because of their size.</returns>
+    public static (List<FoundEntry> Found, bool IsCut) Find(HistoryDatabase database, HistoryQuery question, long before, int most)
     {
         using var connection = database.Open();
         using var command = connection.CreateCommand();
@@ -26,13 +28,22 @@ internal static class HistorySearch
             from (select distinct line, entry, lost, copy from history where {wanted}
                   order by line {order}, entry {order} limit @most) h
             join journal j on j.persistence_id = 'journal-' || h.copy and j.sequence_number = h.entry
-            order by h.line, h.entry
+            order by h.line {order}, h.entry {order}
             """;
         command.Set("most", most);
         var found = new List<FoundEntry>();
         using var rows = command.ExecuteReader();
-        while (rows.Read()) found.Add(new(JournalCodec.Decode((byte[])rows[1]), null, rows.GetBoolean(0)));
-        return found;
+        var total = 0L;
+        while (total < ClusterReadModel.MaxEntryBytes && rows.Read())
+        {
+            var bytes = (byte[])rows[1];
+            var entry = JournalCodec.Decode(bytes);
+            total += question.NeedsTexts ? bytes.Length : ClusterReadModel.LightSize(entry, bytes.Length);
+            found.Add(new(question.NeedsTexts ? entry : ClusterReadModel.Light(entry), null, rows.GetBoolean(0)));
+        }
+
+        if (!question.IsForward) found.Reverse();
+        return (found, IsCut: total >= ClusterReadModel.MaxEntryBytes && rows.Read());
     }
 
     private static IEnumerable<string> Conditions(HistoryDatabase database, DbCommand command, HistoryQuery question, long before)

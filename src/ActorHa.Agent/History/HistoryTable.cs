@@ -17,6 +17,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
     private const string Version = "1";
     private const string VersionNote = "history version";
     private const int AtOnce = 200;
+    private const int MaxBytesAtOnce = 1 << 20;
 
     private const string Table = """
         create table history (
@@ -73,11 +74,18 @@ internal sealed class HistoryTable(HistoryDatabase database)
     private bool Fill(DbConnection connection, long line)
     {
         var entries = new List<JournalEntry>();
+        var bytes = 0;
         using (var kept = connection.Command(Kept, ("id", ArchiveWriter.IdOf(line)), ("after", Filled(connection, line)), ("most", AtOnce)))
         using (var rows = kept.ExecuteReader())
-            while (rows.Read()) entries.Add(JournalCodec.Decode((byte[])rows[0]));
+            while (bytes < MaxBytesAtOnce && rows.Read())
+            {
+                var stored = (byte[])rows[0];
+                bytes += stored.Length;
+                entries.Add(JournalCodec.Decode(stored));
+            }
+
         if (entries.Count > 0) Add(connection, line, entries);
-        return entries.Count == AtOnce;
+        return entries.Count > 0;
     }
 
     /// <summary>Takes entries in that the copy of a line holds.</summary>

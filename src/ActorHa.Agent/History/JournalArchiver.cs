@@ -40,6 +40,9 @@ public sealed class JournalArchiver(
     /// <summary>How it stands, for the status page.</summary>
     public ArchiveStatus Standing { get; private set; } = new(0, null);
 
+    /// <summary>Told the position up to which the database holds the journal; 0 while that is not known.</summary>
+    public Action<long> OnArchived { get; init; } = _ => { };
+
     /// <summary>The mind has read more. Called by it alone; returns at once.</summary>
     public void Wake()
     {
@@ -84,6 +87,7 @@ public sealed class JournalArchiver(
             // A database may fail in any way: it costs the copy a pause, and nobody else anything.
             if (Standing.Fault is null) HistoryLog.Fails(log, database.Name, e.Message);
             Standing = Standing with { Fault = e.Message };
+            OnArchived(0);
             _check = database.IsDamage(e);
         }
     }
@@ -105,7 +109,7 @@ public sealed class JournalArchiver(
             }
 
             HistoryLog.ThrownAway(log, database.Name, "its file was deleted");
-            Standing = Standing with { Index = 0 };
+            NoteArchived(JournalHead.Empty);
         }
         finally
         {
@@ -137,7 +141,12 @@ public sealed class JournalArchiver(
                 var copy = await ArchiveStream.OpenAsync(actors, connection, to.Head.Lineage, cancel);
                 _follower = new(copy, _history, connection, journal, pace, log);
             }
-            await _follower.FollowAsync(to, index => Standing = Standing with { Index = index }, cancel);
+            if (!await _follower.FollowAsync(to, index => NoteArchived(to.Head with { Index = index }), cancel))
+            {
+                await CloseAsync();
+                Wake();
+            }
+
             if (Standing.Fault is not null) HistoryLog.Works(log, database.Name);
             Standing = Standing with { Fault = null };
         }
@@ -155,6 +164,12 @@ public sealed class JournalArchiver(
         }
     }
 
+    private void NoteArchived(JournalHead head)
+    {
+        Standing = Standing with { Index = head.Index };
+        OnArchived(head.Position);
+    }
+
     private void Make(DbConnection connection)
     {
         HistorySchema.Make(database, connection);
@@ -167,6 +182,7 @@ public sealed class JournalArchiver(
     private void ThrowAway(DbConnection connection, string why)
     {
         HistoryLog.ThrownAway(log, database.Name, why);
+        NoteArchived(JournalHead.Empty);
         HistorySchema.Drop(connection);
         Make(connection);
     }

@@ -32,9 +32,10 @@ internal sealed class JournalFollower(
     /// <param name="kept">Told the newest entry that is kept.</param>
     /// <param name="cancel">Ends it between two entries.</param>
     /// <exception cref="OtherJournalException">What was copied is not of this journal.</exception>
-    public async Task FollowAsync(Snapshot to, Action<long> kept, CancellationToken cancel)
+    /// <returns>False if it has skipped deleted entries: a new follower must continue.</returns>
+    public async Task<bool> FollowAsync(Snapshot to, Action<long> kept, CancellationToken cancel)
     {
-        if (!_compared && !await CompareAsync(to.Head, cancel)) return;
+        if (!_compared && !await CompareAsync(to.Head, cancel)) return true;
         if (!_filled) history.Fill(connection, Line, cancel);
         _filled = true;
         kept(copy.Index);
@@ -43,6 +44,12 @@ internal sealed class JournalFollower(
             var tail = await journal.ReadAsync(copy.Index, pace.TimeLimit, cancel);
             var next = tail.Entries.TakeWhile(e => e.Index <= to.Head.Index).ToList();
             if (next.Count == 0) throw FromThePast(copy.Index + 1);
+            if (next[0].Index > copy.Index + 1 && WasDeletedBefore(next[0].Index, to))
+            {
+                HistoryGaps.ContinueAt(connection, Line, next[0].Index, next[0].Bytes.ToArray());
+                return false;
+            }
+
             for (var done = 0; done < next.Count;)
             {
                 var began = Stopwatch.GetTimestamp();
@@ -53,11 +60,15 @@ internal sealed class JournalFollower(
             }
         }
         // Each agent keeps one of its own, as soon as it can: that of another version may not be believed at the next start.
-        if (to.Head.Index - _saved < pace.StateEvery) return;
+        if (to.Head.Index - _saved < pace.StateEvery) return true;
         await copy.KeepAsync(to.Head, to.State, cancel);
         _saved = to.Head.Index;
         HistoryLog.Holds(log, to.Head.Index);
+        return true;
     }
+
+    /// <summary>Whether a checkpoint explains that the journal begins at this entry. Any other gap is damage.</summary>
+    private static bool WasDeletedBefore(long index, Snapshot to) => index <= to.State.Checkpoint?.Previous;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => copy.DisposeAsync();
@@ -72,7 +83,8 @@ internal sealed class JournalFollower(
         }
         var tail = await journal.ReadAsync(copy.Index - 1, pace.TimeLimit, cancel);
         if (tail.Entries is not [var same, ..]) throw FromThePast(copy.Index);
-        if (JournalCodec.Hash(same.Bytes.Span) != copy.Hash)
+        var wasDeleted = same.Index > copy.Index;
+        if (!wasDeleted && JournalCodec.Hash(same.Bytes.Span) != copy.Hash)
             throw new OtherJournalException($"its entry {copy.Index} differs from the journal's");
         return _compared = true;
     }

@@ -36,7 +36,15 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
     private static IEnumerable<JournalEntry> Entries(DbConnection connection, long line, ClusterState state)
     {
         foreach (var index in SpokenOf(state).Where(i => i > 0).Distinct())
-            if (HistorySchema.Entry(connection, line, index) is { } entry) yield return JournalCodec.Decode(entry);
+            if (NewestEntry(connection, line, index) is { } entry) yield return JournalCodec.Decode(entry);
+    }
+
+    /// <summary>The copy of a generation lacks the entries that were deleted before it began.</summary>
+    private static byte[]? NewestEntry(DbConnection connection, long line, long index)
+    {
+        for (; line > 0; line--)
+            if (HistorySchema.Entry(connection, line, index) is { } entry) return entry;
+        return null;
     }
 
     private static IEnumerable<long> SpokenOf(ClusterState state) =>

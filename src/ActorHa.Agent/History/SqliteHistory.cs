@@ -90,6 +90,9 @@ public sealed class SqliteHistory : HistoryDatabase
     private void Delete()
     {
         using (var idle = new SqliteConnection(ConnectionString)) SqliteConnection.ClearPool(idle);
+
+        // The journal no longer has the oldest entries, so a person may want to salvage them.
+        if (Exists) File.Move(_path, _path + ".damaged", overwrite: true);
         foreach (var part in new[] { "", "-wal", "-shm", "-journal" }) File.Delete(_path + part);
     }
 }

@@ -10,6 +10,9 @@ public sealed class ClusterReadModel
     /// <summary>Entries kept for the history; older ones are in the journal.</summary>
     public const int EntriesKept = 1000;
 
+    /// <summary>The entries in memory, and those of one answer from the history database, have at most this stored size together.</summary>
+    public const int MaxEntryBytes = 4 << 20;
+
     private const int TimesKept = 20_000;
     private const int MostConfigurationText = 2 << 20;
     private readonly Queue<ConfigurationApplied> _configurations = new();
@@ -18,6 +21,7 @@ public sealed class ClusterReadModel
     private readonly Dictionary<long, DateTimeOffset> _when = [];
     private readonly Dictionary<long, JournalEntry> _recalled = [];
     private long _newest;
+    private long _entryBytes;
     private Snapshot? _now;
     private Snapshot? _first;
 
@@ -30,7 +34,7 @@ public sealed class ClusterReadModel
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public Snapshot? First => Volatile.Read(ref _first);
 
-    /// <summary>The newest configurations with their texts, which <see cref="Entries"/> lacks; oldest first.</summary>
+    /// <summary>The newest configurations that were stored whole, with their texts, which <see cref="Entries"/> lacks; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
     {
         lock (_door) return [.. _configurations];
@@ -46,17 +50,23 @@ public sealed class ClusterReadModel
     }
 
     /// <summary>Keeps an entry.</summary>
-    public void Keep(JournalEntry entry, DateTimeOffset learned)
+    public void Keep(JournalEntry entry, DateTimeOffset learned, int bytes = 0)
     {
         lock (_door)
         {
             // The mind has gone on from its copy: what it had read until then is no part of the newest.
-            if (entry.Index > _newest + 1) _entries.Clear();
+            if (entry.Index > _newest + 1)
+            {
+                _entries.Clear();
+                _entryBytes = 0;
+            }
+
             _newest = entry.Index;
-            _entries.Enqueue(new LearnedEntry(Light(entry), learned));
-            foreach (var applied in entry.Events.OfType<ConfigurationApplied>()) KeepText(applied);
+            _entries.Enqueue(new LearnedEntry(Light(entry), learned) { Bytes = LightSize(entry, bytes) });
+            _entryBytes += LightSize(entry, bytes);
+            foreach (var applied in entry.Events.OfType<ConfigurationApplied>().Where(c => c.Patch is null)) KeepText(applied);
             _when[entry.Index] = entry.When;
-            if (_entries.Count > EntriesKept) _entries.Dequeue();
+            while (_entries.Count > EntriesKept || _entryBytes > MaxEntryBytes) _entryBytes -= _entries.Dequeue().Bytes;
             if (_when.Count > TimesKept) foreach (var old in _when.Keys.Where(i => i < entry.Index - (TimesKept / 2)).ToList()) _when.Remove(old);
         }
     }
@@ -68,8 +78,12 @@ public sealed class ClusterReadModel
             _configurations.Dequeue();
     }
 
+    /// <summary>The size of <see cref="Light"/>, given the entry's stored size.</summary>
+    internal static int LightSize(JournalEntry entry, int bytes) =>
+        entry.Events.Any(e => e is ConfigurationApplied) ? JournalCodec.Encode(Light(entry)).Length : bytes;
+
     /// <summary>A thousand configurations of a megabyte each would not fit into the agent's heap; history tells their digests.</summary>
-    private static JournalEntry Light(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
+    internal static JournalEntry Light(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
         : entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? c with { Text = "", Config = ClusterConfig.None } : e)] };
 
     /// <summary>Entries behind an index, or the newest; rising.</summary>
@@ -125,7 +139,11 @@ public sealed class ClusterReadModel
 }
 
 /// <summary>An entry, and when this member learned that it is committed (its own wall clock, for people).</summary>
-public sealed record LearnedEntry(JournalEntry Entry, DateTimeOffset Learned);
+public sealed record LearnedEntry(JournalEntry Entry, DateTimeOffset Learned)
+{
+    /// <summary>The size with which it counts against <see cref="ClusterReadModel.MaxEntryBytes"/>.</summary>
+    internal int Bytes { get; init; }
+}
 
 /// <summary>A picture of the mind.</summary>
 public sealed record Snapshot(ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);

@@ -40,6 +40,7 @@ public sealed class DecisionModule : IDisposable
         var quorumParts = new QuorumParts(
             parts.Journal, _workers, agent.Commands, agent.ReadModel, agent.OnNewHead, agent.OnTurn, () => DateTimeOffset.UtcNow)
         {
+            Checkpoints = parts.Checkpoints,
             Gate = agent.Gate,
             Notes = monitors.PeerAlarms,
             NearlyFull = () => StoreAlarms.WhyNearlyFull(parts.Figures.Members),

@@ -88,6 +88,12 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
             case ReadTail r:
                 Pipe(async ct => Read(await parts.Journal.ReadAsync(r.After, JournalPatience, ct)), e => new TailFailed(e.Message));
                 break;
+            case ReadCheckpoint r:
+                Pipe(ct => ReadCheckpointAsync(r.From, ct), e => new TailFailed(e.Message));
+                break;
+            case StoreCheckpoint c when parts.Checkpoints is { } store:
+                Pipe(ct => Task.Run(() => StoreAsync(store, c, ct), ct), e => NotStored(c, e));
+                break;
             case SendPulse p:
                 Pipe(ct => PulseAsync(p, ct), e => new PulseSettled(p.Sent, false, e.Message));
                 break;
@@ -105,7 +111,7 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
                 parts.Seen(s.Head);
                 break;
             case EntryLearned e:
-                parts.ClusterReadModel.Keep(e.Entry, parts.Wall());
+                parts.ClusterReadModel.Keep(e.Entry, parts.Wall(), e.Bytes);
                 if (_begins) _old++;
                 else QuorumLog.Entry(log, e.Entry.Index, e.Entry.Who, e.Entry.Because);
                 break;
@@ -143,6 +149,21 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
         };
     }
 
+    private async Task<QuorumMessage> ReadCheckpointAsync(long first, CancellationToken cancel) =>
+        parts.Checkpoints is { } store ? await store.ReadAsync(first, cancel) : new CheckpointRead(null, default);
+
+    private static async Task<QuorumMessage> StoreAsync(ICheckpointStore store, StoreCheckpoint checkpoint, CancellationToken cancel)
+    {
+        await store.StoreAsync(checkpoint.Head, JournalCodec.Encode(checkpoint.State), checkpoint.State.Checkpoint!.Previous, cancel);
+        return new JournalWoken();
+    }
+
+    private JournalWoken NotStored(StoreCheckpoint checkpoint, Exception failure)
+    {
+        QuorumLog.CheckpointFailed(log, checkpoint.Head.Index, failure.Message);
+        return new JournalWoken();
+    }
+
     private static TailRead Read(JournalTail tail) => new(tail.Head, [.. tail.Entries.Select(e => new RawEntry(e.Index, e.Bytes))]);
 
     /// <summary>Comes after the reports that were waiting in the mailbox.</summary>
@@ -166,6 +187,9 @@ public sealed record QuorumParts(
     Action<Instant> Turned,
     Func<DateTimeOffset> Wall)
 {
+    /// <summary>Keeps the journal's checkpoints; null = its store has none.</summary>
+    public ICheckpointStore? Checkpoints { get; init; }
+
     /// <summary>Opened when the journal says that the cluster is protected.</summary>
     public ActionGate Gate { get; init; } = new();
 
@@ -204,6 +228,9 @@ internal static partial class QuorumLog
 
     [LoggerMessage(103, LogLevel.Information, "{Count} journal entries read, up to #{Index}: actorha history shows the newest")]
     public static partial void HasRead(ILogger log, int count, long index);
+
+    [LoggerMessage(104, LogLevel.Warning, "checkpoint #{Index} was not finished, so old entries stay until the next one: {Why}")]
+    public static partial void CheckpointFailed(ILogger log, long index, string why);
 
     [LoggerMessage(101, LogLevel.Warning, "{Subject}: {Because}")]
     public static partial void Refusal(ILogger log, string subject, string because);

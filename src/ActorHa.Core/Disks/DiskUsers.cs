@@ -53,7 +53,7 @@ internal sealed class DiskUsers
             from host in s.Config.Hosts.Keys
             from guest in HostInventory.Unmanaged(s, host)
             where guest.IsRunning
-            from disk in guest.Disks.Union(guest.SharedDisks).Union(guest.DiskIds).Names
+            from disk in DisksOf(guest)
             select new DiskConflict(disk, default, host) { Unmanaged = guest }).ToLookup(conflict => conflict.Disk);
         _unsettled = [.. s.Derived.Vms.Where(vm => vm.Value.Unsettled is not null)];
         Alarms = [.. _users.SelectMany(users => TwoWriters(users.Key, users.Value)), .. OnOneSharedDrive()];
@@ -70,6 +70,10 @@ internal sealed class DiskUsers
 
     /// <summary>The disks that the VM's next start would write to.</summary>
     public DiskSet NeededBy(VmName vm) => _needs.GetValueOrDefault(vm) ?? DiskSet.Empty;
+
+    /// <summary>Whether an unmanaged guest has a disk that a managed VM needs or uses.</summary>
+    public bool HasManagedDisk(HostGuest guest) => DisksOf(guest).Any(disk =>
+        _users.ContainsKey(disk) || _needs.Any(vm => vm.Value.Has(disk) || SharedBy(vm.Key).Has(disk)));
 
     /// <summary>The first of those that another VM may write to; null = all are free.</summary>
     public DiskConflict? Conflict(VmName vm) => Conflict(vm, NeededBy(vm));
@@ -108,6 +112,8 @@ internal sealed class DiskUsers
 
     /// <summary>Whether its last process had disks that its next one will not have: those are flushed and released first.</summary>
     public bool HasFormerDisks(VmName vm) => _state.Vm(vm).Writes is { } writes && !writes.Except(NeededBy(vm)).IsEmpty;
+
+    private static ImmutableArray<string> DisksOf(HostGuest guest) => guest.Disks.Union(guest.SharedDisks).Union(guest.DiskIds).Names;
 
     private MemberName? HostOf(VmName vm) =>
         _state.IsOwned(vm) ? _state.Vm(vm).Owner!.Host : Presence.Hosts(_state, vm).Cast<MemberName?>().FirstOrDefault();

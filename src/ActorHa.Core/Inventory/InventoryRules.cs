@@ -21,6 +21,7 @@ internal static class InventoryRules
         ImmutableArray<HostGuest> changed =
         [
             .. guests.Where(guest => known.Guests.GetValueOrDefault(guest.Key) != guest)
+                .Where(guest => !LowSpacePolicy.HoldsBack(s, v, guest, known))
                 .OrderByDescending(guest => guest.IsRunning).Take(MostPerEntry),
         ];
         ImmutableArray<string> removed = [.. known.Guests.Keys.Except(guests.Select(guest => guest.Key)).Take(MostPerEntry)];
@@ -28,7 +29,7 @@ internal static class InventoryRules
         var isOfEarlierBoot = last is { Guests.IsEmpty: false } && last.Incarnation != known.Incarnation;
         if ((isOfEarlierBoot || changed.Length + removed.Length > 0) && s.AllRead(recorded))
             return Decision.Record("inventory", Sentence(v.Self, known, changed, removed), recorded);
-        s.Derived.RecordedListing = listed;
+        if (v.NearlyFull.Length == 0) s.Derived.RecordedListing = listed;
         return null;
     }
 

@@ -44,9 +44,16 @@ public static class JournalCodec
     /// <summary>Why these events do not fit in one entry; null if they do.</summary>
     public static string? WhyTooLarge(params IEnumerable<Event> events)
     {
-        var bytes = events.Sum(e => (long)JsonSerializer.SerializeToUtf8Bytes(e, e.GetType(), Options).Length) + Around;
+        var bytes = events.Sum(SizeOf) + Around;
         return bytes <= MostBytes ? null : $"an entry of {bytes} bytes: the journal's limit is {MostBytes}";
     }
+
+    /// <summary>The bytes that an event takes in an entry.</summary>
+    internal static long SizeOf(Event e) => JsonSerializer.SerializeToUtf8Bytes(e, e.GetType(), Options).Length;
+
+    /// <summary>Whether two VMs' configurations have the same stored form. Their records compare lists by reference.</summary>
+    internal static bool AreSame(VmConfig one, VmConfig other) =>
+        JsonSerializer.SerializeToUtf8Bytes(one, Plain).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other, Plain));
 
     /// <summary>Reads a stored entry.</summary>
     /// <exception cref="UnknownEntryException">It is from a newer version, or is not an entry. The reader becomes read-only.</exception>

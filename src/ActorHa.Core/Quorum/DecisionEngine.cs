@@ -183,6 +183,11 @@ public sealed partial class DecisionEngine
             case CommandReceived c: _commands.Enqueue(c); break;
             case JournalWoken: Read(todo); break;
             case StateCopied c: Offer(c, todo); break;
+            case HistoryArchived a: _view = _view with { Growth = _view.Growth with { Archived = a.Position } }; break;
+            case CheckpointRead c:
+                _reading = false;
+                Offer(c, todo);
+                break;
             case PulseSettled p:
                 _pulsing = false;
                 _view = _view with { Full = p.Full, NearlyFull = p.NearlyFull };

@@ -30,6 +30,7 @@ public sealed partial class DecisionEngine
             if (command is not null) Requeue(command, todo);
             return;
         }
+        d = d with { Events = ConfigPatch.Shorten(_state, d.Events) };
         var index = _state.Index + 1;
         var after = _state.Evolve(d.Events, index);
         var lineage = d.Events.Any(e => e is JournalRestored) ? NextLine() : _head.Lineage;

@@ -21,7 +21,11 @@ public sealed record TailFailed(string Why) : QuorumMessage;
 /// A snapshot from the history database: the state after that entry. It is only a hint where to begin reading, until the journal has
 /// confirmed the entry.
 /// </summary>
-public sealed record StateCopied(JournalHead Head, ClusterState State) : QuorumMessage;
+public sealed record StateCopied(JournalHead Head, ClusterState State) : QuorumMessage
+{
+    /// <summary>It comes from the journal's store instead, in place of entries that were deleted.</summary>
+    internal bool IsCheckpoint { get; init; }
+}
 
 /// <summary>A stored entry.</summary>
 public readonly record struct RawEntry(long Index, ReadOnlyMemory<byte> Bytes);
@@ -130,7 +134,11 @@ public sealed record Obey(Orders Orders) : QuorumEffect;
 public sealed record StateChanged(ClusterState State, JournalHead Head) : QuorumEffect;
 
 /// <summary>An entry was applied; <paramref name="Own"/> = this member wrote it.</summary>
-public sealed record EntryLearned(JournalEntry Entry, bool Own) : QuorumEffect;
+public sealed record EntryLearned(JournalEntry Entry, bool Own) : QuorumEffect
+{
+    /// <summary>The entry's stored size.</summary>
+    public int Bytes { get; init; }
+}
 
 /// <summary>For the log: whether the snapshot is used, and why.</summary>
 public sealed record CopyJudged(bool Believed, string Because) : QuorumEffect;

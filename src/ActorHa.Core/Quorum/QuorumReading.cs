@@ -8,6 +8,9 @@ public sealed partial class DecisionEngine
     /// </summary>
     private const int MostRepeats = 5;
 
+    /// <summary>The states of one batch are in memory together, so a batch ends at this <see cref="JournalGrowth.ReplayCost"/>.</summary>
+    private const int MaxBatchCost = 4 << 20;
+
     /// <summary>The highest head that this member ever saw, in any of its runs. The journal must contain it.</summary>
     private readonly JournalHead? _seen;
 
@@ -28,7 +31,7 @@ public sealed partial class DecisionEngine
     private string? _readOnly;
     private AlarmKind _distrusted = AlarmKind.ReadOnly;
 
-    /// <summary>Why nothing is decided while the journal ends before what this member has seen.</summary>
+    /// <summary>Why nothing is decided while the journal ends before what this member has seen, or its beginning is missing.</summary>
     private string? _short;
 
     /// <summary>Since when the journal has ended before what this process has read.</summary>
@@ -46,6 +49,11 @@ public sealed partial class DecisionEngine
     {
         var before = _state.Index;
         if (_copied is { } copied && _readAfter == copied.Head.Index - 1 && !Begin(copied, tail, now, todo)) { Read(todo); return; }
+        if (_readOnly is null && tail.Entries is [var first, ..] && first.Index > _state.Index + 1)
+        {
+            AskForCheckpoint(first.Index, todo);
+            return;
+        }
         if (_readOnly is null) Take(tail.Entries, now, todo);
         var head = tail.Head?.Index ?? 0;
         // Our newest entries are not in the generation that an operator has begun since.
@@ -83,8 +91,10 @@ public sealed partial class DecisionEngine
     private Halt? Follow(IReadOnlyList<RawEntry> entries, List<ReadEntry> read)
     {
         var (state, head) = (_state, _head);
+        var cost = 0L;
         foreach (var raw in entries)
         {
+            if (cost > MaxBatchCost) break;
             if (raw.Index <= state.Index) continue;
             if (raw.Index != state.Index + 1) return new($"entry {state.Index + 1} is missing before {raw.Index}");
             try
@@ -95,7 +105,9 @@ public sealed partial class DecisionEngine
                     return new($"entry {raw.Index} does not follow entry {state.Index}");
                 if (entry.Events.Any(e => e is JournalRestored) ? entry.Lineage <= head.Lineage : entry.Lineage != head.Lineage)
                     return new($"entry {raw.Index} belongs to generation {entry.Lineage} instead of {head.Lineage}");
-                (state, head) = (state.Evolve(entry), new(entry.Lineage, entry.Index, JournalCodec.Hash(raw.Bytes.Span)));
+                var after = state.Evolve(entry);
+                cost += JournalGrowth.ReplayCost(state, after, raw.Bytes.Length);
+                (state, head) = (after, new(entry.Lineage, entry.Index, JournalCodec.Hash(raw.Bytes.Span)));
                 read.Add(new(entry, raw.Bytes, state));
             }
             catch (UnknownEntryException e)
@@ -170,7 +182,7 @@ public sealed partial class DecisionEngine
             return;
         }
         if (Invariants.Breach(_state, entry, next) is { } breach) { Distrust($"entry {entry.Index} breaks an invariant: {breach}"); return; }
-        if (!NoteSignature(entry))
+        if (!NoteSignature(entry, next))
         {
             Distrust($"entry {entry.Index} names a key that is not the hosts'", AlarmKind.NotSigned);
             return;
@@ -182,13 +194,17 @@ public sealed partial class DecisionEngine
         {
             // The view of the host is about its previous boot.
             Know(_view.Peers.Remove(e.Host), now);
-            if (e.Host == _view.Self && entry.Id.StartsWith(_idPrefix, StringComparison.Ordinal)) _view = _view with { CameUp = now };
+            if (e.Host == _view.Self && IsOwn(entry)) _view = _view with { CameUp = now };
         }
         foreach (var e in entry.Events.OfType<PowerOnEnded>()) _view = _view with { OnWithoutQuorum = _view.OnWithoutQuorum.Remove(e.Host) };
         Yield(before);
-        todo.Add(new EntryLearned(entry, entry.Who == _view.Self));
+        _view = _view with { Growth = _view.Growth.After(before, _state, bytes.Length) with { Generation = _head.Lineage } };
+        if (_state.Checkpoint != before.Checkpoint && IsOwn(entry)) todo.Add(new StoreCheckpoint(_head, _state));
+        todo.Add(new EntryLearned(entry, entry.Who == _view.Self) { Bytes = bytes.Length });
         if (!IsHidden) todo.Add(new StateChanged(_state, _head));
     }
+
+    private bool IsOwn(JournalEntry entry) => entry.Id.StartsWith(_idPrefix, StringComparison.Ordinal);
 
     /// <summary>Moves to the state after an entry; false = the journal is not the one that this member has seen.</summary>
     private bool Stand(ClusterState next, JournalHead head, Instant now)

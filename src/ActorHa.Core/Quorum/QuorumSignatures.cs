@@ -14,10 +14,11 @@ public sealed partial class DecisionEngine
     private bool IsHidden => _needsSignature && _state.Index > 0;
 
     /// <summary>Notes the signature of a checked entry; false = it begins a generation under a key that is not the hosts'.</summary>
-    private bool NoteSignature(JournalEntry entry)
+    private bool NoteSignature(JournalEntry entry, ClusterState after)
     {
         if (entry.Signature is null || Signatures.KeyFor(_state, entry.Events) is not { } key) return true;
-        if (_view.Keys?.Trusts(key) == true) _needsSignature = false;
+        // The replay may have begun at a forged checkpoint, so the host must have signed this very state.
+        if (_view.Keys?.Trusts(key) == true) _needsSignature = _needsSignature && JournalCodec.Hash(after) != entry.StateAfter;
         else if (key != _state.Trust?.Key && !_needsSignature) return false;
         return true;
     }

@@ -100,10 +100,15 @@ public sealed record ConfigurationApplied(
     [Since("0.2.0")]
     public bool NotesOlder { get; init; }
 
+    /// <summary>Set if only the change is stored. <see cref="ConfigPatch.Expand"/> then gives the whole configuration.</summary>
+    [Since("0.5.0")]
+    public ConfigPatch? Patch { get; init; }
+
     /// <inheritdoc/>
     public override ClusterState Apply(ClusterState s, long index)
     {
         if (Number != s.ConfigNumber + 1) return s;
+        if (Patch is not null) return ConfigPatch.Expand(s, this)?.Apply(s, index) ?? s;
         var others = Config.Vms.Any(vm => vm.Value.HasOtherStarters);
         // A host that is added after all have reported counts as new. It need not report, except on VMs that others can start.
         var reported = s.Restored > 0 && HostReports.Awaited(s) is null ? (others ? s.Restored : index) : 0;

@@ -21,6 +21,9 @@ public sealed class EtcdCallException(int status, string message, Exception? inn
     /// </summary>
     public bool Refused => Status is InvalidArgument or ResourceExhausted;
 
+    /// <summary>The request or its answer is larger than its receiver accepts.</summary>
+    internal bool IsTooLarge => Status == ResourceExhausted && Message.Contains("message", StringComparison.Ordinal);
+
     /// <summary>etcd's space quota is used up (alarm NOSPACE): it takes no puts until compacted, defragmented, disarmed.</summary>
     public bool NoSpace => Status == ResourceExhausted && Message.Contains("space", StringComparison.Ordinal);
 }

@@ -15,7 +15,7 @@ internal sealed class EtcdChannel : IDisposable
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
     /// <summary>Longest answer taken, in bytes: a wrong length must not eat the agent's memory.</summary>
-    private const int LongestMessage = 64 * 1024 * 1024;
+    private const int LongestMessage = (EtcdTxns.FirstPage + 1) * Core.JournalCodec.MostBytes;
 
     private Socket? _socket;
 

@@ -73,6 +73,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
                 var newest = AttemptAsync(member, life, leaving);
                 _pending.Add(newest);
                 if (await FirstAnswerAsync(newest, Pause(Stopwatch.GetElapsedTime(began))) is { } answer) return answer;
+                if (_faults[member] is { IsTooLarge: true }) return null;
                 members.Failed(member);
             }
 

@@ -15,7 +15,7 @@ public sealed class EtcdJournalStore : IJournalStore
     public const int MostEntries = 1024;
 
     /// <summary>No further page is read after so many bytes, and none is meant to be longer: a slow network has to bring it within the patience.</summary>
-    private const long MostBytes = 4 * 1024 * 1024;
+    private const long MostBytes = 2 * 1024 * 1024;
 
     private readonly EtcdMembers _members;
     private readonly EtcdTxns _txns;
@@ -63,6 +63,7 @@ public sealed class EtcdJournalStore : IJournalStore
             var answer = await round.AskAsync(patience - Stopwatch.GetElapsedTime(began), cancel);
             cancel.ThrowIfCancellationRequested();
             // What has come is kept, and read on from there: else a journal that takes longer than one patience is never read.
+            // A page that is too large, because large entries follow small ones, ends the read in the same way.
             if (answer is null) return entries.Count > 0 ? new JournalTail(head, entries) : throw new JournalUnavailableException(round.Why());
             if (answer.Responses is not [{ ResponseRange: { } headRange }, { ResponseRange: { } page }])
                 throw new JournalUnavailableException("etcd's answer to the read lacks its two ranges");
@@ -73,7 +74,7 @@ public sealed class EtcdJournalStore : IJournalStore
                 foreach (var kv in page.Kvs) entries.Add(EtcdTxns.Entry(kv));
                 bytes += page.CalculateSize();
                 if (!page.More || page.Kvs.Count == 0 || entries.Count >= MostEntries || bytes >= MostBytes) return new JournalTail(head, entries);
-                most = (int)Math.Clamp(MostBytes * entries.Count / bytes, 1, EtcdTxns.PageSize);
+                most = (int)Math.Clamp((MostBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTxns.PageSize);
             }
             catch (FormatException fault)
             {
