@@ -147,3 +147,23 @@
 #ifndef ONLY_I1
 #define ONLY_I1 0                       /* 1: I3 and I4 are not checked, to see what I1 alone needs */
 #endif
+
+/* last-host.pml */
+#ifndef ASK_AFTER_A_BOOT
+#define ASK_AFTER_A_BOOT 1
+#endif
+#ifndef REFUSED_WHILE_HEARD
+#define REFUSED_WHILE_HEARD 1
+#endif
+#ifndef SUPERSEDED_FOR_GOOD
+#define SUPERSEDED_FOR_GOOD 1
+#endif
+#ifndef LAST_HOST_WAITS
+#define LAST_HOST_WAITS 1
+#endif
+#ifndef REACHABLE
+#define REACHABLE 1
+#endif
+#ifndef COVER_BLACKOUT
+#define COVER_BLACKOUT 0
+#endif
