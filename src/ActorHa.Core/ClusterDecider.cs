@@ -94,6 +94,8 @@ public static class ClusterDecider
         (ClusterStopRules.End, Modes.Stopped | Modes.Maintenance),
         (MemberRules.Forget, Modes.Protected),
         (SilenceRules.Record, Modes.All),
+        (UnknownReplicas.Follow, Modes.Protected),
+        (LostMembers.Warn, Modes.All),
         (MemberRules.Tolerance, Modes.All),
         (LinkRules.Warn, Modes.All),
         (WaitingVms.Warn, Modes.Normal | Modes.Maintenance),

@@ -45,6 +45,10 @@ public sealed record ClusterState
     [Since("0.5.0")]
     public Checkpoint? Checkpoint { get; init; }
 
+    /// <summary>The members that the newest recovery left behind. Read them with <see cref="LostMembers.Of"/>.</summary>
+    [Since("0.5.0")]
+    public ImmutableSortedSet<MemberName> Lost { get; init; } = [];
+
     /// <summary>The agent process that each member runs.</summary>
     public ImmutableSortedDictionary<MemberName, AgentRun> Agents { get; init; } = ImmutableSortedDictionary<MemberName, AgentRun>.Empty;
 

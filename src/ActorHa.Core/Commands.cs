@@ -55,6 +55,9 @@ public sealed record ApplyConfig(string Text, string Sha256, ClusterConfig Confi
 
     /// <summary>VMs that it adds, and that were stopped when they were last seen.</summary>
     public IReadOnlyList<VmName> KeepStopped { get; init; } = [];
+
+    /// <summary>What a backup says about its VMs. It counts only with a cluster's first configuration.</summary>
+    public IReadOnlyList<VmRestoredFromBackup> FromBackup { get; init; } = [];
 }
 
 /// <summary>The agent will stop and be back.</summary>
@@ -107,6 +110,7 @@ public static class CommandDecider
         ClaimDisks c => DiskClaims.Decide(s, v, c),
         ClaimReplica c => DiskClaims.Decide(s, v, c),
         DiscardCopy c => ReplicaCommands.Decide(s, c),
+        UseCopy c when s.Vm(c.Vm).IsReplicaUnknown => UnknownReplicas.Choose(s, v, c),
         UseCopy c when s.Vm(c.Vm).Replication is { } r => ReplicaCommands.Decide(s, v, c, r),
         UseCopy c => DiskClaims.Decide(s, c),
         SetMaintenance c => Maintain(s, c),

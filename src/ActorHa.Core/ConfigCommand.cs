@@ -45,6 +45,7 @@ internal static class ConfigCommand
                 .. unsent.Events,
                 .. returning, .. GiveBackRules.Before(s, v, c), isNoted ? noting : applied, .. takenOut, .. disks.Events, .. observes,
                 .. removals, .. NewGuests.KeptStopped(s, c), .. number == 1 ? Signatures.Beginning(s, v) : TrustRules.Revocation(s, c),
+                .. number == 1 ? c.FromBackup : [],
             ]);
     }
 }

@@ -159,7 +159,10 @@ public sealed record View
     /// <summary>How far this host is with giving its VMs back; null = it has not begun.</summary>
     public GiveBackSaid? GiveBack { get; init; }
 
-    /// <summary>Another boot has joined under this host's name while this one was running.</summary>
+    /// <summary>See <see cref="OtherAuthoritySeen"/>.</summary>
+    public ImmutableArray<MemberName> OtherAuthority { get; init; } = [];
+
+    /// <summary>Another boot has joined under this host's name while this one was running, or a recovery has left it behind.</summary>
     public bool Replaced { get; init; }
 
     /// <summary>The agent is stopping, and decides nothing new except its own departure.</summary>

@@ -82,6 +82,20 @@ public sealed class EtcdAdmin : IDisposable
         }
     }
 
+    /// <summary>Whether a member's etcd is running. Its peer port is asked: without a majority it may not serve clients at all.</summary>
+    public async Task<bool> AnswersAsync(MemberAddress member, CancellationToken cancel)
+    {
+        try
+        {
+            await SendAsync(new HttpRequestMessage(HttpMethod.Get, $"{member.EtcdPeer}/version"), cancel);
+            return true;
+        }
+        catch (SetupException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The version at which the cluster works: that of its oldest member. An older program cannot join.</summary>
     /// <exception cref="SetupException">No member says.</exception>
     public Task<Version> VersionAsync(CancellationToken cancel) => FirstAsync(async url =>

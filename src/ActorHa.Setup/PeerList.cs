@@ -21,7 +21,14 @@ public static class PeerList
     {
         // A peer that was written by hand may have another network for its heartbeats.
         if (member is not { IsLearner: false, ClientUrl: { } url } || url == known?.Etcd) return known;
-        var isStandard = known is null || known == MemberAddress.At(name, known.Address);
+        var isStandard = known is null || IsStandard(known);
         return isStandard && IPAddress.TryParse(new Uri(url).Host, out var address) ? MemberAddress.At(name, address) : known;
+    }
+
+    /// <summary>A recovery takes the etcd address from the lost members, and keeps that of their heartbeats.</summary>
+    private static bool IsStandard(MemberAddress known)
+    {
+        var standard = MemberAddress.At(known.Name, known.Address);
+        return known == standard || known == standard with { Etcd = null };
     }
 }

@@ -115,6 +115,7 @@ public sealed class CommandParser
             AllowOldDisks = Vms(c.AllowOldDisks),
             Release = Vms(c.Release),
             KeepStopped = Vms(c.KeepStopped),
+            FromBackup = [.. (c.SavedGuests ?? []).Select(SavedGuests.Restore)],
         };
 
         static List<VmName> Vms(IReadOnlyList<string>? names) => [.. (names ?? []).Select(vm => new VmName(vm ?? ""))];

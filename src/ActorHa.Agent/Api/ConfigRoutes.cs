@@ -19,6 +19,7 @@ public static class ConfigRoutes
     public static void Map(ApiServer server, ClusterReadModel readModel, HistoryQueryService history)
     {
         server.Show(ApiContract.ConfigEffective, _ => Task.FromResult(readModel.Now is { } now ? Effective(now.State) : null));
+        server.Show(ApiContract.ConfigGuests, _ => Task.FromResult(readModel.Now is { } now ? SavedGuests.Of(now.State) : null));
         server.Show(ApiContract.ConfigOrigin, query => BlockingWork.RunAsync(() =>
         {
             if (!long.TryParse(query["number"], CultureInfo.InvariantCulture, out var number)) return null;

@@ -66,6 +66,7 @@ public sealed class StatusPage(
         {
             Observing = s.IsObserving,
             Stopped = s.IsStopped,
+            RecoveryAdvice = CouldRecover(now) ? LastHost.Advice : null,
             ProposedSuspectAfterMs = (long?)SilenceRules.Proposal(s)?.TotalMilliseconds,
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
@@ -85,6 +86,10 @@ public sealed class StatusPage(
     private StatusDto Unread() =>
         new(who.Cluster, who.Name.Value, Role, false, WhyExcluded() ?? "the journal has not been read yet",
             0, 0, 0, new MaintenanceDto(false), [], [], [], []);
+
+    private bool CouldRecover(Snapshot now) =>
+        now is { ReadOnly: null, View: { IsHost: true, NotQuorateSince: not null, Full: false, HearsAnyone: false } }
+        && WhyExcluded() is null;
 
     private string WhyQuorate(View v)
     {

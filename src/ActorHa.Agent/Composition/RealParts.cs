@@ -6,10 +6,6 @@ using ActorHa.Core;
 using ActorHa.Drivers.Fencing;
 using ActorHa.Drivers.Fencing.Watchdog;
 using ActorHa.Drivers.Hypervisors;
-using ActorHa.Drivers.Hypervisors.Libvirt;
-using ActorHa.Drivers.Hypervisors.Migration;
-using ActorHa.Drivers.Hypervisors.Proxmox;
-using ActorHa.Drivers.Hypervisors.Qemu;
 using ActorHa.Drivers.Journal.Etcd;
 using ActorHa.Hooks;
 using ActorHa.Ports;
@@ -87,22 +83,8 @@ public static class RealParts
         }
     }
 
-    private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => new()
+    private static HypervisorOptions HypervisorsOf(MemberSettings settings, ILogger log) => HypervisorOptions.Of(settings) with
     {
-        Qemu = new QemuOptions
-        {
-            Host = settings.Name,
-            RuntimeDirectory = settings.Qemu.RuntimeDir,
-            Binary = settings.Qemu.Binary,
-            StartPatience = settings.Qemu.StartTimeout,
-        },
-        Libvirt = new LibvirtOptions { Uri = settings.Libvirt.Uri, StateDirectory = Path.Combine(settings.StateDir, "libvirt") },
-        Proxmox = new ProxmoxOptions { Directory = settings.Proxmox.ConfigDir, Qm = settings.Proxmox.Qm, Pvecm = settings.Proxmox.Pvecm },
-        Migration = new MigrationOptions
-        {
-            Address = settings.MigrationAddress ?? settings.Heartbeat.Listen.Address,
-            AddressOf = peer => settings.Peers.GetValueOrDefault(peer)?.Heartbeat.Address,
-        },
         IsShuttingDown = () => HostShutdown.IsUnderWay(settings.ApiSocket),
         Say = what => VmLog.Done(log, what),
     };

@@ -27,6 +27,8 @@ public sealed class HeartbeatModule : IDisposable
         Router = new HeartbeatRouter(who.Name, WireIds.Of(who.Boot), MonotonicClock.System, agent.ReadModel);
         Thread = new HeartbeatThread(options, Router, Router, agent.Logs.CreateLogger("heartbeat"), MonotonicClock.System)
         {
+            OnNewGeneration = agent.Commands.Tell,
+
             // Peers know a beat by its name alone, and would take those of a replaced machine for its successor's.
             MaySend = () => agent.Parts.IsMembershipKnown()
                 ? agent.Parts.WhyExcluded() is null

@@ -58,6 +58,9 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Where we listen.</summary>
     public IPEndPoint Local => _socket.Local;
 
+    /// <summary>Called on a receiving thread when a heartbeat names a newer generation of the journal.</summary>
+    public Action<GenerationHeard> OnNewGeneration { get; init; } = _ => { };
+
     /// <summary>Asked before each beat, on the sending thread: it must neither wait nor allocate.</summary>
     public Func<bool> MaySend { get; init; } = () => true;
 
@@ -248,6 +251,7 @@ public sealed class HeartbeatThread : IDisposable
             Refuse(refusal);
             return;
         }
+        if (receiver.NewGeneration(beat) is { } generation) OnNewGeneration(generation);
         var peer = receiver.IndexOf(beat.Sender);
         refusal = receiver.Accept(beat, peer < 0 ? Incarnation.None : _slots[peer].Newest);
         var isNewOnLink = refusal is BeatRefusal.None or BeatRefusal.Replay && Links?.Heard(link, beat, arrived) == true;

@@ -20,7 +20,9 @@ public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, T
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private static readonly CommandResult NoQuorum = new(
-        false, "this host is not quorate, so the VM may be running elsewhere: restore the quorum (actorha status shows who is missing)");
+        false,
+        "this host is not quorate, so the VM may be running elsewhere: restore the quorum (actorha status shows who is missing). "
+            + LastHost.Advice);
 
     /// <summary>Whether this member is part of a majority.</summary>
     public Func<bool> IsQuorate { get; init; } = () => true;

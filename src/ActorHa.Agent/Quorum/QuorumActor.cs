@@ -110,6 +110,9 @@ public sealed class QuorumActor(DecisionEngine engine, QuorumParts parts, ILogge
                 parts.WorkerActors.Know(s.State);
                 parts.Seen(s.Head);
                 break;
+            case KeepSeenHead k:
+                parts.Seen(k.Head);
+                break;
             case EntryLearned e:
                 parts.ClusterReadModel.Keep(e.Entry, parts.Wall(), e.Bytes);
                 if (_begins) _old++;

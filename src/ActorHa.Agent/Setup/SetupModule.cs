@@ -44,6 +44,7 @@ public sealed class SetupModule
         Every(LookForPeers, "peer list", module.FollowAsync);
         Every(LookForTokens, "secrets", secrets.FollowAsync);
         Every(LookAtOthers, "revocation", module.NoticeRevocationAsync);
+        Every(LookAtOthers, "other CA", module.NoticeOtherAuthorityAsync);
         var revoked = $"the others have a new CA, so this machine was removed or replaced: run actorha member remove {agent.Who.Name} here";
         agent.Alarms.Add(() => module._isRevoked ? [AlarmKind.Certificate.Raise(revoked)] : [], AlarmTargets.Status | AlarmTargets.Log);
 
@@ -113,6 +114,22 @@ public sealed class SetupModule
     {
         using var etcd = _agent.ReadModel.Now is { View.Quorate: false } ? EtcdAdmin.Of(_agent.Settings) : null;
         _isRevoked = etcd is not null && await ListAsync(etcd, stop) is null && etcd.HasMetOtherAuthority;
+    }
+
+    /// <summary>Two revoked machines can still be a majority of their own, so each host that was never heard is asked directly.</summary>
+    private async Task NoticeOtherAuthorityAsync(CancellationToken stop)
+    {
+        if (_agent.ReadModel.Now is not { View.Quorate: true } now) return;
+        List<MemberName> found = [];
+        foreach (var peer in MemberAddress.AllOf(_agent.Settings).Skip(1))
+        {
+            var name = new MemberName(peer.Name);
+            if (!now.State.Config.Hosts.ContainsKey(name) || now.View.Peer(name).EverHeard) continue;
+            using var etcd = EtcdAdmin.Of(_agent.Settings);
+            if (!await etcd.AnswersAsync(peer, stop) && etcd.HasMetOtherAuthority) found.Add(name);
+        }
+
+        if (!found.SequenceEqual(now.View.OtherAuthority)) _agent.Commands.Tell(new OtherAuthoritySeen([.. found]));
     }
 
     private static async Task<IReadOnlyList<EtcdMember>?> ListAsync(EtcdAdmin etcd, CancellationToken stop)

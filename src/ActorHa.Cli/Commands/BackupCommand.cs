@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorHa.Cli.Recovery;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
@@ -11,7 +12,7 @@ internal static class BackupCommand
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var file = FileArguments.One("The .tar.gz to write; it holds passwords");
-        var command = new Command("backup", "Save what a rebuilt cluster needs: configuration, addresses and passwords") { file };
+        var command = new Command("backup", "Save what a rebuilt cluster needs: configuration, guests, addresses and passwords") { file };
         act(command, (call, parsed) => RunAsync(call, parsed.GetRequiredValue(file)));
         return command;
     }
@@ -22,7 +23,9 @@ internal static class BackupCommand
             throw new BadRequestException(Terminal.Plain($"{file} is not a regular file"));
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.ConfigEffective, call.Cancel);
         if (config.Number == 0) throw new BadRequestException("no configuration has been applied yet: there is nothing to save");
-        List<(string Name, string Text)> parts = [("cluster.conf", ConfigMark.Without(config.Text)), .. OfThisMember(call)];
+        var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
+        List<(string Name, string Text)> parts =
+            [("cluster.conf", ConfigMark.Without(config.Text)), (GuestsFile.Name, GuestsFile.Print(guests)), .. OfThisMember(call)];
         try
         {
             await PrivateArchive.WriteAsync(file, parts, call.Cancel);

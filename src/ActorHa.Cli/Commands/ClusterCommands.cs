@@ -29,7 +29,7 @@ internal static class ClusterCommands
         });
         var start = new Command("start", "Start all VMs again, in order");
         act(start, (call, _) => call.SendAsync(ApiContract.ClusterStart, new ModeCommand(call.Terminal.Operator)));
-        return new("cluster", "Stop and start the whole cluster, for a power failure or planned work") { stop, start };
+        return new("cluster", "Stop, start or recover the whole cluster") { stop, start, new Setup.SetupCommands(act).Recover() };
     }
 
     private static async Task<int> StopAsync(Call call, ClusterStopCommand command, bool yes)

@@ -35,7 +35,10 @@ internal static class ClusterChecks
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(90);
 
     private static readonly Func<CheckedCluster, IEnumerable<FindingDto>>[] All =
-        [Alarms, Members, Fencing, Capacity, Hooks, Bridges, Clocks, Certificates, Versions, Notifications, GuestChecks.Unprotected];
+    [
+        LastHost, Alarms, Members, Fencing, Capacity, Hooks, Bridges, Clocks, Certificates, Versions, Notifications,
+        GuestChecks.Unprotected,
+    ];
 
     /// <summary>All findings, the serious ones first.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>
@@ -47,6 +50,10 @@ internal static class ClusterChecks
     private static IEnumerable<FindingDto> Alarms(CheckedCluster c) => c.Status.Alarms.Concat(c.Site.Alarms)
         .Where(alarm => alarm.Name != "not-protected")
         .Select(alarm => new FindingDto(alarm.Name, c.Status.Cluster, IsSerious(alarm), alarm.Because, $"actorha alarm {alarm.Name}"));
+
+    private static IEnumerable<FindingDto> LastHost(CheckedCluster c) => c.Status.RecoveryAdvice is { } advice
+        ? [new("last-host", c.Status.Member, true, "it reaches no other member, so it starts no guest", $"bring one back. {advice}")]
+        : [];
 
     private static bool IsSerious(AlarmDto alarm) => alarm.Name is not ("not-in-site" or "late-beats" or "history-not-kept" or "slow-disk"
         or "nobody-is-told" or "long-operation" or "many-entries" or "job-failing");

@@ -23,11 +23,7 @@ internal static class FenceTrial
     public static async Task<IReadOnlyList<FindingDto>> RunAsync(
         Host host, ClusterConfig config, MemberName self, IReadOnlyDictionary<string, Secret> secrets, CancellationToken cancel)
     {
-        await using var registry = new DeviceRegistry(secrets)
-        {
-            AgentFolder = host.At("/usr/sbin"),
-            IpmiProgram = host.At(FenceAgentPackage.IpmiTool),
-        };
+        await using var registry = Registry(host, secrets);
         var devices = config.Hosts.Where(other => other.Key != self && config.MayFence(self))
             .SelectMany(other => other.Value.Fencing.SelectMany(level => level.Plugs))
             .Where(plug => FenceChecks.MissingProgram(host, config.Devices[plug.Device]) is null)
@@ -46,6 +42,37 @@ internal static class FenceTrial
             return new("fence-device", device, IsSerious: true, $"the fence device {device} cannot be read: {why}{hint}", fix);
         }
     }
+
+    /// <summary>The power of each other host. It is on if any of its plugs says so, and off only if all do.</summary>
+    public static async Task<Dictionary<MemberName, Power>> ReadPowerAsync(
+        Host host, ClusterConfig config, MemberName self, IReadOnlyDictionary<string, Secret> secrets, CancellationToken cancel)
+    {
+        await using var registry = Registry(host, secrets);
+        Dictionary<MemberName, Power> power = [];
+        foreach (var (other, settings) in config.Hosts.Remove(self))
+        {
+            var levels = await Task.WhenAll(settings.Fencing.Select(level => Task.WhenAll(level.Plugs.Select(async plug =>
+            {
+                await using var device = registry.Make(plug.Device, config.Devices[plug.Device], plug.Plug);
+                return (await device.ReadAsync(Timeout, cancel)).Power;
+            }))));
+            power[other] = Combine([.. levels.SelectMany(plugs => plugs)]);
+        }
+
+        return power;
+    }
+
+    private static Power Combine(Power[] plugs)
+    {
+        if (plugs.Contains(Power.On)) return Power.On;
+        return plugs.Length > 0 && plugs.All(plug => plug == Power.Off) ? Power.Off : Power.Unknown;
+    }
+
+    private static DeviceRegistry Registry(Host host, IReadOnlyDictionary<string, Secret> secrets) => new(secrets)
+    {
+        AgentFolder = host.At("/usr/sbin"),
+        IpmiProgram = host.At(FenceAgentPackage.IpmiTool),
+    };
 
     /// <summary>One plug after the other, and only until one fails: a BMC may lock a user out after a few wrong passwords.</summary>
     private static async Task<string?> WhyNoAnswerAsync(IEnumerable<IFenceDevice> plugs, CancellationToken cancel)

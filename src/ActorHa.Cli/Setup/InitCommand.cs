@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using ActorHa.Cli.Commands;
+using ActorHa.Cli.Recovery;
 using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Ports.Api;
@@ -25,6 +26,7 @@ internal sealed class InitCommand(Call call, Machine machine)
         machine.Say("Starting the agent.");
         await machine.StartAgentAsync();
         var config = await machine.RetryAsync("the configuration cannot be applied", ApplyAsync);
+        File.Delete(_files.At(GuestsFile.Name));
         var missing = MemberAddress.AllOf(settings).Where(m => members.All(voter => voter.IsLearner || voter.Name != m.Name)).ToList();
         if (missing.Count == 0)
         {
@@ -56,6 +58,8 @@ internal sealed class InitCommand(Call call, Machine machine)
     /// <summary>All questions and checks, then this member's files. False if the person has not confirmed.</summary>
     private async Task<bool> InstallAsync(InitOptions options)
     {
+        var saved = options.Config is { } file ? GuestsFile.Beside(file) : null;
+        foreach (var line in GuestsFile.Describe(saved ?? [])) machine.Say(line);
         var dialog = new InitDialog(call.Terminal, options, new InitAnswers(call.Terminal, call.Terminal.InputIsTerminal && !options.Yes))
         {
             Obstacles = chosen => machine.Obstacles(chosen.Self, chosen.IsWitness, chosen.HasDashboard),
@@ -79,6 +83,8 @@ internal sealed class InitCommand(Call call, Machine machine)
         };
         var text = ConfigMark.Without(plan.Text);
         SetupFiles.WritePrivate(_files.Cluster, $"{ConfigMark.For(1, text)}\n{text}");
+        if (saved is null) File.Delete(_files.At(GuestsFile.Name));
+        else SetupFiles.WritePrivate(_files.At(GuestsFile.Name), GuestsFile.Print(saved));
         SetupFiles.WritePublic(_files.Founding, "");
         _files.Install(setup, Certificates.NewMember(setup.Authority, self.Name, self.Address, now));
         if (dashboard is not null) machine.Say($"The dashboard's password is {dashboard}. Only its hash is kept, so note it now.");
@@ -105,7 +111,10 @@ internal sealed class InitCommand(Call call, Machine machine)
         if (current.Number > 0) return ClusterConfigReader.Parse(current.Text).Whole();
         var read = ClusterConfigReader.Load(_files.Cluster);
         var config = read.Whole();
-        var command = new ApplyConfigCommand(ConfigMark.Without(read.Text), 0, call.Terminal.Operator);
+        var command = new ApplyConfigCommand(ConfigMark.Without(read.Text), 0, call.Terminal.Operator)
+        {
+            SavedGuests = GuestsFile.Beside(_files.Cluster),
+        };
         var result = await call.Agent.PostAsync(ApiContract.ConfigApply, command, call.Cancel);
         return result.Accepted ? config : throw new SetupException(result.Because);
     }

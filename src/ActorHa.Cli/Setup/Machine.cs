@@ -191,11 +191,12 @@ internal sealed class Machine(Call call)
         if (obstacles.ToList() is { Count: > 0 } found) throw new SetupException(string.Join('\n', found));
     }
 
-    private static bool IsFree(IPEndPoint at, SocketType type)
+    internal static bool IsFree(IPEndPoint at, SocketType type)
     {
         try
         {
-            using var socket = new Socket(at.AddressFamily, type, ProtocolType.Unspecified);
+            // For TCP, .NET sets SO_REUSEADDR as the servers do. Connections to a lost member that are still closing then do not count.
+            using var socket = new Socket(at.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
             socket.Bind(at);
             return true;
         }

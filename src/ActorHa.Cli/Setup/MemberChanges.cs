@@ -35,7 +35,8 @@ internal sealed class MemberChanges(Call call, Machine machine)
             return ExitCodes.Ok;
         var name = MemberSettingsReader.Load(_files.Member).Settings?.Name.Value ?? "NAME";
         throw new SetupException(
-            $"this machine is still a member: run actorha member remove {name} here. To uninstall everywhere, first run actorha unprotect");
+            $"this machine is still a member: run actorha member remove {name} here, with --force if the other members are lost. "
+            + "To uninstall everywhere, first run actorha unprotect");
     }
 
     public async Task<int> AddAsync(string name, string? address, NewMember wanted)
@@ -89,6 +90,13 @@ internal sealed class MemberChanges(Call call, Machine machine)
         using var etcd = EtcdAdmin.Of(settings);
         if (isSelf && (File.Exists(_files.Founding) || File.Exists(_files.Leaving))) return Leave(settings);
         if (!isSelf) RequireHost(settings);
+
+        // The cluster was recovered without this machine. Its own etcd may still belong to the old majority, and is not asked.
+        if (isSelf && Generations.IsOnlyHeardOf(Recovery.LocalJournal.Seen(settings)))
+        {
+            await CheckOwnMachineAsync();
+            return Leave(settings);
+        }
         var members = await ListUnlessRevokedAsync(etcd, isSelf);
         var voter = members?.FirstOrDefault(m => !m.IsLearner && m.Name == name);
         if (members is null || (isSelf && (voter is null ? File.Exists(_files.Joining) : IsOnAnotherMachine(voter))))
@@ -149,6 +157,10 @@ internal sealed class MemberChanges(Call call, Machine machine)
         catch (SetupException) when (isSelf && etcd.HasMetOtherAuthority)
         {
             return null;
+        }
+        catch (SetupException e) when (isSelf)
+        {
+            throw new SetupException($"{e.Message}\nif the other members are lost or out of reach for good, add --force", e);
         }
     }
 
@@ -242,7 +254,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
     });
 
     /// <summary>Stops this member's services, and puts aside what would keep the machine from joining again.</summary>
-    private int Leave(MemberSettings settings)
+    public int Leave(MemberSettings settings)
     {
         SetupFiles.WritePublic(_files.Leaving, "");
         machine.Systemctl("disable", "--now", Machine.Agent);

@@ -85,11 +85,23 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
         var memory = Text("--memory", "SIZE", "Memory for VMs on a new host");
         var plug = Text("--plug", "PLUG", "A new host's plug of the cluster's fence device");
         var yes = Yes();
+        var force = new Option<bool>("--force") { Description = "Take this machine out although the cluster has no majority" };
+        var othersOff = new Option<bool>("--others-are-off")
+        {
+            Description = "With --force: confirm that all other hosts are disconnected from power, so that autostart comes back",
+        };
         var list = new Command("list", "Show the members, their votes and their versions") { json };
         var add =
             new Command("add", "Add a member, or issue a new token for one that has not joined") { name, address, witness, memory, plug };
         var replace = new Command("replace", "Let a new machine join in place of one that is gone") { name, address, yes };
-        var remove = new Command("remove", "Take a member out of the cluster; run it on that member if it is running") { name, yes };
+        var remove = new Command("remove", "Take a member out of the cluster; run it on that member if it is running")
+        {
+            name, force, othersOff, yes,
+        };
+        remove.Validators.Add(result =>
+        {
+            if (result.GetValue(othersOff) && !result.GetValue(force)) result.AddError("--others-are-off needs --force");
+        });
         var uninstall = new Command("can-uninstall", "Run by the package before it is removed") { Hidden = true };
         Act(list, (call, machine, parsed) => MemberListCommand.RunAsync(call, machine, parsed.GetValue(json)));
         Act(add, (call, machine, parsed) => new MemberChanges(call, machine).AddAsync(
@@ -98,12 +110,20 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
             new NewMember(parsed.GetValue(witness), parsed.GetValue(memory), parsed.GetValue(plug))));
         Act(replace, (call, machine, parsed) =>
             new MemberChanges(call, machine).ReplaceAsync(NameIn(parsed), parsed.GetValue(address), parsed.GetValue(yes)));
-        Act(remove, (call, machine, parsed) =>
-            new MemberChanges(call, machine).RemoveAsync(NameIn(parsed), parsed.GetValue(yes)));
+        Act(remove, (call, machine, parsed) => parsed.GetValue(force)
+            ? new Recovery.ForcedRemoval(call, machine, parsed.GetValue(othersOff)).RunAsync(NameIn(parsed), parsed.GetValue(yes))
+            : new MemberChanges(call, machine).RemoveAsync(NameIn(parsed), parsed.GetValue(yes)));
         Act(uninstall, (call, machine, _) => Task.FromResult(new MemberChanges(call, machine).CanUninstall()));
         return new("member", "List, add, replace or remove members") { list, add, replace, remove, uninstall };
 
         string NameIn(ParseResult parsed) => parsed.GetRequiredValue(name).ToLowerInvariant();
+    }
+
+    public Command Recover()
+    {
+        var command = new Command("recover", "Go on with this host alone after all other members are lost, and start the guests");
+        Act(command, (call, machine, _) => new Recovery.RecoverCommand(call, machine).RunAsync());
+        return command;
     }
 
     public Command Secrets()

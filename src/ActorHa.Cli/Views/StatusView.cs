@@ -20,6 +20,7 @@ internal static class StatusView
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
         Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
         Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}", status.Quorate ? Good : Bad);
+        if (status.RecoveryAdvice is { } advice) Line(canvas, advice, Odd);
         if (status.Maintenance.On)
         {
             var end = status.Maintenance.Until is { } until ? $"for {Ages.Of(until - now)} more" : "until an operator ends it";

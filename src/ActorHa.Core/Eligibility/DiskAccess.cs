@@ -56,6 +56,11 @@ internal static class DiskAccess
     public static string? WhyUnsettled(VmName vm, VmState state) => state.Unsettled is { } reason
         ? $"waits for a person: it may have changed to another disk just before it ended, because {reason} "
             + $"(check which image is the newest, then actorha vm start {vm})"
+        : WhyReplicaIsUnknown(vm, state);
+
+    private static string? WhyReplicaIsUnknown(VmName vm, VmState state) => state.IsReplicaUnknown
+        ? "waits for a person: the cluster was recovered, and a lost host may have newer data "
+            + $"(to accept that loss, run actorha vm start {vm} --use-copy-on HOST)"
         : null;
 
     /// <summary>Why a VM without an owner cannot have its disks, also counting the VMs that the same entry assigns.</summary>

@@ -23,6 +23,10 @@ public readonly record struct NewestData(bool? IsThere, string Reason)
         return OfCopies(s, vm, host);
     }
 
+    /// <summary>Whether the answer is yes even if later entries are lost. Every replica counts as unknown then.</summary>
+    public static bool HoldsWithoutJournal(ClusterState s, VmName vm, MemberName host) =>
+        s.Vm(vm) is { Replication: null, Storage: null or { Replicas.IsEmpty: true } } && Of(s, vm, host).IsYes;
+
     /// <summary>The one host that has a VM's newest data; null if none or several have, or there is no other host.</summary>
     public static MemberName? OnlyHost(ClusterState s, VmName vm) =>
         s.Config.Hosts.Count > 1 && s.Config.Hosts.Keys.Where(host => Of(s, vm, host).IsYes).ToList() is [var only] ? only : null;

@@ -40,6 +40,7 @@ internal readonly struct OpenFence(ClusterState s, View v, MemberName host, Host
         if (s.Maintenance is not null) return Alarm(AlarmKind.Maintenance, $"{host} is not powered off: maintenance is on");
         if (!v.MayFence(s) || (!v.IsHost && request.Reported is not null)) return Waits($"{v.Self} leaves the fence of {host} to a host");
         if (v.IsHost && !s.Host(v.Self).IsFit) return Waits($"{v.Self} cannot fence: it is not admitted, or has a fence pending");
+        if (!v.IsHost && LostMembers.WhyStillAsking(s, v) is { } asking) return asking;
         if (WatchdogProtection.IsAllOf(s.Config.Hosts[host]) && WatchdogProtection.WhyNot(s, host) is null)
             return Waits($"{host} has no fence device: its VMs wait for its watchdog");
         // A wrong plug would cut the survivor's power.

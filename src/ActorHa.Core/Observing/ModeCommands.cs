@@ -43,7 +43,9 @@ public static class ModeCommands
     /// Whether a VM is to run when protection begins. One that its hypervisor has stopped stays stopped; only ActorHa starts bare QEMU.
     /// </summary>
     public static bool IsToRun(ClusterState s, VmName vm) =>
-        Trial.HostOf(s, vm) is not null || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
+        Trial.HostOf(s, vm) is not null
+        || s.Vm(vm).StartsWithProtection
+        || (!s.Config.Vms[vm].HasOtherStarters && s.Vm(vm).Wanted);
 
     /// <summary>Whether <c>actorha protect</c> can record that the hosts are to install their hooks.</summary>
     public static bool WouldInstallHooks(ClusterState s) => s.AllRead(new ProtectionBegan("") { InstallsHooks = true });

@@ -74,6 +74,7 @@ public sealed record ProtectionEnded(string Operator) : Event
         Writes = vm.Writes,
         File = vm.File,
         Unsettled = vm.Unsettled,
+        IsReplicaUnknown = vm.IsReplicaUnknown,
         Records = vm.Records,
         Pin = vm.Pin,
         Identity = vm.Identity,

@@ -75,7 +75,11 @@ public sealed partial class DecisionEngine
     public View View => _view;
 
     /// <summary>Why nothing may be decided on this journal; null when it may.</summary>
-    public string? ReadOnly => _readOnly ?? _short ?? (IsHidden && (_atEnd || _loaded) ? Unsigned : null);
+    public string? ReadOnly => Superseded ?? _readOnly ?? _short ?? (IsHidden && (_atEnd || _loaded) ? Unsigned : null);
+
+    /// <summary>Set while this member has heard of a recovery, and does not read the recovered journal.</summary>
+    private string? Superseded =>
+        Generations.IsOnlyHeardOf(_seen) && _head.Lineage < _seen!.Lineage ? LostMembers.Superseded(_view.Self) : null;
 
     /// <summary>Whether the journal has been read to its end once. Entries learned after that are new.</summary>
     public bool HasRead => _loaded;
@@ -183,6 +187,8 @@ public sealed partial class DecisionEngine
             case CommandReceived c: _commands.Enqueue(c); break;
             case JournalWoken: Read(todo); break;
             case StateCopied c: Offer(c, todo); break;
+            case GenerationHeard g: HearOfGeneration(g.Generation, todo); break;
+            case OtherAuthoritySeen o: _view = _view with { OtherAuthority = o.Hosts }; break;
             case HistoryArchived a: _view = _view with { Growth = _view.Growth with { Archived = a.Position } }; break;
             case CheckpointRead c:
                 _reading = false;
@@ -253,6 +259,21 @@ public sealed partial class DecisionEngine
         _majority.TookAhead(pulse.Sent, head);
         ToldOf(head.Lineage, pulse.Sent);
         Read(todo);
+    }
+
+    /// <summary>
+    /// Rule 27: a member that hears of a recovery stops for good, also across a reboot. An operator has confirmed it as disconnected, so a
+    /// host kills its VMs, like one that finds itself fenced. A replacement that is just starting goes on when it has read that generation.
+    /// </summary>
+    private void HearOfGeneration(long generation, List<QuorumEffect> todo)
+    {
+        if (!Generations.WasRecoveredSince(JournalHead.LineOf(Newest), generation)) return;
+        _seen = new JournalHead(generation, 0, "");
+        todo.Add(new KeepSeenHead(_seen));
+        if (!_loaded) return;
+        Distrust(LostMembers.Superseded(_view.Self));
+        _view = _view with { Replaced = _view.IsHost };
+        _orderedBy = (ClusterState.Empty, [], false);
     }
 
     /// <summary>Notes that this generation of the journal exists.</summary>

@@ -57,7 +57,7 @@ public sealed partial class DecisionEngine
     /// <summary>Why this member cannot accept the journal now; null when it can.</summary>
     private string? WhyNotAccept()
     {
-        if (_readOnly is not null) return _readOnly;
+        if ((Superseded ?? _readOnly) is { } distrusted) return distrusted;
         if (!_view.Quorate) return "not quorate: nothing can be recorded";
         // It would be appended after entries that only this member has read.
         if (_goneSince is not null)

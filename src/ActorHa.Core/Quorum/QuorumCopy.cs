@@ -27,6 +27,7 @@ public sealed partial class DecisionEngine
         if (read.Head is not { } head)
         {
             _short = $"entry {_state.Index + 1} is missing, and no valid checkpoint replaces it";
+            if (_loaded) Distrust(_short);
             return;
         }
 

@@ -12,7 +12,7 @@ public sealed partial class DecisionEngine
     private const int MaxBatchCost = 4 << 20;
 
     /// <summary>The highest head that this member ever saw, in any of its runs. The journal must contain it.</summary>
-    private readonly JournalHead? _seen;
+    private JournalHead? _seen;
 
     /// <summary>The journal was read to its end once: before that nothing is decided.</summary>
     private bool _loaded;

@@ -87,7 +87,10 @@ public static class TrustRules
                 ? Decision.Record("secrets rotate", $"{c.Operator} has the secrets replaced", new RotationRequested(c.Operator, []))
                 : Decision.Already("a rotation is under way");
         if (member == v.Self) return Decision.Refused($"{member} cannot revoke itself");
-        return Decision.Record("revoke", $"{c.Operator} revokes the secrets of {member}", new RotationRequested(c.Operator, [member]));
+
+        // A rotation that was under way at a recovery must not wait for any of the lost members.
+        var requested = new RotationRequested(c.Operator, [.. LostMembers.Of(s).Prepend(member).Distinct()]);
+        return Decision.Record("revoke", $"{c.Operator} revokes the secrets of {member}", requested);
     }
 
     private static Decision SetUser(ClusterState s, SetDashboardUser c)

@@ -99,6 +99,14 @@ public sealed record VmState
     [Since("0.3.0")]
     public string? Unsettled { get; init; }
 
+    /// <summary>See <see cref="UnknownReplicas"/>.</summary>
+    [Since("0.5.0")]
+    public bool IsReplicaUnknown { get; init; }
+
+    /// <summary>It was running when the backup of a rebuilt cluster was made, so the first <c>actorha protect</c> starts it.</summary>
+    [Since("0.5.0")]
+    public bool StartsWithProtection { get; init; }
+
     /// <summary>Its hypervisor's records of snapshots and checkpoints; null = none.</summary>
     [Since("0.3.0")]
     public string? Records { get; init; }

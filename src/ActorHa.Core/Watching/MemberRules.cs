@@ -79,10 +79,16 @@ internal static class MemberRules
         if (me.IsClosed) return no.Say(v.Self.Value, $"{v.Self} has a fence pending: request {me.Request!.Number}");
         if (me.Reported < s.Restored || me.IsInWatchdogDrill) return null;
         if (WhyKeptOut(s, v, v.Self) is { } why) return no.Add(why);
-        if (!SomebodyHearsUs(s, v, wellItself: false))
+        var hasBeenAway = me.Joined.Number > 1;
+        if (hasBeenAway && LostMembers.WhyStillAsking(s, v) is { } asking) return no.Add(asking);
+        if (!SomebodyHearsUs(s, v, wellItself: false) && !IsLastMember(s))
             return no.Say(v.Self.Value, $"{v.Self} has joined but is not admitted yet: no member has confirmed its heartbeats");
         return Decision.Record("admit", $"{v.Self} is admitted", new HostAdmitted(v.Self, me.Joined));
     }
+
+    /// <summary>After a recovery there is nobody who could hear this host, or fence it for its silence.</summary>
+    private static bool IsLastMember(ClusterState s) =>
+        !s.Lost.IsEmpty && LostMembers.Of(s).Count() == s.Config.Hosts.Count + s.Config.Witnesses.Count - 1;
 
     /// <summary>Why a joined host is not admitted, as any member can tell from the journal; null if nothing there prevents it.</summary>
     private static Refusal? WhyKeptOut(ClusterState s, View v, MemberName host)
@@ -134,7 +140,7 @@ internal static class MemberRules
     {
         foreach (var witness in s.Derived.Witnesses)
         {
-            if (witness == v.Self) continue;
+            if (witness == v.Self || LostMembers.Has(s, witness)) continue;
             var peer = v.Peer(witness);
             // A witness that responds intermittently does not count as lost, or the two alarms would alternate.
             var answersStill = peer.Verdict == Verdict.Silent && v.Now - peer.AnsweredAt < s.Config.Timers.AgentGrace;
@@ -155,7 +161,7 @@ internal static class MemberRules
             if (host == v.Self || h.Joined == Incarnation.None) continue;
             var isKeptOut = h is { IsLiving: true, IsClosed: false } && h.Admitted != h.Joined;
             if (isKeptOut && WhyKeptOut(s, v, host) is { } why) no.Add(why);
-            if (h.IsLiving) continue;
+            if (h.IsLiving || LostMembers.Has(s, host)) continue;
             no.Alarm(
                 AlarmKind.NoTolerance,
                 host.Value,

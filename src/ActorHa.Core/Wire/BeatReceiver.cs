@@ -18,6 +18,7 @@ public sealed class BeatReceiver
     private readonly WireName[] _peers;
     private readonly Track[] _tracks;
     private long _turn;
+    private long _generation = 1;
 
     /// <param name="self">Our own name.</param>
     /// <param name="peers">All other members.</param>
@@ -30,6 +31,16 @@ public sealed class BeatReceiver
 
     /// <summary>Position of a peer in the list given at the start; -1 when unknown.</summary>
     public int IndexOf(WireName peer) => Array.IndexOf(_peers, peer);
+
+    /// <summary>
+    /// The message for an authentic heartbeat that names a newer generation than any before it; otherwise null. Ask this before
+    /// <see cref="Accept"/>, whose incarnations may be those of a journal that was left behind.
+    /// </summary>
+    public GenerationHeard? NewGeneration(in Beat beat)
+    {
+        var generation = JournalHead.LineOf(beat.JournalPosition);
+        return generation > _generation ? new(_generation = generation) : null;
+    }
 
     /// <summary>Checks a heartbeat, and remembers it if it is accepted.</summary>
     /// <param name="beat">An authentic heartbeat.</param>

@@ -15,7 +15,8 @@ internal sealed record Answer(string Word, string Sentence, Tone Tone)
     public static Answer Of(ClusterPicture picture)
     {
         var status = picture.Status;
-        if (!status.Quorate) return new("Unknown", $"{status.Member} has no quorum, so what it shows may be out of date.", Tone.Bad);
+        var outdated = $"{status.Member} has no quorum, so what it shows may be out of date. {status.RecoveryAdvice}".TrimEnd();
+        if (!status.Quorate) return new("Unknown", outdated, Tone.Bad);
         return (During(status) ?? After(picture)) is { } incident ? incident with { Question = "What is happening?" } : Forecast(picture);
     }
 

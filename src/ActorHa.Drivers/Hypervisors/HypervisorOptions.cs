@@ -1,3 +1,4 @@
+using ActorHa.Configuration;
 using ActorHa.Drivers.Hypervisors.Libvirt;
 using ActorHa.Drivers.Hypervisors.Migration;
 using ActorHa.Drivers.Hypervisors.Proxmox;
@@ -28,4 +29,23 @@ public sealed record HypervisorOptions
 
     /// <summary>Hears what is done at a hypervisor beside the orders, as a sentence for the log.</summary>
     public Action<string> Say { get; init; } = _ => { };
+
+    /// <summary>The options that a member's own file sets.</summary>
+    public static HypervisorOptions Of(MemberSettings settings) => new()
+    {
+        Qemu = new QemuOptions
+        {
+            Host = settings.Name,
+            RuntimeDirectory = settings.Qemu.RuntimeDir,
+            Binary = settings.Qemu.Binary,
+            StartPatience = settings.Qemu.StartTimeout,
+        },
+        Libvirt = new LibvirtOptions { Uri = settings.Libvirt.Uri, StateDirectory = Path.Combine(settings.StateDir, "libvirt") },
+        Proxmox = new ProxmoxOptions { Directory = settings.Proxmox.ConfigDir, Qm = settings.Proxmox.Qm, Pvecm = settings.Proxmox.Pvecm },
+        Migration = new MigrationOptions
+        {
+            Address = settings.MigrationAddress ?? settings.Heartbeat.Listen.Address,
+            AddressOf = peer => settings.Peers.GetValueOrDefault(peer)?.Heartbeat.Address,
+        },
+    };
 }

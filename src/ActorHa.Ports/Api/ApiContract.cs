@@ -46,6 +46,9 @@ public static class ApiContract
     /// </summary>
     public const string ConfigOrigin = "/config/origin";
 
+    /// <summary>GET → a list of <see cref="SavedGuestDto"/>, for a backup.</summary>
+    public const string ConfigGuests = "/config/guests";
+
     /// <summary>GET → <see cref="GuestListDto"/>.</summary>
     public const string Guests = "/guests";
 

@@ -19,6 +19,10 @@ public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string
     /// <summary>VMs that the text adds, and that are not started unless they turn out to run; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? KeepStopped { get; init; }
+
+    /// <summary>With a rebuilt cluster's first configuration: what the backup says about the guests; null = nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SavedGuestDto>? SavedGuests { get; init; }
 }
 
 /// <summary>What to do with a VM.</summary>

@@ -46,6 +46,9 @@ public sealed record StatusDto(
     /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
     public IReadOnlyList<string>? GivingBack { get; init; }
 
+    /// <summary>What to do if the other members do not return; null unless this is a host that has lost them all.</summary>
+    public string? RecoveryAdvice { get; init; }
+
     /// <summary>A shorter <c>suspect-after</c> that a week of this site's heartbeats would allow, ms; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ProposedSuspectAfterMs { get; init; }

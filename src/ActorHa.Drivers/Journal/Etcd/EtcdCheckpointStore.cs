@@ -36,6 +36,16 @@ public sealed class EtcdCheckpointStore(EtcdMembers members, string cluster) : I
         await DeleteBeforeAsync(keepFrom, Holds(HeadKey(head.Index), complete), cancel);
     }
 
+    /// <summary>Begins the journal of an empty store with the entry of a recovery.</summary>
+    /// <exception cref="JournalUnavailableException">It was not finished.</exception>
+    public async Task BeginAsync(RecoveryEntry first, CancellationToken cancel)
+    {
+        await SendAsync(_journal.Append(JournalHead.Empty, first.Head, first.Bytes), cancel);
+
+        // A lone etcd may acknowledge its last write before that is on the disk (etcd issue 14370). Here the last one deletes nothing.
+        await StoreAsync(first.Head, JournalCodec.Encode(first.State), keepFrom: first.Head.Index, cancel);
+    }
+
     /// <inheritdoc/>
     public async Task<CheckpointRead> ReadAsync(long first, CancellationToken cancel)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -14,11 +15,13 @@ namespace ActorHa.Drivers.Journal.Etcd;
 internal sealed class EtcdDialer
 {
     private readonly EtcdTls? _files;
+    private readonly EndPoint? _unixSocket;
     private volatile Certificates? _last;
 
     /// <summary>Reads the files for the first time, and fails where they will not do.</summary>
     public EtcdDialer(EtcdEndpoint member, EtcdTls? tls)
     {
+        if (member.Socket is { } path) _unixSocket = new UnixDomainSocketEndPoint(path);
         if (member.Address.Scheme != Uri.UriSchemeHttps) return;
         _files = tls ?? throw new ArgumentException($"{member.Address} needs certificates", nameof(tls));
         _last = Read(_files);
@@ -33,11 +36,13 @@ internal sealed class EtcdDialer
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = _unixSocket is null
+            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         SslStream? secure = null;
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancel);
+            await socket.ConnectAsync(_unixSocket ?? context.DnsEndPoint, cancel);
             Connected?.Invoke(socket);
             var plain = new NetworkStream(socket, ownsSocket: true);
             if (_files is null) return plain;

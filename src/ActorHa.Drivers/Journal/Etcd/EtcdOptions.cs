@@ -46,7 +46,11 @@ public sealed record EtcdOptions
 /// <summary>One etcd member. Its etcd name (<c>--name</c>) is the member's name.</summary>
 /// <param name="Name">The member.</param>
 /// <param name="Address"><c>http://address:port</c> or <c>https://address:port</c> of its client port.</param>
-public sealed record EtcdEndpoint(MemberName Name, Uri Address);
+public sealed record EtcdEndpoint(MemberName Name, Uri Address)
+{
+    /// <summary>A Unix socket that is used in place of the address; null = none.</summary>
+    internal string? Socket { get; init; }
+}
 
 /// <summary>
 /// PEM files of mutual TLS. The private CA is for etcd alone: whoever holds a certificate of it may write the journal.
