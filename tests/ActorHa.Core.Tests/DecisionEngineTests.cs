@@ -291,7 +291,8 @@ public sealed class DecisionEngineTests
     {
         var bench = MindBench.AtRest();
         bench.Journal.Add(B, Joins(B)).Add(B, Admits(B));
-        IsReadOnly(bench.Hear(new TailRead(bench.Journal.Head, [bench.Journal.Raws[3]])), "entry 3 is missing before 4");
+        bench.Hear(new TailRead(bench.Journal.Head, [bench.Journal.Raws[3]]));
+        IsReadOnly(bench.Hear(new CheckpointRead(null, default)), "entry 3 is missing, and no valid checkpoint");
     }
 
     [Fact]

@@ -48,6 +48,8 @@ public sealed class JournalLeaves
         new InventoryChanged(A, I(1), [new("libvirt", "web", "web") { IsRunning = true, Disks = new(["a"]) }], ["libvirt/old"]),
         new VmOriginFound(Mail, new(A, "Mail", true)), new VmGivenBack(Mail, A) { IsReleased = true }, new VmDefinedAgain(Mail, A),
         new VmLeftCluster(Mail, "was migrated"), new VmReturned(Mail), new VmIdentified(Mail, new("uuid", "digest")),
+        new CheckpointTaken(), new ClusterRecovered(A, "operator"), new ReplicaChosen(Mail),
+        new VmRestoredFromBackup(Mail, true, new(A, "mail", true)),
         new HostForgotten(B), new FenceReasonChanged(E(5), A, "operator"),
         new VmDestroyed(Mail, "gone"), new HostsNotJoined([B]), new FenceStalled(E(5), A), new VmLeftHost(Mail, A, LeaveCause.GuestFailed),
         new VmMoveNeedsRestart(Mail, "it uses a host device"),

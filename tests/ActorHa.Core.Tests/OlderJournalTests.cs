@@ -45,6 +45,16 @@ public sealed class OlderJournalTests
         Assert.Equal(needs, state.Needs?.ToString());
     }
 
+    [Theory]
+    [MemberData(nameof(Journals))]
+    public void A_checkpoint_of_an_earlier_journal_gives_the_same_state_without_its_entries(string journal)
+    {
+        var line = Lines(journal).Aggregate(new JournalLine(), (so, entry) => so.Add(entry)).Add(Cast.A, new CheckpointTaken());
+        var store = new TrimmedJournal(line) { First = line.Head.Index };
+        store.Store();
+        Assert.Equal(JournalCodec.Hash(line.State), JournalCodec.Hash(store.Start().State));
+    }
+
     [Fact]
     public void They_hold_every_kind_of_event_that_there_was()
     {

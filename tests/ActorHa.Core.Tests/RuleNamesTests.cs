@@ -17,7 +17,7 @@ public sealed class RuleNamesTests
     public void The_table_names_the_eleven_rules_of_the_kernel_and_those_of_time_restore_searches_disks_migration_and_storage()
     {
         if (Root is null) { Assert.False(Directory.Exists("tests/model")); return; }
-        Assert.Equal(Enumerable.Range(1, 26).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
+        Assert.Equal(Enumerable.Range(1, 27).Select(n => $"{n}"), Lines().Select(r => r.Split('|')[0].Trim()));
     }
 
     [Theory]

@@ -21,6 +21,7 @@ public sealed class SeedTests
     [InlineData(61233943)] // a VM that is kept down only until a migration has ended
     [InlineData(61233968)] // a change of disks without quorum, and a release before it is recorded
     [InlineData(809)] // a host is lost in a takeover, the VM runs on its source again, and the lost host returns with its own files
+    [InlineData(90101215)] // people run a guest on another local disk in observe mode, and protect stops their process
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

@@ -20,6 +20,9 @@ public enum Aftermath
 
     /// <summary>A host dies with its BMC, and nobody confirms that. The other hosts must still move VMs, and fence a further one.</summary>
     UnprovableFence,
+
+    /// <summary>All members but one host are lost, and operators use the commands for that.</summary>
+    LastHost,
 }
 
 /// <summary>Plays an <see cref="Aftermath"/>.</summary>
@@ -63,6 +66,7 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         world.Run(Settle);
         if (!liveness.IsWell) return;
         if (plan.Aftermath == Aftermath.Isolation) new IsolationAftermath(world, plan.LastFault!, liveness).Play();
+        else if (plan.Aftermath == Aftermath.LastHost) new LastHostAftermath(world, plan, liveness).Play();
         else if (plan.Aftermath != Aftermath.UnprovableFence) KeepsTheForecast();
         else if (Hosts.Count > 2) GoesOnBesideAnUnprovableFence();
     }

@@ -214,6 +214,8 @@ public sealed class Liveness(WorldModel world, Plan plan)
             // With both hosts back, DRBD brings the copies together.
             if (Lost.Length > 0 && Says($"actorha vm start {vm} --use-copy-on") && HasUsableCopy(_core, vm))
                 Admin.Command(new UseCopy(vm, _core.Name, Caretaker));
+            if (s.Vm(vm) is { IsReplicaUnknown: true } unknown && Says($"actorha vm start {vm} --use-copy-on"))
+                Admin.Command(new UseCopy(vm, unknown.Replication?.Source ?? _core.Name, Caretaker));
             var hasChosenThatCopy = s.Vm(vm) is { Replication.Source: var source, Home: var home } && IsLost(source) && home == _core.Name;
             if (Says($"{vm}: its configuration is on") && s.Vm(vm).Replication is { } r && !hasChosenThatCopy)
                 SimReplication.Of(world, vm)!.MoveByHand(world.Member(r.Source));

@@ -46,7 +46,8 @@ public sealed record Plan(int Seed, Variant Variant, double Safety, int Core, Fa
         plan = LinkFaults.Add(StorageFaults.Add(Sessions.Add(plan, Dice(seed, 2)), Dice(seed, 4)), Dice(seed, 5));
         plan = ContainerFaults.Add(ReplicationFaults.Add(plan, Dice(seed, 6)), Dice(seed, 7));
         plan = TrustFaults.Add(plan, Dice(seed, 8));
-        return IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
+        plan = IsolationFaults.Add(plan with { Aftermath = AftermathRun.Draw(plan, Dice(seed, 3)) }, Dice(seed, 9));
+        return LastHostAftermath.Add(CheckpointFaults.Add(plan, Dice(seed, 10)), Dice(seed, 11));
     }
 
     /// <summary>The plan of a seed without a theme, an operator's commands in a mode, and an aftermath.</summary>

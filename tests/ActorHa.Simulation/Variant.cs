@@ -46,6 +46,9 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
     /// <summary>The driver of its VMs, which then follows its hypervisor's tasks and migrates live; null = it does neither.</summary>
     public string? Operations { get; init; }
 
+    /// <summary>See <see cref="WorldModel.CheckpointEvery"/>.</summary>
+    public int? CheckpointEvery { get; init; }
+
     /// <summary>Every second guest is a container, beginning with the first.</summary>
     public bool HasContainers { get; init; }
 
@@ -139,6 +142,7 @@ public sealed record Variant(bool Roomy, Protected Protected, int MaxFences, boo
             foreach (var m in world.Members.Where(m => m.IsHost)) world.CanSleep.Add(m.Name);
         foreach (var spare in world.Hosts.TakeLast(Spares)) spare.IsInstalled = false;
         world.Chassis.Swapped = Protected == Protected.Swapped;
+        world.CheckpointEvery = CheckpointEvery;
         world.Operations = Operations is not null;
         (world.HostsSign, world.Rotates) = (HostsSign, Rotates);
         world.Storage.Lease = TimeSpan.FromSeconds(Lease);

@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 /// <summary>Runs <c>actorha</c> as root on a member under systemd, for as long as it takes.</summary>
 internal sealed class MemberConsole(LabClient lab, Action<string> say, string program = "dotnet /opt/actorha/actorha.dll")
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
     /// <summary>A command that must succeed; returns what it printed.</summary>
     public Task<string> RunAsync(string member, string command) => ExpectAsync(0, member, command);
@@ -21,7 +21,15 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
         ExecuteAsync(member, $"{program} {command}", interruptAt);
 
     /// <summary>Runs another program, and presses Ctrl-C when it prints a line that contains <paramref name="interruptAt"/>.</summary>
-    public async Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? interruptAt = null)
+    public Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? interruptAt = null) =>
+        ExecuteAsync(member, command, interruptAt, () => ShellAsync(member, "kill -INT $(cat /run/console.pid)"));
+
+    /// <summary>Runs a command at a terminal, and types one answer. It does <paramref name="then"/> when a line contains a text.</summary>
+    public Task<(int Code, string Text)> AnswerAsync(
+        string member, string command, string answer, string? at = null, Func<Task>? then = null) =>
+        ExecuteAsync(member, $"sh -c \"echo {answer} | script -qec '{program} {command}' /dev/null\"", at, then);
+
+    private async Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? at, Func<Task>? then)
     {
         var init = (await lab.StatusAsync())[member].Process("init")!.Pid;
         var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT {command} </dev/null 2>&1";
@@ -36,8 +44,7 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
         {
             lines.Add(line);
             say($"    {line}");
-            if (interruptAt is not null && line.Contains(interruptAt, StringComparison.Ordinal))
-                await ShellAsync(member, "kill -INT $(cat /run/console.pid)");
+            if (at is not null && line.Contains(at, StringComparison.Ordinal)) await then!();
         }
 
         await process.WaitForExitAsync(limit.Token);

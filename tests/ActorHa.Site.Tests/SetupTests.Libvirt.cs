@@ -30,8 +30,7 @@ public sealed partial class SetupTests
     /// <summary>Runs a command at a terminal, and answers one question with yes.</summary>
     private async Task<string> AgreeAsync(string member, string command)
     {
-        var (code, text) = await _console.ExecuteAsync(
-            member, $"sh -c \"echo y | script -qec 'dotnet /opt/actorha/actorha.dll {command}' /dev/null\"");
+        var (code, text) = await _console.AnswerAsync(member, command, "y");
         Assert.True(code == 0, text);
         return text;
     }

@@ -77,6 +77,15 @@ public sealed class MemoryJournal
         HeadChanged?.Invoke();
     }
 
+    /// <summary>Deletes the oldest entries, as a checkpoint does.</summary>
+    public void DeleteBefore(long index)
+    {
+        lock (_lock)
+        {
+            foreach (var old in _entries.Keys.Where(i => i < index).ToArray()) _entries.Remove(old);
+        }
+    }
+
     internal AppendOutcome Commit(Append append)
     {
         AppendOutcome outcome;

@@ -12,6 +12,10 @@ public sealed class SimCopy(WorldModel world, SimMember member)
     private static readonly TimeSpan Latest = TimeSpan.FromSeconds(2);
     private (JournalHead Head, byte[] State)? _newest, _before;
     private bool _isWrong;
+    private long _archived;
+
+    /// <summary>It cannot be written.</summary>
+    public bool Fails { get; set; }
 
     /// <summary>Agents that began from it.</summary>
     public int Believed { get; private set; }
@@ -21,10 +25,24 @@ public sealed class SimCopy(WorldModel world, SimMember member)
 
     internal void Keep(JournalHead head, ClusterState state)
     {
+        Archive(head);
         if (world.Copies is null || head.Index % Every != 0) return;
         // An agent that starts reads the same entries once more.
         if (_newest?.Head == head) return;
         (_before, _newest) = (_newest, (head, JournalCodec.Encode(state)));
+    }
+
+    /// <summary>A host deletes only entries that its own history holds.</summary>
+    internal void CheckDeletion(long keepFrom)
+    {
+        if (keepFrom > _archived) world.Audit.Breach("I6", $"{member.Name} deletes the entries before {keepFrom}, which no history holds");
+    }
+
+    private void Archive(JournalHead head)
+    {
+        if (world.CheckpointEvery is null || !member.IsHost || Fails) return;
+        _archived = Math.Max(_archived, head.Index);
+        member.PostLater(TimeSpan.FromSeconds(1), member, new HistoryArchived(head.Position));
     }
 
     /// <summary>An agent has started.</summary>

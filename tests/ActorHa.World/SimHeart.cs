@@ -111,6 +111,8 @@ internal sealed class SimHeart(WorldModel world, SimMember member)
         if (!datagram.IsGood || _receiver is not { } receiver) return;
         ref readonly var beat = ref datagram.Beat;
         var peer = receiver.IndexOf(beat.Sender);
+        if (peer >= 0 && world.Recovery.HaveOtherSecrets(member, _peers[peer])) return;
+        if (receiver.NewGeneration(beat) is { } generation) member.Tell(generation);
         var refusal = receiver.Accept(beat, peer < 0 ? Incarnation.None : _heard[peer].Newest);
         if (refusal is BeatRefusal.None or BeatRefusal.Replay) member.Links.Heard(link, beat, arrived);
         if (refusal != BeatRefusal.None) return;
@@ -187,6 +189,7 @@ internal sealed class WatchBox(WorldModel world, SimMember member, SimMember pee
         {
             // A status call to the peer's etcd member: a process, not only a kernel.
             var answers = peer.IsVoter && world.Network.Linked(member, peer) && peer.Machine is { Runs: true, Booted: true } && peer.EtcdUp;
+            answers &= peer.Journal == member.Journal;
             var delay = answers ? TimeSpan.FromMilliseconds(3) : PeerFailureDetector.ProbeTimeout;
             member.PostLater(delay, this, new ProbeAnswered(member.Machine.Now, answers));
         }

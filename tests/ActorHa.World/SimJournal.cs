@@ -35,6 +35,9 @@ public sealed class SimJournal(WorldModel world)
     /// <summary>The room that is left for it.</summary>
     public SimJournalSpace Room { get; } = new(world);
 
+    /// <summary>Its checkpoints.</summary>
+    public SimCheckpoints Checkpoints { get; } = new();
+
     /// <summary>What the next append of a member meets.</summary>
     public Dictionary<MemberName, AppendFault> Faults { get; } = [];
 
@@ -195,10 +198,50 @@ public sealed class SimJournal(WorldModel world)
     {
         if (!Serves(member)) { member.PostLater(life, NoAnswer, member, new TailFailed("no answer")); return; }
         var known = Math.Max(0, _entries.Count - _behind[member.Number]);
+        after = Math.Max(after, Checkpoints.FirstEntry(head => head.Index <= known && Holds(head)) - 1);
         var tail = new RawEntry[Math.Clamp(known - after, 0, MostEntries)];
         for (var i = 0; i < tail.Length; i++) tail[i] = new RawEntry(after + i + 1, AsReadBy(member, (int)after + i));
         member.PostLater(life, world.Latency(), member, new TailRead(known == 0 ? null : _entries[known - 1].Head, tail));
     });
+
+    /// <summary>Reads a checkpoint.</summary>
+    internal void Read(SimMember member, ReadCheckpoint read) => Call(member, life =>
+    {
+        if (Serves(member)) member.PostLater(life, world.Latency(), member, Checkpoints.Read(read.From, Holds));
+        else member.PostLater(life, NoAnswer, member, new TailFailed("no answer"));
+    });
+
+    /// <summary>Stores a checkpoint, and deletes older entries. That takes a moment, in which the agent or the majority may be lost.</summary>
+    internal void Store(SimMember member, StoreCheckpoint checkpoint)
+    {
+        var life = member.Life;
+        member.Copy.CheckDeletion(checkpoint.State.Checkpoint!.Previous);
+        world.Time.After(world.UpTo(TimeSpan.FromSeconds(2)), () =>
+        {
+            var isWritten = life == member.Life && Serves(member) && !Room.IsFull;
+            if (isWritten && Holds(checkpoint.Head)) Checkpoints.Add(checkpoint.Head, checkpoint.State);
+        });
+    }
+
+    /// <summary>What a host's own etcd has that lacks the newest entries.</summary>
+    internal (JournalHead Head, ClusterState State) CopyWithout(int lost) =>
+        (_entries[^(lost + 1)].Head, Entries.SkipLast(lost).Aggregate(ClusterState.Empty, (s, e) => s.Evolve(e)));
+
+    /// <summary>Becomes the recovered journal of one host. Returns the store that the other members still have.</summary>
+    internal SimJournal Recover(SimMember host, RecoveryEntry first)
+    {
+        var former = new SimJournal(world) { State = State };
+        former._entries.AddRange(_entries);
+        former.Checkpoints.AddAll(Checkpoints);
+        _late.Clear();
+        Restore(keep: (int)first.Head.Index - 1);
+        world.Audit.Forget();
+        Commit(new Pending(host, host.Life, Head!, first.Head, first.Bytes.ToArray()));
+        Checkpoints.Add(first.Head, first.State);
+        return former;
+    }
+
+    private bool Holds(JournalHead head) => head.Index <= _entries.Count && _entries[(int)head.Index - 1].Head == head;
 
     /// <summary>What a member asks reaches etcd; the answer is for the life that has asked, though another may have begun since.</summary>
     private void Call(SimMember member, Action<int> answer)
@@ -265,10 +308,13 @@ public sealed class SimJournal(WorldModel world)
             world.Audit.Breach("I6", $"{sent.Member.Name} writes ({entry.Because}) into a restored journal, of which it has seen more");
             return AppendFate.Conflict;
         }
+        // The checks look at whole configurations.
+        entry = entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? ConfigPatch.Expand(State, c)! : e)] };
         _entries.Add(new(sent.Bytes, sent.Next, entry, world.Time.Now));
         var before = State;
         State = State.Evolve(entry);
-        world.Committed(sent.Member, before, entry);
+        if (this == world.Journal) world.Committed(sent.Member, before, entry);
+        else world.Say(entry.Who.Value, $"(former journal) {entry.Because}");
         return AppendFate.Committed;
     }
 
@@ -282,10 +328,15 @@ public sealed class SimJournal(WorldModel world)
         foreach (var disk in _disks) slow |= disk > TimeSpan.Zero;
         if (!slow) return TimeSpan.Zero;
         var up = world.Members.Where(IsUp).Select(m => _disks[m.Number]).Order().ToList();
-        return up.Count > world.Voters / 2 ? up[world.Voters / 2] : TimeSpan.Zero;
+        return up.Count > Voters / 2 ? up[Voters / 2] : TimeSpan.Zero;
     }
 
-    private static bool IsUp(SimMember m) => m.IsVoter && m.Machine is { Runs: true, Booted: true } && m.EtcdUp;
+    /// <summary>A recovered store has only the voters that have joined it. The former one still counts them all.</summary>
+    private int Voters => this == world.Journal && world.Recovery.HasHappened
+        ? world.Members.Count(m => m.IsVoter && m.Journal == this)
+        : world.Voters;
+
+    private bool IsUp(SimMember m) => m.IsVoter && m.Journal == this && m.Machine is { Runs: true, Booted: true } && m.EtcdUp;
 
     /// <summary>True when a majority with a leader is up and the member reaches one of it.</summary>
     internal bool Serves(SimMember client)
@@ -312,7 +363,7 @@ public sealed class SimJournal(WorldModel world)
         var with = 0;
         foreach (var o in world.Members)
             if (IsUp(o) && (o == m || world.Network.Linked(m, o))) with++;
-        return with * 2 > world.Voters;
+        return with * 2 > Voters;
     }
 
     /// <summary>An entry as it is stored, and what its bytes say.</summary>

@@ -20,7 +20,6 @@ public sealed partial class SimMember : ILetterBox
     private BootId? _firstOf;
     private int _runs;
     private long _tickets;
-    private JournalHead? _seen;
 
     internal SimMember(WorldModel world, MemberName name, int slot, int number)
     {
@@ -78,6 +77,12 @@ public sealed partial class SimMember : ILetterBox
 
     /// <summary>Its copy of the journal.</summary>
     public SimCopy Copy { get; }
+
+    /// <summary>The store that it uses: the world's, unless a recovery has left it behind.</summary>
+    public SimJournal Journal { get => field ?? _world.Journal; internal set; }
+
+    /// <summary>The highest head on its own disk.</summary>
+    internal JournalHead? Seen { get; set; }
 
     /// <summary>Its keys.</summary>
     public SimSecrets Secrets { get; }
@@ -149,7 +154,7 @@ public sealed partial class SimMember : ILetterBox
     internal Instant? AwaySince { get; private set; }
 
     /// <summary>The newest entry of a line that it has on its own disk as seen; 0 = it has seen nothing of that line.</summary>
-    public long SeenIn(long line) => _seen is { } head && head.Lineage == line ? head.Index : 0;
+    public long SeenIn(long line) => Seen is { } head && head.Lineage == line ? head.Index : 0;
 
     /// <summary>Notes whether it could defend itself.</summary>
     internal void Note()
@@ -197,9 +202,10 @@ public sealed partial class SimMember : ILetterBox
             DisksOf = (_, config) => _world.Storage.DisksOf(config.Definition),
             CanMigrate = IsHost && _world.Operations,
             Keys = Secrets,
+            Growth = _world.CheckpointEvery is { } entries ? new() { MaxEntries = entries } : new(),
             Started = now,
             Now = now,
-        }, _seen);
+        }, Seen);
         var cadence = _world.Cadence;
         Heart.Begin();
         Links.Begin();
@@ -213,6 +219,7 @@ public sealed partial class SimMember : ILetterBox
         Health.Begin();
         Fencers.Begin();
         Copy.Offer();
+        _world.Recovery.Started(this);
     }
 
     /// <summary>The agent process dies; VM processes stay.</summary>
@@ -302,15 +309,18 @@ public sealed partial class SimMember : ILetterBox
         if (Gate is { } gate && !gate(effect)) { _world.Say(Name.Value, "its agent dies"); CrashAgent(TimeSpan.FromMilliseconds(500)); return; }
         switch (effect)
         {
-            case ReadTail r: _world.Journal.Read(this, r.After); break;
+            case ReadTail r: Journal.Read(this, r.After); break;
+            case ReadCheckpoint r: Journal.Read(this, r); break;
+            case StoreCheckpoint c: Journal.Store(this, c); break;
+            case KeepSeenHead k: Seen = k.Head; break;
             case SendAppend a:
                 foreach (var host in a.Stamps) Fencers.Stamp(host);
-                _world.Step(this, StepKind.Append, _world.OnStep is null ? "" : JournalCodec.Decode(a.Bytes.Span).Command, () => _world.Journal.Append(this, a));
+                _world.Step(this, StepKind.Append, _world.OnStep is null ? "" : JournalCodec.Decode(a.Bytes.Span).Command, () => Journal.Append(this, a));
                 break;
-            case SendPulse p: _world.Journal.Pulse(this, p); break;
+            case SendPulse p: Journal.Pulse(this, p); break;
             case StateChanged c:
                 // The highest, on its own disk.
-                if (!(c.Head.Position < _seen?.Position)) _seen = c.Head;
+                if (!(c.Head.Position < Seen?.Position)) Seen = c.Head;
                 Copy.Keep(c.Head, c.State);
                 Heart.Know(c.State);
                 Links.Know(c.State);

@@ -41,6 +41,10 @@ public sealed class SimNamesake
             if (process is null) continue;
             // What a process without permission has written to a local disk is given up with it (docs/safety.md).
             var isStray = _world.Journal.State is var s && s.HasStray(process.Vm) && s.Vm(process.Vm).Stray!.Host == host.Name;
+
+            // Writes under maintenance or in observe mode stay the newest, also if their process is stopped afterwards.
+            if (_lastWriter == host && (s.IsObserving || s.Maintenance is not null) && s.Vm(process.Vm).Storage?.Host == host.Name)
+                _writerBefore = null;
             if (isStray && _lastWriter == host) _lastWriter = _writerBefore ?? host;
             if (isStray || _lastWriter == host) continue;
             if (_lastWriter is not null) Audit.WroteToAnOldCopy(host, process);

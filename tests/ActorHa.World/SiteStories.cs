@@ -12,6 +12,13 @@ internal static class SiteStories
         {
             case "not-joined": w.Member.IsInstalled = false; break;
             case "join": w.Member.Join(); break;
+            case "checkpoint-every": world.CheckpointEvery = (int)w.Number(1); break;
+            case "history": w.Member.Copy.Fails = w.Is(2, "fails", "works"); break;
+            case "recover": world.Recovery.Recover(w.Member, w.Count > 2 ? (int)w.Member.SeenIn(world.Journal.Line) : null); break;
+            case "leave-by-force": world.Recovery.Leave(w.Member); break;
+            case "new-secrets": world.Recovery.HasNewSecrets = true; break;
+            case "replace-member": world.Recovery.Replace(w.Member); break;
+            case "expect" when w[1] == "checkpoint-read": w.Expect(world.Journal.Checkpoints.Reads > 0 == w.Is(2, "yes", "no")); break;
             case "can-sleep": world.CanSleep.Add(w.Member.Name); break;
             case "suspend": w.Member.Machine.Suspend(); break;
             case "bmc": w.Member.Machine.BmcIsDead = w.Is(2, "dead", "alive"); break;

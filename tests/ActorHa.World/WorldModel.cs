@@ -32,6 +32,7 @@ public sealed class WorldModel
         Inventory = new SimInventory(this);
         Outside = new SimOutside(this);
         Journal = new SimJournal(this);
+        Recovery = new SimRecovery(this);
         Chassis = new SimChassis(this);
         Hosts = [.. SiteSize.Hosts.Select((name, i) => new SimMember(this, name, slot: i + 1, i))];
         Members = [.. Hosts, .. SiteSize.Witnesses.Select(name => new SimMember(this, name, slot: 0, Hosts.Length))];
@@ -62,6 +63,12 @@ public sealed class WorldModel
 
     /// <summary>The journal.</summary>
     public SimJournal Journal { get; }
+
+    /// <summary>The commands for a cluster that has lost its majority.</summary>
+    public SimRecovery Recovery { get; }
+
+    /// <summary>After how many entries the hosts take a checkpoint; null = they take none.</summary>
+    public int? CheckpointEvery { get; set; }
 
     /// <summary>The chassis.</summary>
     public SimChassis Chassis { get; }
@@ -120,8 +127,8 @@ public sealed class WorldModel
     /// <summary>The members that run VMs. They come first among the members.</summary>
     public ImmutableArray<SimMember> Hosts { get; }
 
-    /// <summary>Where operators run their commands: the witness, or else the last host.</summary>
-    public SimMember Admin => Members[^1];
+    /// <summary>Where operators run their commands: the witness, or else the last host; never a lost member.</summary>
+    public SimMember Admin => Members.Last(member => member.Journal == Journal);
 
     /// <summary>Whether only the hosts have the CA's key from the beginning.</summary>
     public bool HostsSign { get; set; }

@@ -8,6 +8,14 @@ namespace ActorHa.Agent.Tests.History;
 public sealed class PostgresHistoryTests
 {
     [PostgresFact]
+    public async Task A_history_on_a_server_continues_behind_deleted_entries()
+    {
+        using var server = new PostgresServer();
+        server.Start();
+        await HistoryGapTests.ContinuesAsync(Of(server, "applejack"));
+    }
+
+    [PostgresFact]
     public async Task What_is_missed_while_the_server_is_away_is_copied_when_it_is_back()
     {
         using var server = new PostgresServer();

@@ -15,6 +15,7 @@ public static class Bench
                bench move [--runs N] [--driver {string.Join('|', SiteDescription.Drivers)}] [--json]
                bench first-failover [--settle 30s] [--json]
                bench rest [--for 60s] [--settle 3m] [--unmanaged N] [--json]
+               bench journal [--entries 100000] [--runs 3] [--json]
                bench busy [--for 10m] [--json]
                each also takes [--agent FILE] [--light-witness] [--viewers N] [--timers KEY=TIME,…]
         """;
@@ -67,6 +68,7 @@ public static class Bench
 
     private static async Task<BenchResult> MeasureAsync(BenchOptions options, RunningSite site, LabPaths paths) => options.What switch
     {
+        "journal" => await new JournalBench(site, paths, options).RunAsync(),
         "move" => await MoveBench.RunAsync(site, paths, options),
         "failover" => await FailoverBench.RunAsync(site, options),
         "first-failover" => await FirstFailoverBench.RunAsync(site, paths, options.Settle ?? TimeSpan.FromSeconds(30)),
@@ -114,6 +116,9 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     /// <summary>How many probes the VMs have: at least those of <see cref="SiteDescription.Services"/>, or 0 for none.</summary>
     public int Probes { get; init; }
 
+    /// <summary>The length to which the journal is filled.</summary>
+    public int Entries { get; init; } = 100_000;
+
     /// <summary>How many unmanaged guests run on the host that takes over.</summary>
     public int Unmanaged { get; init; }
 
@@ -128,7 +133,8 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
     public static BenchOptions Parse(IReadOnlyList<string> words)
     {
         var options = new BenchOptions(words.Count > 0 ? words[0] : "", 20, "power", null, false);
-        if (options.What is not ("failover" or "first-failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
+        if (options.What == "journal") options = options with { Runs = 3, LightWitness = true };
+        else if (options.What is not ("failover" or "first-failover" or "move" or "rest" or "busy")) throw new LabException(Bench.Usage);
         for (var rest = words.Skip(1).ToList(); rest.Count > 0;)
         {
             (options, var taken) = (options.What, rest) switch
@@ -140,7 +146,7 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
                     (options with { Viewers = viewers }, 2),
                 (_, ["--agent", var file, ..]) when File.Exists(file) => (options with { Agent = Path.GetFullPath(file) }, 2),
                 ("rest" or "first-failover", ["--settle", var time, ..]) when Time(time) is { } t => (options with { Settle = t }, 2),
-                ("failover" or "move", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs)
+                ("failover" or "move" or "journal", ["--runs", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var runs)
                     && runs > 0 =>
                     (options with { Runs = runs }, 2),
                 ("failover", ["--probes", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var probes) && probes > 0 =>
@@ -148,6 +154,8 @@ public sealed record BenchOptions(string What, int Runs, string Fault, TimeSpan?
                 ("failover" or "rest", ["--unmanaged", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var guests)
                     && guests > 0 =>
                     (options with { Unmanaged = guests }, 2),
+                ("journal", ["--entries", var n, ..]) when int.TryParse(n, CultureInfo.InvariantCulture, out var entries) =>
+                    (options with { Entries = entries }, 2),
                 ("failover", ["--three-hosts", ..]) => (options with { ThreeHosts = true }, 1),
                 ("failover", ["--fault", var fault, ..]) when FailoverBench.Faults.Contains(fault) => (options with { Fault = fault }, 2),
                 ("failover" or "move", ["--driver", var driver, ..]) when SiteDescription.Drivers.Contains(driver) =>

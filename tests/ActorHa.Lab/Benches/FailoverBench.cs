@@ -18,14 +18,14 @@ public static class FailoverBench
     public static readonly IReadOnlyList<string> Faults = ["power", "leader", "freeze", "cut", "vm"];
 
     /// <summary>Measures.</summary>
-    public static async Task<FailoverResult> RunAsync(RunningSite site, BenchOptions options)
+    public static async Task<FailoverResult> RunAsync(RunningSite site, BenchOptions options, Func<Task>? beforeFault = null)
     {
         var phases = new Dictionary<string, List<double>>();
         var began = System.Diagnostics.Stopwatch.GetTimestamp();
         for (var i = 1; i <= options.Runs; i++)
         {
             await site.AwaitAsync("all to be protected and running", site.IsReadyAsync, Patience);
-            var run = options.Fault == "vm" ? await KillVmAsync(site) : await LoseHostAsync(site, options.Fault);
+            var run = options.Fault == "vm" ? await KillVmAsync(site) : await LoseHostAsync(site, options.Fault, beforeFault);
             // Only the chassis records its queries, so other devices lack two phases. Only probes show when a guest answers.
             run = [.. run.Where(phase => !double.IsNaN(phase.Ms))];
             foreach (var (phase, ms) in run)
@@ -39,14 +39,15 @@ public static class FailoverBench
         return new FailoverResult(options.Fault, options.Runs, took.TotalSeconds / options.Runs, [.. phases.Select(p => Row.Of(p.Key, p.Value))]);
     }
 
-    private static async Task<IReadOnlyList<(string Phase, double Ms)>> LoseHostAsync(RunningSite site, string fault)
+    private static async Task<IReadOnlyList<(string Phase, double Ms)>> LoseHostAsync(RunningSite site, string fault, Func<Task>? before)
     {
         var lab = site.Lab;
-        var after = (await site.StatusAsync("rainbowdash"))!.Index;
         // At once before the pull: the witness's agent takes leadership back when it looks again.
         if (fault == "leader") Bench.Progress((await lab.LeadAsync("applejack")).Text);
         else if ((await site.SiteAsync(site.Third))?.Members.Any(m => m is { Name: "applejack", Word.Etcd.Leads: true }) == true)
             Bench.Progress("applejack has recently led etcd, so this run may wait for an election");
+        if (before is not null) await before();
+        var after = (await site.StatusAsync("rainbowdash"))!.Index;
         var reply = fault switch
         {
             "freeze" => await lab.FreezeAsync("applejack"),

@@ -31,7 +31,7 @@ public static class RestBench
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var rows = watched.Select(p => new RestRow(
             p.Member, p.Role, Memory(p.Pid, "Rss:"), Memory(p.Pid, "Pss:"), 100 * (Ticks(p.Pid) - before[p.Pid]) / TicksPerSecond / seconds,
-            Memory(p.Pid, "RssAnon:", "status") + Memory(p.Pid, "RssShmem:", "status"))).ToList();
+            OwnMemory(p.Pid))).ToList();
         return new RestResult(seconds, Environment.ProcessorCount, File.ReadAllText("/proc/loadavg").Split(' ')[0], rows);
     }
 
@@ -45,6 +45,9 @@ public static class RestBench
         var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         return long.Parse(fields[11], CultureInfo.InvariantCulture) + long.Parse(fields[12], CultureInfo.InvariantCulture);
     }
+
+    /// <summary>The memory of a process that no file backs, MiB.</summary>
+    internal static double OwnMemory(int pid) => Memory(pid, "RssAnon:", "status") + Memory(pid, "RssShmem:", "status");
 
     private static double Memory(int pid, string key, string file = "smaps_rollup")
     {

@@ -62,6 +62,8 @@ public static class LabCli
                 return await Chassis.SnmpBench.RunAsync(words[2..], output);
             case ["bench", "history", ..]:
                 return await Benches.HistoryBench.RunAsync(words[2..], output);
+            case ["bench", "fill-journal", var file, .. var until]:
+                return await Benches.JournalFiller.RunAsync(file, until.Select(long? (n) => long.Parse(n, null)).FirstOrDefault(), output);
             case ["bench", ..]:
                 return await Benches.Bench.RunAsync(paths, words[1..], output);
             case ["run", var host, .. { Count: > 0 } command]:

@@ -91,7 +91,8 @@ public sealed class RunningSite(LabClient lab, LabPaths paths)
             if (hosts.Find(h => !h.Admitted || h.Verdict != "alive" || h.Protection?.Ready != true) is { } host)
                 return $"{member} says of {host.Name}: {(host.Admitted ? "admitted" : "not admitted")}, {host.Verdict}, {(host.Protection?.Ready == true ? "protected" : $"not protected ({host.Protection?.Detail})")}";
             if (s.Vms.Count == 0) return $"{member} knows no VM";
-            if (s.Vms.FirstOrDefault(v => v.State != VmState.Active || v.Guest?.Answers == false) is { } vm)
+            var expected = s.Vms.Where(v => v.Wanted || SiteFiles.Vms.Contains(v.Name));
+            if (expected.FirstOrDefault(v => v.State != VmState.Active || v.Guest?.Answers == false) is { } vm)
                 return $"{member} says of {vm.Name}: {vm.State} {vm.Reason}";
         }
         var report = await lab.RefereeAsync();

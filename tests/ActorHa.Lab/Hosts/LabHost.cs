@@ -213,7 +213,8 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
         start.Environment["LAB_HOME"] = paths.Home(Name);
         start.Environment["LAB_ADDRESS"] = $"{member.Address}/{site.PrefixLength.ToString(CultureInfo.InvariantCulture)}";
         start.Environment["LAB_BOOT_ID"] = _bootId;
-        start.Environment["LAB_PROGRAMS"] = SiteFiles.Artifacts;
+        // The folder of a test project lacks the libraries of the command that its own framework has.
+        start.Environment["LAB_PROGRAMS"] = Environment.GetEnvironmentVariable("ACTORHA_ARTIFACTS") ?? SiteFiles.Artifacts;
         var life = new Process { StartInfo = start, EnableRaisingEvents = true };
         life.Exited += (_, _) => Ended(life);
         life.Start();

@@ -86,7 +86,13 @@ public static class HealthFaults
     {
         if (VmFaults.One(m, f) is not { Guest.Sickness: Sickness.None } process) return null;
         w.Guests.Set(m, process, sickness);
-        return () => Cure(w, m, p => p.Pid == process.Pid);
+
+        // The guest may have been migrated meanwhile.
+        return () =>
+        {
+            foreach (var host in w.Hosts) Cure(w, host, p => p.Vm == process.Vm && p.Guest.Sickness == sickness);
+            Cure(w, m, p => p.Pid == process.Pid);
+        };
     });
 
     private static void Cure(WorldModel w, SimMember host, Func<SimProcess, bool> which)
