@@ -22,6 +22,8 @@ public sealed class SeedTests
     [InlineData(61233968)] // a change of disks without quorum, and a release before it is recorded
     [InlineData(809)] // a host is lost in a takeover, the VM runs on its source again, and the lost host returns with its own files
     [InlineData(90101215)] // people run a guest on another local disk in observe mode, and protect stops their process
+    [InlineData(90101878)] // a VM is added while a migration by hand hangs
+    [InlineData(92001006)] // people have started two guests on one disk in observe mode, and a standby would migrate one
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]

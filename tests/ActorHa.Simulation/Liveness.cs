@@ -319,7 +319,11 @@ public sealed class Liveness(WorldModel world, Plan plan)
             if (!room && !s.IsOwned(vm) && v.Waiting?.StartsWith("waits for ", StringComparison.Ordinal) == true) continue;
             return $"{vm} does not run (owner {v.Owner?.Host.ToString() ?? "none"}, {v.Waiting ?? "no reason recorded"})";
         }
-        if (Lost.Length == 0 && !stays && s.Vms.Values.Any(vm => vm.Replication?.HeldJobs.IsEmpty == false)) return "a job stays disabled";
+        // A host that has never joined has not said whether a job's run would harm it.
+        var toAbsentHosts = world.Storage.Zfs.Guests.SelectMany(guest => guest.Jobs)
+            .Where(job => s.Config.Hosts.ContainsKey(job.Target.Name) && s.Host(job.Target.Name).Joined == Incarnation.None);
+        var held = s.Vms.Values.SelectMany(vm => vm.Replication?.HeldJobs ?? []).Except(toAbsentHosts.Select(job => job.Id)).ToList();
+        if (Lost.Length == 0 && !stays && held.Count > 0) return $"a job stays disabled: {string.Join(", ", held)}";
         return NotEmptied(s, hosts) ?? (stays ? null : RuleLiveness.Broken(s, world.Audit, Told));
     }
 

@@ -75,6 +75,8 @@ public sealed partial class Audit
             return;
         }
         if (config.Action == HealthAction.Notify) Breach("I9", $"{vm} is restarted, and should only have raised an alarm");
+        // The failed guest has ended, and the process here is one without permission, which another rule stops.
+        if (s.Vm(vm).Stray?.Host == host.Name) return;
         if (host.Machine.Processes.Find(p => p.Vm == vm) is not { Guest: { WasSick: false } guest }) return;
         // A task that begins and ends between two scans leaves no trace (docs/health.md).
         if (world.Time.Now - guest.SilencedUnseenAt < world.Cadence.Look && !host.Hypervisor.HasTask(vm)) return;

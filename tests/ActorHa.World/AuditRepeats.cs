@@ -10,6 +10,8 @@ public sealed partial class Audit
 
     internal void CheckRepeats(JournalEntry entry)
     {
+        // The commands that fill the journal queue up behind a stalled etcd.
+        if (entry.Events is [DashboardUserSet]) return;
         var (who, because, first, count) = _repeated;
         var isRepeat = who == entry.Who && because == entry.Because && world.Time.Now - first < TimeSpan.FromSeconds(2);
         _repeated = isRepeat ? (who, because, first, count + 1) : (entry.Who, entry.Because, world.Time.Now, 1);

@@ -120,10 +120,17 @@ internal sealed class DiskUsers
 
     private DiskSet SharedBy(VmName vm) => Described.GetValueOrDefault(vm)?.SharedDisks ?? DiskSet.Empty;
 
+    /// <summary>The alarm's sentence if people have started another guest on a disk that this VM writes to; otherwise null.</summary>
+    public string? SecondWriter(VmName vm) => _users.Where(users => users.Value.Contains(vm) && IsWriting(vm, users.Key))
+        .SelectMany(users => TwoWriters(users.Key, users.Value))
+        .FirstOrDefault()?.Because;
+
+    private bool IsWriting(VmName vm, string disk) => _state.PhaseOf(vm) == VmPhase.Active && _state.Vm(vm).Writes?.Has(disk) != false;
+
     private IEnumerable<Refusal> TwoWriters(string disk, List<VmName> users)
     {
         if (users.Count < 2 && !_unmanaged.Contains(disk)) yield break;
-        var running = users.FindAll(vm => _state.PhaseOf(vm) == VmPhase.Active && _state.Vm(vm).Writes?.Has(disk) != false);
+        var running = users.FindAll(vm => IsWriting(vm, disk));
         var writers = running.Select(vm => vm.Value).Concat(_unmanaged[disk].Select(other => other.Writer)).ToList();
         if (running.Count > 0 && writers.Count > 1)
             yield return new(

@@ -205,6 +205,8 @@ internal static class RestoreRules
     internal static bool IsToAdopt(ClusterState s, VmName vm, VmObservation seen)
     {
         if (seen.Condition != VmCondition.Running || s.Config.Vms.GetValueOrDefault(vm) is not { } config) return false;
+        // The VM was added during a migration, and its guest still runs on the source.
+        if (seen.Activity is { CameByMigration: true, IsInert: true }) return false;
         var state = s.Vm(vm);
         // An operator has stopped it before all hosts have reported. It is adopted, so that its guest is shut down and not killed.
         var isJustStopped = !state.Wanted && state.Since > state.Added && HostReports.Unlooked(s, vm) is not null;

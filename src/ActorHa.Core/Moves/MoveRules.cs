@@ -111,6 +111,8 @@ internal static class MoveRules
         if (seen.Condition != VmCondition.Running || seen.SearchedSince < plan.Index || seen.Activity.IsBusy)
             return v.SinceLearned(plan.Index) > TargetSilence ? no.Say(vm.Value, $"the move of {vm} waits for its hypervisor") : null;
         if (Eligibility.Of(Purpose.BeginMove, s, null, vm, target) is { } obstacle) return Fail(s, vm, obstacle.Text);
+        // Rule 21: two guests that people have started on one disk at least share their host's cache.
+        if (s.Derived.Disks(v).SecondWriter(vm) is { } writers) return Fail(s, vm, writers);
         if (WhyNotLive(state, own.Config!) is { } lasting) return GiveUp(s, vm, lasting, isImpossible: true);
         if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) return null;
         if (check.HasFailed) return GiveUp(s, vm, check.Text, check.Outcome == MigrationOutcome.Impossible);
@@ -142,7 +144,8 @@ internal static class MoveRules
     private static Decision Fail(ClusterState s, VmName vm, string why, string what = "was not moved") => Decision.Record(
         "move-failed", $"{vm} {what} to {s.Vm(vm).MoveTo}, and stays on {s.Vm(vm).LastHost}: {why}", new VmMoveFailed(vm, why));
 
-    private static string? WhyNotLive(VmState state, VmConfig config)
+    /// <summary>What the journal knows against a live move of this VM; null = nothing.</summary>
+    public static string? WhyNotLive(VmState state, VmConfig config)
     {
         if (config.Capabilities.WhyNeverLive is { } never) return never;
         if (state.Unsettled is { } unsettled) return unsettled;
