@@ -44,6 +44,13 @@ public sealed class AgentClient(string socket, TimeSpan patience)
         return AskAsync<CommandResult>("POST", path, JsonSerializer.SerializeToUtf8Bytes(command, Short.For<T>()), doubt, cancel);
     }
 
+    /// <summary>Sends a request that a host carries out, which may take this long.</summary>
+    /// <exception cref="NoAnswerException">No usable answer in time.</exception>
+    /// <exception cref="BadRequestException">The host has refused or failed.</exception>
+    public Task<TAnswer> RequestAsync<TRequest, TAnswer>(string path, TRequest request, TimeSpan timeout, CancellationToken cancel) =>
+        new AgentClient(socket, timeout)
+            .AskAsync<TAnswer>("POST", path, JsonSerializer.SerializeToUtf8Bytes(request, Json.For<TRequest>()), "", cancel);
+
     private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string doubt, CancellationToken cancel)
     {
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancel);

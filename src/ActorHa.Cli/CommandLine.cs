@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using ActorHa.Cli.Commands;
+using ActorHa.Cli.Procedures;
 using ActorHa.Hocon;
 using ActorHa.Ports.Api;
 
@@ -54,7 +55,7 @@ public sealed class CommandLine
         root.Subcommands.Add(VmCommands.Make(Act, For("Resume them after this time (default: 1h)")));
         root.Subcommands.Add(ReplicaCommands.Make(Act));
         root.Subcommands.Add(Maintenance());
-        root.Subcommands.Add(Standby());
+        root.Subcommands.Add(StandbyCommands.Make(Act));
         root.Subcommands.Add(ClusterCommands.Make(Act, For("Start again after this time, even if no host has rebooted: 30m, 2h")));
         root.Subcommands.Add(Power());
         root.Subcommands.Add(Fence());
@@ -68,6 +69,7 @@ public sealed class CommandLine
         foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), setup.Secrets(), setup.Watchdog() })
             root.Subcommands.Add(command);
         root.Subcommands.Add(Doctor.DoctorCommand.Make(Act));
+        root.Subcommands.Add(new SelfTestCommand().Make(Act));
     }
 
     /// <summary>Runs one command line and gives the exit code.</summary>
@@ -90,7 +92,7 @@ public sealed class CommandLine
             Output = terminal.Out,
             Error = terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = LastWords,
+            ProcessTerminationTimeout = parsed.CommandResult.Command.Name == SelfTestCommand.Name ? SelfTestCommand.CleanUpTime : LastWords,
         };
         try
         {
@@ -151,27 +153,6 @@ public sealed class CommandLine
         return new("maintenance", "Suspend automatic actions in the whole cluster") { on, off };
     }
 
-    private Command Standby()
-    {
-        var group = new Command("standby", "Empty a host for planned work");
-        foreach (var (word, on, description) in new[]
-        {
-            ("on", true, "Move its VMs away one by one, live if possible; it then gets a VM only if no other host can run it"),
-            ("off", false, "Let it run VMs again; only those with failback move back"),
-        })
-        {
-            var host = new Argument<string>("HOST") { Description = "Host name" };
-            var command = new Command(word, description) { host };
-            var force = VmCommands.Force();
-            if (on) command.Options.Add(force);
-            Act(command, (call, parsed) => call.SendAsync(
-                ApiContract.Standby,
-                new StandbyCommand(parsed.GetRequiredValue(host), on, terminal.Operator) { Force = on && parsed.GetValue(force) }));
-            group.Subcommands.Add(command);
-        }
-        return group;
-    }
-
     private Command Power()
     {
         var group = new Command("power", "Power a host on or off through its fence device");
@@ -191,8 +172,9 @@ public sealed class CommandLine
                 var name = parsed.GetRequiredValue(host);
                 var question = action == PowerAction.Off ? $"Cut the power of {name}, and everything running on it?" : $"Switch {name} on?";
                 if (!parsed.GetValue(yes) && action == PowerAction.Off) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
-                if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
-                return await call.SendAsync(ApiContract.Power, new PowerCommand(name, action, terminal.Operator, action == PowerAction.Off && parsed.GetValue(force)));
+                var order = new PowerCommand(name, action, terminal.Operator, action == PowerAction.Off && parsed.GetValue(force));
+                if (!parsed.GetValue(yes) && await call.ConfirmAsync(ApiContract.Power, order, question) is { } end) return end;
+                return await call.SendAsync(ApiContract.Power, order);
             });
             group.Subcommands.Add(command);
         }
@@ -230,8 +212,10 @@ public sealed class CommandLine
                 ? $"Let the watchdog of {name} reset it, without a shutdown?"
                 : $"Cut the power of {name} and switch it on again?";
             if (!parsed.GetValue(yes)) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
-            if (!parsed.GetValue(yes) && !terminal.Confirm(question)) return ExitCodes.Bad;
-            return await FenceDrillCommands.RunAsync(call, name, parsed.GetValue(watchdog), parsed.GetValue(force));
+            var path = parsed.GetValue(watchdog) ? ApiContract.WatchdogDrill : ApiContract.FenceDrill;
+            var order = new FenceDrillCommand(name, terminal.Operator) { Force = parsed.GetValue(force) };
+            if (!parsed.GetValue(yes) && await call.ConfirmAsync(path, order, question) is { } end) return end;
+            return await FenceDrillCommands.RunAsync(call, path, order);
         });
         var probed = new Argument<string>("HOST") { Description = "Host name" };
         var record = new Option<string>("--record") { Description = "Save the whole answers, without passwords", HelpName = "FILE" };
@@ -277,6 +261,7 @@ public sealed class CommandLine
         var (code, why) = failure switch
         {
             NoAnswerException e => (ExitCodes.NoAnswer, e.Message),
+            ProcedureException e => (ExitCodes.Refused, Terminal.Plain(e.Message)),
             BadRequestException e => (ExitCodes.Bad, e.Message),
             IOException { HResult: BrokenPipe } => (ExitCodes.Ok, ""), // head, grep -m1: who reads has seen enough
             // A full disk, a closed output.

@@ -22,7 +22,7 @@ public static class ExitCodes
     public const string Help = """
         Exit codes:
           0  success, or healthy
-          1  refused by the cluster, a drill failed, or a hook could not be installed
+          1  refused by the cluster; a drill, a self-test or an update failed; or a hook could not be installed
           2  bad usage, a bad file, or not confirmed by the operator
           3  no answer from the agent, or the output cannot be written; a command may still have been accepted
           4  needs attention:
@@ -36,6 +36,7 @@ public static class ExitCodes
                no-tolerance, not-signed, read-only, replication, storage-lost, vm-destroyed, vm-disks, vm-outside, vm-search
              forecast: a VM would stay down, or the cluster is in observe mode
              cluster stop: a VM has not stopped
+             standby on --wait: a guest stays on the host
              protection: a host is not protected
              hook status: a hypervisor's hook is not active
              unprotect: a host has not finished giving its VMs back

@@ -17,6 +17,8 @@ internal static class Misspelt
         // Whoever prints this has said "actorha" already.
         var before = command == root ? "" : $"{path}: ";
         if (parsed.UnmatchedTokens.FirstOrDefault(t => !t.StartsWith('-')) is not { } word) return $"{before}expected {Words(command)}";
+        if (command.Name == "vm" && word is "remove" or "rm" or "delete" or "destroy" or "undefine" or "rename")
+            return $"there is no {path} {word}: run {path} release, then delete or rename the guest in its hypervisor";
         if (NearestName.Of(word, Names(command)) is { } near) return $"there is no {path} {word}: did you mean {path} {near}?";
         var guesses = Elsewhere(root, word);
         if (guesses.Count > 0) return $"there is no {path} {word}: did you mean {OneOf(guesses)}?";

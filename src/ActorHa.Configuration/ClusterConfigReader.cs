@@ -135,6 +135,7 @@ public static class ClusterConfigReader
             Notify = notify,
             ObserveFirst = observeFirst,
             Ignored = ReadIgnored(cluster),
+            AcceptedRisks = [.. cluster.Texts("accepted-risks").Select(risk => risk.Text)],
             Links = links,
         };
         // What could not be read may hold them.

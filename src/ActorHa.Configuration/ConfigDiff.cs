@@ -38,6 +38,8 @@ public static class ConfigDiff
         foreach (var witness in before.Witnesses.Union(after.Witnesses))
             if (before.Witnesses.Contains(witness) != after.Witnesses.Contains(witness))
                 lines.Add(new($"witnesses.{witness}", after.Witnesses.Contains(witness) ? "added" : "removed"));
+        foreach (var risk in before.AcceptedRisks.SymmetricExcept(after.AcceptedRisks))
+            lines.Add(new($"accepted-risks.{risk}", after.AcceptedRisks.Contains(risk) ? "added" : "removed"));
         foreach (var guest in before.Ignored.SymmetricExcept(after.Ignored))
             lines.Add(new($"ignored.{guest}", after.Ignored.Contains(guest) ? "added" : "removed"));
         CompareEntries(lines, "links", before.Links, after.Links, link => [.. link.Addresses.Select(at => (at.Key.Value, at.Value))]);

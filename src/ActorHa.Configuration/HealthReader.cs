@@ -61,11 +61,15 @@ internal static class HealthReader
     }
 
     /// <summary>A program with its arguments, as a JSON array; null if the list is empty.</summary>
-    public static string? Command(Section section, string key)
+    public static string? Command(Section section, string key) =>
+        CommandWords(section, key) is [_, ..] words ? JsonSerializer.Serialize(words, Readable) : null;
+
+    /// <summary>A program with its arguments; it may be empty.</summary>
+    public static string[] CommandWords(Section section, string key)
     {
-        if (section.Texts(key) is not [var program, ..] words) return null;
+        if (section.Texts(key) is not [var program, ..] words) return [];
         if (!program.Text.StartsWith('/')) section.Refuse(key, program.Text, "the absolute path of a program");
-        return JsonSerializer.Serialize(words.Select(word => word.Text), Readable);
+        return [.. words.Select(word => word.Text)];
     }
 
     private static ProbeConfig ReadProbe(Section section, bool isContainer)

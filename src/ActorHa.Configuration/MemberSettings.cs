@@ -44,6 +44,9 @@ public sealed record MemberSettings(
     /// <summary>Where the machine's UUID, serial and batteries are read.</summary>
     public string SysfsDir { get; init; } = "/sys";
 
+    /// <summary>The program and arguments that <c>actorha cluster update</c> runs before it reboots this host; empty = none.</summary>
+    public IReadOnlyList<string> UpdateCommand { get; init; } = [];
+
     /// <summary>The dashboard; null = this member has none.</summary>
     public DashboardSettings? Dashboard { get; init; }
 

@@ -42,6 +42,13 @@ public sealed record ClusterConfig(
     [Since("0.4.0")]
     public ImmutableSortedDictionary<string, LinkConfig> Links { get; init; } = ImmutableSortedDictionary<string, LinkConfig>.Empty;
 
+    /// <summary>Warnings of <c>actorha doctor</c> that the site lives with, as CHECK or CHECK/SUBJECT. No rule reads them.</summary>
+    [Since("0.5.0")]
+    public ImmutableSortedSet<string> AcceptedRisks { get; init; } = [];
+
+    /// <summary>Whether a warning is among <see cref="AcceptedRisks"/>.</summary>
+    public bool Accepts(string check, string subject) => AcceptedRisks.Contains(check) || AcceptedRisks.Contains($"{check}/{subject}");
+
     /// <summary>Whether a member uses the fence devices.</summary>
     public bool MayFence(MemberName member) => Policies.WitnessFences || !Witnesses.Contains(member);
 }

@@ -26,7 +26,11 @@ public sealed record MoveVm(VmName Vm, MemberName? Target, string Operator) : Co
 public sealed record SetMaintenance(bool On, TimeSpan? For, string Operator) : Command(Operator);
 
 /// <summary>Powers a host on, or off with the same proof as a fence.</summary>
-public sealed record PowerHost(MemberName Host, bool On, bool Force, string Operator) : Command(Operator);
+public sealed record PowerHost(MemberName Host, bool On, bool Force, string Operator) : Command(Operator)
+{
+    /// <summary>The self-test's guest, which may lose its power without <see cref="Force"/>.</summary>
+    public VmName? Disposable { get; init; }
+}
 
 /// <summary>Powers a host without VMs off and on again, with the usual proof, and measures each step.</summary>
 public sealed record DrillHost(MemberName Host, string Operator) : Command(Operator)
@@ -104,6 +108,7 @@ public static class CommandDecider
         Unprotect c => ModeCommands.Decide(s, v, c),
         WantVm c => Want(s, c),
         MoveVm c => MoveCommand.Decide(s, c),
+        RecordUndoneChange c => DescribeRules.Decide(s, c),
         PauseChecks c => CheckPauseRules.Decide(s, c),
         CancelMove c => GroupMoves.Cancel(s, c),
         RequestStart c => StartGrants.Decide(s, v, c),

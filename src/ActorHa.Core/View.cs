@@ -110,6 +110,9 @@ public sealed record View
     /// <summary>When this process learned that its host is being shut down; null = it is not.</summary>
     public Instant? LeavingSince { get; init; }
 
+    /// <summary>Whether a member has returned within this time, so that its other connections may not be back yet.</summary>
+    public bool HasJustReturned(MemberName member, TimeSpan within) => RecoveredAt.TryGetValue(member, out var at) && Now - at < within;
+
     /// <summary>When each host last became healthy again, by its heartbeats or by the journal.</summary>
     public ImmutableSortedDictionary<MemberName, Instant> RecoveredAt { get; init; } = ImmutableSortedDictionary<MemberName, Instant>.Empty;
 

@@ -34,6 +34,15 @@ public sealed record ClusterPicture(StatusDto Status, ForecastDto Forecast)
     /// <summary>The newest failovers, newest first.</summary>
     public IReadOnlyList<PastFailover> Failovers { get; init; } = [];
 
+    /// <summary>What <c>actorha doctor</c> finds, beside the alarms.</summary>
+    public IReadOnlyList<FindingDto> Findings { get; init; } = [];
+
+    /// <summary>The configuration in force.</summary>
+    public ClusterConfig Config { get; init; } = ClusterConfig.None;
+
+    /// <summary>The names of a VM's disks.</summary>
+    public Func<string, IEnumerable<string>> DisksOf { get; init; } = _ => [];
+
     /// <summary>The fence devices.</summary>
     public IReadOnlyList<FenceDevice> Devices { get; init; } = [];
 

@@ -240,8 +240,12 @@ public sealed class Section
         }
     }
 
-    private string KnownKeys() =>
-        asked.Count > 0 ? $"one of {string.Join(", ", asked.Order(StringComparer.Ordinal).Take(20))}" : "no key here";
+    private string KnownKeys()
+    {
+        const int maxListed = 50;
+        var more = asked.Count > maxListed ? $" and {asked.Count - maxListed} more" : "";
+        return asked.Count > 0 ? $"one of {string.Join(", ", asked.Order(StringComparer.Ordinal).Take(maxListed))}{more}" : "no key here";
+    }
 
     private Section Open(string key, HoconObject? template, bool required)
     {

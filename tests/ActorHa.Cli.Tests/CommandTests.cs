@@ -51,7 +51,7 @@ public sealed class CommandTests
         agent.Answers["POST /power"] = Yes;
         Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "power", "off", "applejack")).Code);
         Assert.Equal(ExitCodes.Bad, (await new Run { Person = true, Typed = "n\n" }.Of(["power", "off", "applejack", "--socket", agent.Socket])).Code);
-        Assert.All(agent.Heard, heard => Assert.Equal("GET /status", heard.Request));
+        Assert.DoesNotContain(agent.Heard, heard => heard.Request == "POST /power");
         Assert.Equal(ExitCodes.Ok, (await new Run { Person = true, Typed = "y\n" }.Of(["power", "off", "applejack", "--socket", agent.Socket])).Code);
     }
 
@@ -84,7 +84,9 @@ public sealed class CommandTests
     [InlineData("status --jsn", "actorha status has no --jsn: did you mean --json?")]
     [InlineData("dance", "found dance, expected status, alarm, protection, forecast, report, protect, unprotect, history, config, backup, vm, "
         + "replica, maintenance, standby, cluster, power, fence, journal, host, notify, dashboard, import, hook, init, join, member, "
-        + "secrets, watchdog or doctor")]
+        + "secrets, watchdog, doctor or selftest")]
+    [InlineData("vm remove shop", "there is no actorha vm remove: run actorha vm release, "
+        + "then delete or rename the guest in its hypervisor")]
     [InlineData("vm start", "found no VM, expected actorha vm start VM")]
     [InlineData("vm move mail luna now", "found now, expected actorha vm move VM [HOST]")]
     [InlineData("config check a.conf b.conf c.conf", "found b.conf, expected actorha config check FILE")]

@@ -43,7 +43,7 @@ public sealed class FenceConfirmTests
         agent.Answers["GET /fence/confirm/applejack"] = Open;
         var (code, _, error) = await new Run { Person = person, Typed = typed }.Of(["fence", "confirm", "applejack", "--socket", agent.Socket]);
         Assert.Equal((ExitCodes.Bad, message), (code, error));
-        Assert.Single(agent.Heard);
+        Assert.DoesNotContain(agent.Heard, heard => heard.Request == "POST /fence/confirm");
     }
 
     [Fact]

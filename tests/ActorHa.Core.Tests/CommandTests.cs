@@ -111,6 +111,11 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public void The_self_tests_power_off_is_refused_for_every_guest_but_its_own() =>
+        TheSite().Commands(new PowerHost(A, false, false, Op) { Disposable = new("mail") })
+            .ThenNothing("applejack owns lists, monitor, tickets: move or stop them first");
+
+    [Fact]
     public void A_member_that_is_not_admitted_powers_nobody_off()
     {
         var c = new MemberName("pinkiepie");

@@ -11,22 +11,19 @@ public sealed class PageTests
     private static readonly UnmanagedGuestDto Web = new("proxmox", "105", "web", Running: true);
 
     [Fact]
-    public void During_a_failover_the_headline_names_the_VMs_that_wait()
+    public async Task An_outage_comes_first_and_the_forecast_for_the_other_hosts_and_the_findings_stand_below()
     {
-        var answer = Answer.Of(WithFirstHost(Pictures.Healthy(), host => host with { FenceRequest = new(7, "", "", null) }));
-        Assert.Equal(("pve1 is being fenced", "Waiting until it is proven off: vm000, vm002."), (answer.Word, answer.Sentence));
-    }
-
-    [Fact]
-    public void After_a_failover_the_headline_says_what_is_back_until_the_host_returns()
-    {
-        var lost = WithFirstHost(Pictures.Healthy(), host => host with { Off = true, Verdict = "powered-off" });
-        Assert.Equal(new("pve1 was lost", "4 of 4 VMs back after 0.60 s.", Tone.Warn) { Question = "What is happening?" }, Answer.Of(lost));
-
-        var vms = lost.Status.Vms.Select(vm => vm.Name == "vm002" ? vm with { State = VmState.Waiting, Host = null } : vm);
-        var partly = Answer.Of(lost with { Status = lost.Status with { Vms = [.. vms] } });
-        Assert.Equal(("3 of 4 VMs back. Still down: vm002.", Tone.Bad), (partly.Sentence, partly.Tone));
-        Assert.Equal("Yes", Answer.Of(Pictures.Healthy()).Word);
+        await using var server = await TestServer.StartAsync();
+        var healthy = Pictures.Healthy();
+        server.Shown = healthy with
+        {
+            Status = healthy.Status with { Situation = new("pve1", "2 VMs are down", "<why>", "actorha fence confirm pve1", true) },
+            Findings = [new("bmc", "pve2", false, "it has only a BMC", "add a PDU")],
+        };
+        using var client = server.Client();
+        var overview = await client.GetStringAsync("/");
+        Assert.Matches("(?s)2 VMs are down.*&lt;why&gt;.*fence confirm pve1.*Hosts.*one more failure.*If pve2 died.*add a PDU", overview);
+        Assert.DoesNotContain("If pve1 died", overview);
     }
 
     [Fact]

@@ -27,6 +27,7 @@ try
         "send-away" => SendAway(node, words[0]),
         "task" => new Tasks(node).Work(words),
         "pvesr" => new Pvesr(node).Run(words),
+        "pvesm" when words is ["path", var volume] => new FolderStorage(node).PrintPath(volume),
         "pvesm" => new Receiving(node).Import(words),
         "pvecm" => Cluster.Pvecm(node, words),
         "ha-manager" => Cluster.HaManager(node, words),

@@ -99,7 +99,7 @@ public sealed record StandInNode(string Name, IReadOnlyList<string> Nodes, strin
         File.WriteAllText(Path.Combine(Tree, "corosync.conf"), Corosync());
         var description = Path.Combine(folder, "node.json");
         File.WriteAllText(description, JsonSerializer.Serialize(this));
-        string[] programs = ["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "ha-manager", "node", "send-away", "on-node"];
+        string[] programs = ["qm", "vzdump", "qmrestore", "api", "pvecm", "pvesr", "pvesm", "ha-manager", "node", "send-away", "on-node"];
         var call = $"#!/bin/sh\nexec '{Programs.DotNet}' '{Programs.Self}' '{description}'";
         foreach (var program in programs) Programs.Write(Path.Combine(folder, program), $"{call} {program} \"$@\"\n");
         ContainerPrograms.Install(this, folder);

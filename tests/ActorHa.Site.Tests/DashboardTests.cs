@@ -44,11 +44,11 @@ public sealed class DashboardTests(DashboardSite site, ITestOutputHelper output)
         Say("the page of applejack is stale");
         var link = doomed.GetByRole(AriaRole.Link, new() { Name = "Open rainbowdash" });
         await Expect(link).ToHaveAttributeAsync("href", Site.Description.Dashboards!.UrlOf("rainbowdash").ToString());
-        await AllShowAsync("during", (".answer", "applejack is being fenced"), ("[data-vm=mail]", "lost"), ("#blocked", "actorha"));
+        await AllShowAsync("during", (".answer", "4 VMs are down"), ("[data-vm=mail]", "lost"), ("#blocked", "actorha"));
         await Lab.ChassisAsync("silent", "off");
 
         await AllShowAsync(
-            "after", (".answer", "applejack was lost"), ("#last-failover", "2 of 4 VMs back"),
+            "after", (".answer", "rainbowdash has taken over"), ("#last-failover", "2 of 4 VMs back"),
             ("#alarms", "no-tolerance"), ("#no-host", "tickets"));
         var vms = (await Running.StatusAsync("witness"))!.Vms;
         Assert.All(forecast.Hosts[0].Vms, vm => Assert.Equal(vm.Target, vms.Single(real => real.Name == vm.Vm).Host));

@@ -37,10 +37,10 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
     }
 
     /// <summary>Boots the machines, and starts their hypervisor: <c>libvirt</c> or <c>proxmox</c>.</summary>
-    protected async Task BootAsync(string hypervisor)
+    protected async Task BootAsync(string hypervisor, string device = "modular-server")
     {
         File.Delete($"{Paths.Dir}.console");
-        var site = new SiteDescription { Name = Paths.DerivedName(), Systemd = true, Unconfigured = true };
+        var site = new SiteDescription { Name = Paths.DerivedName(), Systemd = true, Unconfigured = true, Device = device };
         Lab = await LabBuilder.UpAsync(site, Paths, fresh: true, Say);
         (Site, Terminal) = (new RunningSite(Lab, Paths), new MemberConsole(Lab, Say));
         foreach (var member in Members) await Terminal.BootedAsync(member);
@@ -49,6 +49,8 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         {
             _proxmox = new ProxmoxNodes();
             _proxmox.Install(site);
+            var storage = $"dir: nas\n\tpath {Paths.Shared}\n\tshared 1\n\tcontent images\n";
+            await File.WriteAllTextAsync(Path.Combine(_proxmox.Node(Hosts[0]).Store, "tree", "storage.cfg"), storage);
             foreach (var host in Hosts) await EnableAsync(host, "pve-cluster", $"{_proxmox.ProgramsOf(host)}/node");
             await _proxmox.ConfigureAsync();
             return;
@@ -123,6 +125,18 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         .. (await Lab.StatusAsync())[host].Processes
             .Where(process => process.Role.StartsWith("vm:", StringComparison.Ordinal)).Select(process => process.Pid).Order(),
     ];
+
+    /// <summary>The history has no start of a real guest after this entry, and all of them are on applejack again.</summary>
+    protected async Task AssertGuestsUndisturbedAsync(long since)
+    {
+        var history = await Site.GetAsync<HistoryDto>("rainbowdash", $"{ApiContract.History}?after={since}&limit=1000");
+        var starts = history!.Entries.SelectMany(entry => entry.Events).Where(e => e.Contains("VmStarting", StringComparison.Ordinal));
+        Assert.All(starts, start => Assert.Contains(SelfTestRequest.Guest, start));
+        Assert.DoesNotContain(history.Entries, entry => entry.Command == "undo");
+        var vms = (await Site.StatusAsync("rainbowdash"))!.Vms.Where(vm => vm is { State: VmState.Active, Host: "applejack" });
+        Assert.Equal(SiteFiles.Vms.Order(), vms.Select(vm => vm.Name));
+        await AssertOneWriterAsync();
+    }
 
     protected async Task AssertOneWriterAsync()
     {

@@ -24,12 +24,19 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
     public Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? interruptAt = null) =>
         ExecuteAsync(member, command, interruptAt, () => ShellAsync(member, "kill -INT $(cat /run/console.pid)"));
 
+    /// <summary>Runs a command, and shows each of its lines to a person who may act on it.</summary>
+    public Task<(int Code, string Text)> AttendAsync(string member, string command, Func<string, Task> person) =>
+        FollowAsync(member, $"{program} {command}", person);
+
     /// <summary>Runs a command at a terminal, and types one answer. It does <paramref name="then"/> when a line contains a text.</summary>
     public Task<(int Code, string Text)> AnswerAsync(
         string member, string command, string answer, string? at = null, Func<Task>? then = null) =>
         ExecuteAsync(member, $"sh -c \"echo {answer} | script -qec '{program} {command}' /dev/null\"", at, then);
 
-    private async Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? at, Func<Task>? then)
+    private Task<(int Code, string Text)> ExecuteAsync(string member, string command, string? at, Func<Task>? then) =>
+        FollowAsync(member, command, line => at is not null && line.Contains(at, StringComparison.Ordinal) ? then!() : Task.CompletedTask);
+
+    private async Task<(int Code, string Text)> FollowAsync(string member, string command, Func<string, Task> onLine)
     {
         var init = (await lab.StatusAsync())[member].Process("init")!.Pid;
         var script = $"echo $$ >/run/console.pid; exec env --default-signal=INT {command} </dev/null 2>&1";
@@ -44,7 +51,7 @@ internal sealed class MemberConsole(LabClient lab, Action<string> say, string pr
         {
             lines.Add(line);
             say($"    {line}");
-            if (at is not null && line.Contains(at, StringComparison.Ordinal)) await then!();
+            await onLine(line);
         }
 
         await process.WaitForExitAsync(limit.Token);

@@ -41,6 +41,7 @@ public sealed class ApiModule : IAsyncDisposable
             Give = cluster.Forwarder.GiveAsync,
             AskHistory = history.Forwarder.AnswerAsync,
         };
+        notifications.BeginWith(() => page.Page().Situation?.Text);
         _server.Show(ApiContract.Site, cluster.Members.GatherAsync);
         _server.Show(ApiContract.Forecast, forecasts.AnswerAsync);
         guests.Map(_server, page);
@@ -48,6 +49,7 @@ public sealed class ApiModule : IAsyncDisposable
         SecretRoutes.Map(_server, model);
         Observing.ObserveRoutes.Map(_server, agent, cluster.Members.GatherAsync);
         Fencing.FenceProbeRoute.Map(_server, agent);
+        Procedures.ProcedureModule.Register(agent, _server);
         _server.Take<NotifyTestCommand>(ApiContract.NotifyTest, notifications.TestAsync);
         var requests = new HookRequests(agent.Parts.Hypervisor as IFollowsOperations, agent.Commands.DecideAsync, TimeProvider.System)
         {

@@ -67,9 +67,11 @@ public sealed class ApiServer : IAsyncDisposable
         _app.MapGet($"{ApiContract.FenceConfirm}/{{host}}", (string host) => ConfirmationStatusMapper.Of(host, readModel) is { } dto
             ? Json(dto)
             : Problem(StatusCodes.Status404NotFound, $"there is no host {host}"));
+        Show(ApiContract.StandbyPlan, query => Task.FromResult(CommandPreview.OfStandby(readModel, new($"{query["host"]}"))));
         var parser = new CommandParser(cluster);
         foreach (var (path, type) in parser.Routes)
         {
+            Take(ApiContract.Preview + path, type, body => Task.FromResult(CommandPreview.Of(readModel, parser.Convert(path, body))));
             Take(path, type, body =>
             {
                 var command = parser.Convert(path, body);
@@ -101,9 +103,13 @@ public sealed class ApiServer : IAsyncDisposable
         await look(request.Query) is { } found ? Json(found) : Problem(StatusCodes.Status404NotFound, $"{path} has no such entry"));
 
     /// <summary>Adds an order, also one that is no decision of the cluster. Before <see cref="StartAsync"/>.</summary>
-    public void Take<TBody>(string path, Func<TBody, Task<CommandResult>> order) => Take(path, typeof(TBody), body => order((TBody)body));
+    public void Take<TBody>(string path, Func<TBody, Task<CommandResult>> order) => Take<TBody, CommandResult>(path, order);
 
-    private void Take(string path, Type type, Func<object, Task<CommandResult>> order) => _app.MapPost(path, async (HttpRequest request) =>
+    /// <summary>The same with an answer of another type.</summary>
+    public void Take<TBody, TAnswer>(string path, Func<TBody, Task<TAnswer>> order) =>
+        Take(path, typeof(TBody), body => order((TBody)body));
+
+    private void Take<T>(string path, Type type, Func<object, Task<T>> order) => _app.MapPost(path, async (HttpRequest request) =>
     {
         if (!request.HasJsonContentType()) return Problem(StatusCodes.Status415UnsupportedMediaType, "a command is application/json");
         try

@@ -10,17 +10,26 @@ internal static class HistorySteps
     private static readonly string[] Precedence =
     [
         HistoryStepDto.FenceRequested, HistoryStepDto.Fence, HistoryStepDto.MoveOrdered, HistoryStepDto.Running, HistoryStepDto.Move,
-        HistoryStepDto.Start, HistoryStepDto.Answers,
+        HistoryStepDto.Start, HistoryStepDto.Answers, HistoryStepDto.AroundMove,
     ];
 
-    public static HistoryStepDto? Of(IEnumerable<Event> events) =>
-        events.Select(Of).OfType<HistoryStepDto>().MinBy(step => Array.IndexOf(Precedence, step.Kind));
+    public static HistoryStepDto? Of(IEnumerable<Event> events)
+    {
+        var steps = events.Select(Of).OfType<HistoryStepDto>().ToList();
+        var main = steps.MinBy(step => Array.IndexOf(Precedence, step.Kind));
+        var placed = steps.Where(step => step.Kind == HistoryStepDto.Start).Select(step => step.Subject).Distinct().ToList();
+        return main is { Kind: HistoryStepDto.Fence } && placed.Count > 0 ? main with { Vms = placed } : main;
+    }
 
     private static HistoryStepDto? Of(Event @event) => @event switch
     {
         FenceRequested e => new(HistoryStepDto.FenceRequested, e.Host.Value),
         FenceChallenged e => Fence(e.Host),
         FenceSwitching e => Fence(e.Host),
+        FenceProgressed e => Fence(e.Host),
+        FenceStalled e => Fence(e.Host),
+        FenceReasonChanged e => Fence(e.Host),
+        ProofReported e => Fence(e.Host),
         FenceEnded e => Fence(e.Host),
         FenceLevelFailed e => Fence(e.Host),
         FenceHalfProven e => Fence(e.Host),
@@ -48,12 +57,22 @@ internal static class HistorySteps
         VmStarting e => Start(e.Vm),
         VmFailed e => Start(e.Vm),
         GuestAnswered e => new(HistoryStepDto.Answers, e.Vm.Value),
+        VmOperationBegan { Migration: not null } e => AroundMove(e.Vm),
+        VmOperationEnded e => AroundMove(e.Vm),
+        VmSearchBegan e => AroundMove(e.Vm),
+        VmSearched e => AroundMove(e.Vm),
+        VmSearchEnded e => AroundMove(e.Vm),
+        VmStrayFound e => AroundMove(e.Vm),
+        VmStrayStopped e => AroundMove(e.Vm),
+        VmAdopted e => AroundMove(e.Vm),
         _ => null,
     };
 
     private static HistoryStepDto Fence(MemberName host) => new(HistoryStepDto.Fence, host.Value);
 
     private static HistoryStepDto Move(VmName vm) => new(HistoryStepDto.Move, vm.Value);
+
+    private static HistoryStepDto AroundMove(VmName vm) => new(HistoryStepDto.AroundMove, vm.Value);
 
     private static HistoryStepDto Start(VmName vm) => new(HistoryStepDto.Start, vm.Value);
 }

@@ -72,7 +72,10 @@ internal sealed class MemberStatusMapper(
         var failed = FenceRequestStatusMapper.FailureOf(h, readModel) is { } failure ? $"it could not be powered off: {failure}" : "";
         var found = check is { Ready: false } ? check.Detail : failed;
         var fault = unarmed.Length > 0 ? unarmed : found;
-        var detail = fault.Length > 0 ? fault : check?.Detail ?? "armed";
+        // A check from before the fence has read the power as on.
+        var isOutdated = !h.IsLiving && v.Now - check?.At > v.SinceLearned(h.LastFenced);
+        var checkedAs = isOutdated ? "the host is proven off" : check?.Detail ?? "armed";
+        var detail = fault.Length > 0 ? fault : checkedAs;
         return new ProtectionDto(
             Ready: fault.Length == 0,
             Detail: detail + Watchdog(host, h),
@@ -83,6 +86,7 @@ internal sealed class MemberStatusMapper(
             Drill: h.Drilled is { } drill ? Say(drill) : null)
         {
             Watchdog = watchdog,
+            IsDrilled = h.Drilled is { Grade: not DrillGrade.Failed } passed && passed.Index > h.ArmingChanged,
         };
     }
 

@@ -48,7 +48,7 @@ public sealed class StatusPage(
         var (s, v) = (now.State, now.View);
         var waits = now.Refusals.Where(r => !r.Alarm).Select(r => new RefusalDto(r.Subject, r.Because));
         var vms = new VmStatusMapper(s, v, readModel) { CopiedPercent = CopiedPercent }.All.Select(WithPause);
-        return new StatusDto(
+        var status = new StatusDto(
             Cluster: s.ConfigNumber == 0 ? who.Cluster : s.Config.Name,
             Member: who.Name.Value,
             Role: Role,
@@ -71,6 +71,7 @@ public sealed class StatusPage(
             Links = v.Links.Paths.IsEmpty ? null : [.. v.Links.Paths.Select(path => Link(path, v.Links))],
             GivingBack = s.Observation is { } o ? [.. s.Config.Hosts.Keys.Where(o.IsGivingBack).Select(host => host.Value)] : null,
         };
+        return status with { Situation = new SituationMapper(s, v, readModel, status).Situation };
     }
 
     /// <summary>Its state stays "active", which clients of earlier versions know: they show the reason.</summary>

@@ -110,14 +110,18 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmStateDto.Waiting when s.IsStopped => ClusterStop.Reason,
         VmStateDto.Waiting when s.HasStray(name) => $"waits for {vm.Stray!.Host}: a process without permission may still run there",
         VmStateDto.Waiting when Searches.WhyWait(s, name) is { } searched => searched,
-        VmStateDto.Waiting => vm.Waiting ?? "waits for proof about its last host",
-        VmStateDto.Stopped when vm.Epoch == Epoch.None => "has not been started yet",
+        VmStateDto.Waiting => vm.Waiting ?? WhyUnplaced(name),
+        VmStateDto.Stopped when vm.Epoch == Epoch.None => "ActorHa has not started it yet",
         VmStateDto.Stopped => vm.SavedOn is { } host ? $"hibernated on {host}" : "stopped by an operator",
         VmStateDto.Failed => $"failed {vm.Failures} times",
         _ when StartDependencies.IsWaiting(s, name) => StartDependencies.WhyWait(s, name)!,
         VmStateDto.Active when vm.Owner?.Host == v.Self && WhyUnseen(name) is { } why => $"not confirmed: {why}",
         _ => vm.Owner is { } owner ? Running(vm, owner.Host, _ifLost.GetValueOrDefault(name)) : "",
     };
+
+    private string WhyUnplaced(VmName name) => s.Config.Hosts.Keys.Any(host => Placer.IsHeld(s, name, host))
+        ? "waits for proof about its last host"
+        : "waits for a host that may run VMs";
 
     private string? WhyUnseen(VmName name) => v.Vms.GetValueOrDefault(name) is { Condition: VmCondition.Unknown } seen ? seen.Detail : null;
 

@@ -54,7 +54,10 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     }
 
     private static FenceCheckDto Check(MemberName host, Protection check, Instant now) =>
-        new(host.Value, check.Ready, check.Detail, (long)(now - check.At).TotalMilliseconds, (long?)check.RoundTrip?.TotalMilliseconds);
+        new(host.Value, check.Ready, check.Detail, (long)(now - check.At).TotalMilliseconds, (long?)check.RoundTrip?.TotalMilliseconds)
+        {
+            IdentifiesHost = check.IdentifiesHost,
+        };
 
     private static double Round(TimeSpan time) => Math.Round(time.TotalMilliseconds, 1);
 

@@ -58,6 +58,7 @@ public sealed class MemberStatusCollector(
             // Of who is not heard other alarms tell; who is being upgraded comes by itself.
             var isLiving = member == self || engine.View.Peer(member).IsHeard;
             if (time < Long || !isLiving || IsOld(engine.State, member)) continue;
+            if (engine.View.HasJustReturned(member, Long)) continue;
             var why = member == self ? now.WhyNot : now.Peers[member];
             yield return AlarmKind.NotInSite.Raise(
                 $"{member} is running but has been outside the management cluster for {time.TotalSeconds:0} s: {why}", $"{member}");

@@ -8,6 +8,7 @@ using ActorHa.Agent.Modules;
 using ActorHa.Core;
 using ActorHa.Dashboard;
 using ActorHa.Ports.Api;
+using ActorHa.Setup.Checks;
 
 namespace ActorHa.Agent.Dashboard;
 
@@ -33,8 +34,12 @@ internal sealed class DashboardSource(
     {
         AskMembers();
         var now = agent.ReadModel.Now;
-        return new(status.Page() with { Site = _site }, forecasts.Of(_site))
+        var (page, state) = (status.Page() with { Site = _site }, now?.State ?? ClusterState.Empty);
+        return new(page, forecasts.Of(_site))
         {
+            Config = state.Config,
+            DisksOf = vm => DisksOf(now!.View, state, new(vm)),
+            Findings = Findings(page, state.Config),
             Version = _site?.Members.FirstOrDefault(member => member.Name == agent.Who.Name.Value)?.Version ?? "",
             Failovers = now is null ? [] : forecasts.Past.Newest(now),
             Devices = now is null ? [] : [.. now.State.Config.Devices.Select(device => Device(now.State.Config, device.Key))],
@@ -70,6 +75,17 @@ internal sealed class DashboardSource(
             var isWeb = Uri.TryCreate(member.Word!.Dashboard, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
             _dashboards = isWeb ? _dashboards.SetItem(member.Name, url!) : _dashboards.Remove(member.Name);
         }
+    }
+
+    private static ImmutableArray<string> DisksOf(View v, ClusterState s, VmName vm) =>
+        v.DisksOf(vm, s.Config.Vms[vm]).Union(v.Described.GetValueOrDefault(vm)?.Disks).Union(s.Vm(vm).Writes).Names;
+
+    private static List<FindingDto> Findings(StatusDto page, ClusterConfig config)
+    {
+        if (page.Site is not { } site) return [];
+        // The clocks are compared as they were when the reports came.
+        var then = site.Members.FirstOrDefault(member => member.Name == page.Member)?.Word?.Clock ?? DateTimeOffset.UtcNow;
+        return [.. ClusterChecks.Run(new(page with { Alarms = [] }, site with { Alarms = [] }, config, then))];
     }
 
     private static FenceDevice Device(ClusterConfig config, string name) => new(

@@ -143,6 +143,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         {
             RoundTrip = ready[0].Max(c => c.RoundTrip),
             Warnings = warnings,
+            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, Shown: null }),
         };
     }
 

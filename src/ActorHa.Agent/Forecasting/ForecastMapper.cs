@@ -65,6 +65,7 @@ public static class ForecastMapper
         if (WatchdogProtection.IsAllOf(config))
             return WatchdogProtection.WhyNot(s, forecast.Host) is { } why ? $"it does not count as protected: {why}" : null;
         if (forecast.WatchdogWait is not null || !Bmcs.AreAllOf(s.Config, config)) return null;
+        if (s.Config.Accepts(Bmcs.Risk, forecast.Host.Value)) return null;
         var isArmed = h.Watchdog is not null || (s.IsObserving && config.Watchdog is not null);
         var then = isArmed && !WatchdogProtection.HasFailed(h)
             ? $"{WatchdogProtection.ExpectedWait(s, forecast.Host).TotalSeconds:0} s for its watchdog"

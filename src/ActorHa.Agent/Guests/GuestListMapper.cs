@@ -40,7 +40,7 @@ public static class GuestListMapper
         var (protection, reason) = (s.IsObserving, vm, outcome) switch
         {
             _ when s.Vm(new(vm.Name)).Destroyed is { } why => (GuestProtection.Unprotected, $"{why} (actorha vm release {vm.Name})"),
-            (true, _, _) => (GuestProtection.Unprotected, "observe mode: run actorha protect"),
+            (true, _, _) => (GuestProtection.Unprotected, "observe mode: when all members have joined, run actorha protect"),
             (_, { Wanted: false }, _) => (GuestProtection.Protected, vm.Reason),
             (_, { State: VmState.Waiting }, _) or (_, _, null) => (GuestProtection.Unprotected, vm.Reason),
             (_, _, { LossSeconds: not null }) => (GuestProtection.Protected, $"a failover {outcome.Reason}"),
@@ -50,7 +50,10 @@ public static class GuestListMapper
             _ => (GuestProtection.Unprotected, outcome.Reason),
         };
         return new(
-            vm.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), vm.Host, vm.State == VmState.Active, true, protection, reason);
+            vm.Name, guest.Driver, guest.Id, NewGuests.IgnoreEntry(guest), vm.Host, vm.State == VmState.Active, true, protection, reason)
+        {
+            State = vm.StateName,
+        };
     }
 
     /// <summary>The guest as its host would list it if it were not managed.</summary>

@@ -31,6 +31,8 @@ internal static class PersistenceConfig
               default.journal.use-writer-uuid-column = off
               # One writer. A batch as one text would be twice as large as the batch itself.
               parallelism = 1
+              # On a busy machine, loading the plugin alone can take longer than the usual 30 s.
+              recovery-event-timeout = 3m
               prefer-parameters-on-multirow-insert = on
             }
             """;

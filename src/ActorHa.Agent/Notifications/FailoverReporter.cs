@@ -130,13 +130,7 @@ public sealed class FailoverReporter
             request = new Request(entry.When, "", _state.Host(host).Request?.Reason ?? FenceReason.SilentHost, false);
         // Whoever ordered it knows.
         if (request.Reason.IsByPerson()) return;
-        var cause = request.Reason switch
-        {
-            FenceReason.LostStorage => $"{host} lost its storage and was fenced",
-            FenceReason.Isolation => $"{host} lost its guests' link and was fenced",
-            _ when request.WasOff => $"{host} lost power",
-            _ => $"{host} stopped responding and was fenced",
-        };
+        var cause = Api.HostOutage.Describe(host, request.Reason, request.WasOff);
         Open(new Outage(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);
     }
 

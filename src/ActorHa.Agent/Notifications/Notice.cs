@@ -15,6 +15,10 @@ public sealed record Notice(string Id, string Cluster, string Member, Notificati
     /// <summary>The short form for the title; null if <see cref="Text"/> serves as that.</summary>
     public string? Headline { get; init; }
 
+    /// <summary>The sentences with which the status began at that time, if a host was away.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Situation { get; init; }
+
     /// <summary>The same for all notifications of one alarm or one failover.</summary>
     public string? Topic { get; init; }
 

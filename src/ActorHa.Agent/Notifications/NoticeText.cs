@@ -21,10 +21,10 @@ public static class NoticeText
     /// <summary>The body. It begins with the result and ends with the command to type.</summary>
     public static IReadOnlyList<string> Body(Notice notice)
     {
-        var lines = new List<string>();
+        List<string> lines = notice.Situation is { } situation ? [situation, ""] : [];
         // The text of an end begins with its headline.
         var hasHeadline = notice.Headline is not null && (notice.Kind != NotificationKind.End || notice.Items.Count > 0);
-        if (hasHeadline) lines.AddRange([notice.Headline!, ""]);
+        if (hasHeadline && notice.Situation is null) lines.AddRange([notice.Headline!, ""]);
         if (notice.Items.Count == 0) lines.Add(notice.Text);
         lines.AddRange(notice.Items.Select(item => $"{item.At.UtcDateTime:HH:mm:ss} {Label(item.Kind)}: {item.Headline ?? item.Text}"));
         lines.Add("");

@@ -151,10 +151,14 @@ public sealed class NotificationCoordinator : IClusterService
             DropTakenOver();
             var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
             _outbox.Put(orphans);
-            _outbox.Put(notices, ways.Keys);
+            var situation = notices.Count > 0 ? Situation() : null;
+            _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], ways.Keys);
             if (orphans.Count + notices.Count > 0) Announce();
         }
     }
+
+    /// <summary>Gives <see cref="Notice.Situation"/>.</summary>
+    public Func<string?> Situation { get; set; } = () => null;
 
     /// <summary>Delivers what is due in the outbox.</summary>
     public async Task SendAsync(CancellationToken cancel)

@@ -49,6 +49,9 @@ public sealed class NotificationModule : IDisposable
             $"notifications to {rejected.Target} do not reach everybody: {RefusedRecipient.Describe([rejected.Recipient])}",
             $"{rejected.Target} ({rejected.Recipient.Address})");
 
+    /// <summary>Lets notifications begin with the same sentences as the status.</summary>
+    public void BeginWith(Func<string?> situation) => _coordinator.Situation = situation;
+
     /// <summary>Sends a notification to every channel at once, bypassing the outbox.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)
     {

@@ -52,6 +52,7 @@ public sealed class StormPolicy
         {
             Headline = $"{lead} ({counts})",
             Items = listed,
+            Situation = last.Situation,
         };
     }
 

@@ -7,7 +7,9 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Vms;
 
-/// <summary>Applies a configuration with each definition that a person has edited in this host's libvirt.</summary>
+/// <summary>
+/// Applies a configuration with each definition that a person has edited in this host's libvirt, and records the changes that were undone.
+/// </summary>
 /// <param name="self">This host.</param>
 /// <param name="now">The state and the view; null until the journal was read.</param>
 /// <param name="decide">Has the decision loop decide a command.</param>
@@ -20,6 +22,7 @@ public sealed class EditFollower(
     /// <summary>A refusal may pass, as when a host is being fenced.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(30);
 
+    private readonly Dictionary<VmName, UndoneChange> _recorded = [];
     private volatile Dictionary<VmName, Attempt> _attempts = [];
 
     /// <summary>The edits that were refused.</summary>
@@ -37,6 +40,7 @@ public sealed class EditFollower(
         var attempts = new Dictionary<VmName, Attempt>();
         foreach (var (vm, told) in now()?.View.Described.ToList() ?? [])
         {
+            if (told.Undone is { } undone) await RecordAsync(vm, undone);
             // Read anew for each VM: the one before may have changed the configuration.
             if (told.Edit is not { } edit || now() is not ({ IsObserving: false } s, var view)) continue;
             if (s.Config.Vms.GetValueOrDefault(vm)?.Definition != edit.BasedOn) continue;
@@ -46,6 +50,13 @@ public sealed class EditFollower(
             if (last is not null) attempts[vm] = last;
         }
         _attempts = attempts;
+    }
+
+    private async Task RecordAsync(VmName vm, UndoneChange undone)
+    {
+        if (_recorded.GetValueOrDefault(vm) == undone || now() is not { View.Quorate: true }) return;
+        _recorded[vm] = undone;
+        await decide(new RecordUndoneChange(vm, undone.Text, self.Value));
     }
 
     /// <summary>Returns why it was refused; null = it was not.</summary>

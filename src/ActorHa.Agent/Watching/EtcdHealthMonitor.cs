@@ -37,6 +37,7 @@ public sealed class EtcdHealthMonitor(IPeerProbe probe, IReadOnlyCollection<Memb
     /// <summary>What of it needs a person. Of a member that is silent as a whole other alarms tell.</summary>
     public IEnumerable<AlarmDto> Alarms(View view) => Silent
         .Where(s => s.Voter == view.Self || view.Peer(s.Voter).Verdict is Verdict.Alive or Verdict.Degraded or Verdict.Unheard)
+        .Where(s => !view.HasJustReturned(s.Voter, TwoProbes))
         .Select(s => AlarmKind.EtcdSilent.Raise(
             $"the etcd member of {s.Voter} has not responded to this member for {s.For.TotalSeconds:0} s"));
 

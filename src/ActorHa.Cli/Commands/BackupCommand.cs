@@ -23,9 +23,8 @@ internal static class BackupCommand
             throw new BadRequestException(Terminal.Plain($"{file} is not a regular file"));
         var config = await call.Agent.GetAsync<ConfigDto>(ApiContract.ConfigEffective, call.Cancel);
         if (config.Number == 0) throw new BadRequestException("no configuration has been applied yet: there is nothing to save");
-        var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
         List<(string Name, string Text)> parts =
-            [("cluster.conf", ConfigMark.Without(config.Text)), (GuestsFile.Name, GuestsFile.Print(guests)), .. OfThisMember(call)];
+            [("cluster.conf", ConfigMark.Without(config.Text)), .. await GuestsAsync(call), .. OfThisMember(call)];
         try
         {
             await PrivateArchive.WriteAsync(file, parts, call.Cancel);
@@ -54,5 +53,19 @@ internal static class BackupCommand
             ("members", string.Concat(addresses.Select(address => $"{address}\n"))),
             .. settings.Secrets.Select(secret => (Path.GetFileName(secret.Key), $"{secret.Value.RevealText()}\n")),
         ];
+    }
+
+    private static async Task<(string Name, string Text)[]> GuestsAsync(Call call)
+    {
+        try
+        {
+            var guests = await call.Agent.GetAsync<List<SavedGuestDto>>(ApiContract.ConfigGuests, call.Cancel);
+            return [(GuestsFile.Name, GuestsFile.Print(guests))];
+        }
+        catch (BadRequestException)
+        {
+            await call.Terminal.Error.WriteLineAsync("actorha: the agent is older than 0.5.0, so the backup does not say which guests run");
+            return [];
+        }
     }
 }

@@ -29,12 +29,15 @@ internal static class ClusterCommands
         });
         var start = new Command("start", "Start all VMs again, in order");
         act(start, (call, _) => call.SendAsync(ApiContract.ClusterStart, new ModeCommand(call.Terminal.Operator)));
-        return new("cluster", "Stop, start or recover the whole cluster") { stop, start, new Setup.SetupCommands(act).Recover() };
+        return new("cluster", "Stop, start, update or recover the whole cluster")
+        {
+            stop, start, new Procedures.UpdateCommand().Make(act), new Setup.SetupCommands(act).Recover(),
+        };
     }
 
     private static async Task<int> StopAsync(Call call, ClusterStopCommand command, bool yes)
     {
-        if (!yes && !call.Terminal.Confirm("Shut down all VMs on all hosts?")) return ExitCodes.Bad;
+        if (!yes && await call.ConfirmAsync(ApiContract.ClusterStop, command, "Shut down all VMs on all hosts?") is { } end) return end;
         var result = await call.Agent.PostAsync(ApiContract.ClusterStop, command, call.Cancel);
         if (await call.TellAsync(result) is not ExitCodes.Ok and var code) return code;
         var began = call.Terminal.Clock.GetTimestamp();

@@ -15,6 +15,8 @@ internal static class FenceConfirmCommands
             await terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(known.Because)}");
             return ExitCodes.Refused;
         }
+        if (await call.IsRefusedAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, known.Host, terminal.Operator)))
+            return ExitCodes.Refused;
         await PrintAsync(terminal, known);
         return await TypedName.AskAsync(call, $"If the power of {known.Host} is physically removed", known.Host) is { } typed
             ? await call.SendAsync(ApiContract.FenceConfirm, new FenceConfirmCommand(known.Host, typed, terminal.Operator))

@@ -9,10 +9,9 @@ internal static class FenceDrillCommands
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(25);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public static async Task<int> RunAsync(Call call, string host, bool watchdog, bool force)
+    public static async Task<int> RunAsync(Call call, string path, FenceDrillCommand order)
     {
-        var path = watchdog ? ApiContract.WatchdogDrill : ApiContract.FenceDrill;
-        var taken = await call.Agent.PostAsync(path, new FenceDrillCommand(host, call.Terminal.Operator) { Force = force }, call.Cancel);
+        var taken = await call.Agent.PostAsync(path, order, call.Cancel);
         if (!taken.Accepted || taken.Index is not { } index) return await call.RefuseAsync(taken);
         var began = call.Terminal.Clock.GetTimestamp();
         await TellAsync(call, began, taken.Because);
@@ -33,7 +32,7 @@ internal static class FenceDrillCommands
             {
                 index = entry.Index;
                 await TellAsync(call, began, entry.Because);
-                if ((entry.Drill ?? ResultOfOlderAgent(entry)) is { } result && result.Host == host)
+                if ((entry.Drill ?? ResultOfOlderAgent(entry)) is { } result && result.Host == order.Host)
                     return result.Grade == "failed" ? ExitCodes.Refused : ExitCodes.Ok;
             }
         }

@@ -27,6 +27,35 @@ internal static class HistoryCommand
         return ExitCodes.Ok;
     }
 
+    /// <summary>The limit counts items here, which are made of the newest thousand entries.</summary>
+    public static async Task<int> FoldAsync(Call call, HistoryWish wish)
+    {
+        var page = await AskAsync(call, wish, Most, "");
+        var groups = HistoryGroup.Of(page.Entries, []).Take(wish.Limit ?? Most).Reverse().ToList();
+        foreach (var group in groups.OrderBy(group => group.Entries[0].When))
+        {
+            if (group is { Title: { } title, Entries: [var first, .., var last] })
+            {
+                var took = $"{group.Entries.Count} entries in {Views.Ages.Of(last.When - first.When)}";
+                string[] lines = [$"#{first.Index}-{last.Index}  {At(first)}  {title} ({took})", $"    {first.Because}"];
+                foreach (var line in lines.Concat(Results(group))) call.Terminal.Out.WriteLine(Terminal.Plain(line));
+            }
+            else
+            {
+                Print(call.Terminal, page with { Entries = group.Entries }, evidence: false, json: false);
+            }
+        }
+        if (page.Missing is { } missing) await call.Terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(missing)}");
+        if (page.More && groups.Count != wish.Limit) await call.Terminal.Error.WriteLineAsync("actorha: --until shows older entries");
+        return ExitCodes.Ok;
+
+        static IEnumerable<string> Results(HistoryGroup group) => group.Entries.Skip(1)
+            .Where(entry => entry.Step?.Vms is not null || ReferenceEquals(entry, group.Outcome))
+            .Select(entry => $"    {entry.Because}");
+    }
+
+    private static string At(HistoryEntryDto entry) => $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
+
     private static async Task FollowAsync(Call call, HistoryWish wish, HistoryDto page, bool evidence, bool json)
     {
         var (place, answers) = (HistoryWish.PlaceBehind(page), true);
@@ -73,9 +102,8 @@ internal static class HistoryCommand
                 terminal.Out.WriteLine(JsonSerializer.Serialize(entry, ApiContract.Json));
                 continue;
             }
-            var at = $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
             var lost = entry.Lost ? "  (lost: the journal was restored from a backup)" : "";
-            terminal.Out.WriteLine(Terminal.Plain($"#{entry.Index}  {at}  {entry.Who}  {entry.Command}{lost}"));
+            terminal.Out.WriteLine(Terminal.Plain($"#{entry.Index}  {At(entry)}  {entry.Who}  {entry.Command}{lost}"));
             terminal.Out.WriteLine(Terminal.Plain($"    {entry.Because}"));
             if (!evidence) continue;
             foreach (var line in entry.Evidence) terminal.Out.WriteLine(Terminal.Plain($"      seen: {line}"));

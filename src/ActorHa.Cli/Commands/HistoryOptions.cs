@@ -30,10 +30,16 @@ internal static class HistoryOptions
         var follow = new Option<bool>("--follow") { Description = "Keep printing new entries until interrupted" };
         var evidence = new Option<bool>("--evidence") { Description = "Also show the evidence and the recorded events" };
         var json = new Option<bool>("--json") { Description = "Print JSON, one entry per line" };
+        var fold = new Option<bool>("--fold") { Description = "Show each incident and each move as one item" };
         var command = new Command("history", "Show what the cluster decided, when and why")
         {
-            vm, host, kind, since, until, limit, follow, evidence, json,
+            vm, host, kind, since, until, limit, follow, evidence, json, fold,
         };
+        command.Validators.Add(r =>
+        {
+            var wantsEntries = r.GetValue(follow) || r.GetValue(evidence) || r.GetValue(json);
+            if (r.GetValue(fold) && wantsEntries) r.AddError("--fold cannot be used with --follow, --evidence or --json");
+        });
         act(command, (call, parsed) =>
         {
             DateTimeOffset? At(Option<string?> option, Func<string, TimeProvider, DateTimeOffset?> read) =>
@@ -45,6 +51,7 @@ internal static class HistoryOptions
                 parsed.GetValue(kind),
                 At(since, Moments.Since),
                 At(until, Moments.Until));
+            if (parsed.GetValue(fold)) return HistoryCommand.FoldAsync(call, wish);
             return HistoryCommand.RunAsync(call, wish, parsed.GetValue(follow), parsed.GetValue(evidence), parsed.GetValue(json));
         });
         return command;

@@ -6,6 +6,7 @@ using ActorHa.Configuration;
 using ActorHa.Core;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
+using ActorHa.Setup.Checks;
 
 namespace ActorHa.Cli.Doctor;
 

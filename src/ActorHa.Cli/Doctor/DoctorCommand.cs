@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
 using ActorHa.Ports.Api;
+using ActorHa.Setup.Checks;
 using ClusterConfig = ActorHa.Core.ClusterConfig;
 
 namespace ActorHa.Cli.Doctor;
@@ -89,6 +90,15 @@ internal static class DoctorCommand
             output.WriteLine($"{indent}{(index == 0 ? "fix:" : "    ")} {Terminal.Plain(line)}");
     }
 
+    private static void PrintAccepted(TextWriter output, IReadOnlyList<FindingDto> findings, ClusterConfig config)
+    {
+        if (!config.AcceptedRisks.IsEmpty) output.WriteLine(Terminal.Plain($"Accepted risks: {string.Join(", ", config.AcceptedRisks)}."));
+        var warnings = findings.Where(finding => !finding.IsSerious).Select(finding => finding.Check).Distinct().ToList();
+        if (warnings.Count == 0) return;
+        output.WriteLine(Terminal.Plain($"These warnings are called {string.Join(", ", warnings)}. To accept the risk of one:"));
+        output.WriteLine(Terminal.Plain($"  actorha config set accepted-risks={string.Join(',', config.AcceptedRisks.Append("NAME"))}"));
+    }
+
     private static void Print(TextWriter output, IReadOnlyList<FindingDto> findings, CheckedCluster? cluster)
     {
         foreach (var finding in findings)
@@ -98,6 +108,7 @@ internal static class DoctorCommand
         }
 
         if (findings.Count == 0) output.WriteLine($"No findings on {cluster?.Reports.Count()} members.");
+        if (cluster is not null) PrintAccepted(output, findings, cluster.Config);
         if (cluster is { Status.ProposedSuspectAfterMs: { } ms, Config.Timers: var timers })
         {
             var mind = timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";

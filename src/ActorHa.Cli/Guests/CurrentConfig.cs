@@ -18,15 +18,20 @@ internal sealed record CurrentConfig(Call Call, long Number, string Text, Cluste
             : throw new BadRequestException("this version cannot read the current configuration: see actorha config edit");
     }
 
-    /// <summary>Prints what a text changes, and applies it unless another configuration has come since.</summary>
+    /// <summary>Applies a text unless another configuration has come since, and prints what it has changed.</summary>
     /// <exception cref="BadRequestException">The text is not valid.</exception>
     public async Task<int> ReplaceAsync(string text, Func<ApplyConfigCommand, ApplyConfigCommand>? complete = null)
     {
         if (ConfigEdits.WhyInvalid(text) is { } why) throw new BadRequestException(Terminal.Plain(why));
         var changes = ConfigDiff.Between(Config, ClusterConfigReader.Parse(text).Whole());
-        foreach (var change in changes.DefaultIfEmpty("nothing changes")) Call.Terminal.Out.WriteLine(Terminal.Plain(change));
-        if (changes.Count == 0) return ExitCodes.Ok;
+        if (changes.Count == 0)
+        {
+            Call.Terminal.Out.WriteLine("nothing changes");
+            return ExitCodes.Ok;
+        }
         var command = new ApplyConfigCommand(text, Number, Call.Terminal.Operator);
-        return await Call.SendAsync(ApiContract.ConfigApply, complete?.Invoke(command) ?? command);
+        var result = await Call.Agent.PostAsync(ApiContract.ConfigApply, complete?.Invoke(command) ?? command, Call.Cancel);
+        foreach (var change in result.Accepted ? changes : []) Call.Terminal.Out.WriteLine(Terminal.Plain(change));
+        return await Call.TellAsync(result);
     }
 }

@@ -48,8 +48,7 @@ internal static class GuestList
         try
         {
             var status = await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel);
-            var running = status.Members.Where(member => member.Name == host).SelectMany(member => member.Unmanaged ?? [])
-                .Where(guest => guest.Running).Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id)).ToList();
+            var running = status.Members.Where(member => member.Name == host).SelectMany(member => member.RunningUnmanaged()).ToList();
             if (running.Count > 0)
                 call.Terminal.Out.WriteLine(
                     Terminal.Plain($"{host} runs guests that ActorHa does not manage: {UnprotectedGuests.List(running)}"));
@@ -66,7 +65,7 @@ internal static class GuestList
         var rows = guests.Select(guest => new[]
         {
             guest.Name, ProxmoxKind.Of(guest.Driver) is not null ? $"{guest.Driver} {guest.Id}" : guest.Driver, guest.Host ?? "-",
-            guest.Running ? "running" : "stopped", $"{guest.Protection}".ToLowerInvariant(), guest.Reason,
+            guest.State ?? (guest.Running ? "running" : "stopped"), $"{guest.Protection}".ToLowerInvariant(), guest.Reason,
         });
         var table = TextTable.Lines([["GUEST", "DRIVER", "HOST", "STATE", "PROTECTION", "REASON"], .. rows]);
         var isOpen = guests.Any(guest => guest is { Managed: false, Protection: GuestProtection.Unprotected });

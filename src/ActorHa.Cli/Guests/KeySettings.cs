@@ -15,13 +15,14 @@ internal static class KeySettings
             Description = "A key below cluster, such as timers.suspect-after=1s; without a value, the default",
             Arity = ArgumentArity.OneOrMore,
         };
-        var set = new Command("set", "Change timers or policies") { settings };
+        var set = new Command("set", "Change timers, policies or the accepted risks") { settings };
         act(set, async (call, parsed) =>
         {
             var current = await CurrentConfig.GetAsync(call);
             // Another key may shut a VM down, and config edit asks before that.
-            if (parsed.GetRequiredValue(settings).Any(setting => setting.Split('.', '=')[0].Trim() is not ("timers" or "policies")))
-                throw new BadRequestException("only keys below timers and policies can be set: use actorha vm set, or config edit");
+            var sections = parsed.GetRequiredValue(settings).Select(setting => setting.Split('.', '=')[0].Trim());
+            if (sections.Any(section => section is not ("timers" or "policies" or "accepted-risks")))
+                throw new BadRequestException("only timers, policies and accepted-risks can be set: use actorha vm set, or config edit");
             return await ApplyAsync(current, parsed.GetRequiredValue(settings), ConfigEdits.SetKey);
         });
         return set;
@@ -56,7 +57,7 @@ internal static class KeySettings
         if (value.Length == 0) return null;
         if (value[0] is '[' or '{' or '"') return value;
         var items = value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        var isList = key is "hosts" or "shared-devices" || ConfigEdits.KeysWithVms.Contains(key);
+        var isList = key is "hosts" or "shared-devices" or "accepted-risks" || ConfigEdits.KeysWithVms.Contains(key);
         return isList ? ConfigEdits.List(items) : ConfigEdits.Scalar(value);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class DraftPrinter(string source)
     public string PrintNew(Draft draft, string? witness, string memory)
     {
         Note($"The cluster's configuration, written by {source}. reference.conf in /usr/share/doc/actorha explains every key.");
-        Note("The journal holds the copy that counts. actorha config edit changes it, on any member.");
+        Note("The journal holds the copy that counts. actorha config edit changes it, on any host.");
         Open("cluster");
         Set("name", draft.Name);
         Note("Nothing is started, stopped or fenced before actorha protect.");

@@ -34,7 +34,7 @@ internal sealed class InitCommand(Call call, Machine machine)
             return ExitCodes.Ok;
         }
 
-        machine.Say($"{settings.Cluster} is set up in observe mode, which changes nothing. Its configuration is {_files.Cluster}.");
+        machine.Say($"{settings.Cluster} is set up in observe mode, which touches no guest. Its configuration is {_files.Cluster}.");
         if (settings.Dashboard?.Url is { } url) machine.Say($"The dashboard is at {url}");
         foreach (var member in missing) await machine.PrintTokenAsync(settings, member, config.Witnesses.Contains(new(member.Name)));
         call.Terminal.Out.WriteLine();

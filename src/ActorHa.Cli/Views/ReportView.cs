@@ -25,6 +25,7 @@ internal static class ReportView
             .. Section("MISTAKES", [.. mistakes]),
             .. Section("LONGEST SILENCES THAT ENDED BY THEMSELVES", [.. silences]),
             .. Section("SHORTEST TIMERS THAT WOULD HAVE MADE NO MISTAKE", [.. report.Timers.Select(Advice)]),
+            "  Do not shorten a timer before a week with its backups has been observed.",
         ];
     }
 

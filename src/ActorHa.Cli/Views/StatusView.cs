@@ -16,6 +16,7 @@ internal static class StatusView
     {
         var canvas = terminal.Canvas();
         var now = terminal.Clock.GetUtcNow();
+        if (status.Situation is { } situation) Situation(canvas, situation);
         if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
         Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
@@ -37,6 +38,14 @@ internal static class StatusView
         if (status.Site is { } site) MemberReportsView.Print(canvas, site, status.Members, now);
         NotDone(canvas, status);
         WayOut(canvas, [.. status.Alarms.Concat(status.Site?.Alarms ?? []).Select(a => a.Name).Distinct()]);
+    }
+
+    private static void Situation(IAnsiConsole canvas, SituationDto situation)
+    {
+        Line(canvas, $"{situation.Headline}.", situation.AreGuestsDown ? Bad : Odd);
+        Line(canvas, situation.Detail, Style.Plain);
+        if (situation.Command is { } command) Line(canvas, $"  {command}", Head);
+        canvas.WriteLine();
     }
 
     private static void NotDone(IAnsiConsole canvas, StatusDto status)
@@ -136,13 +145,8 @@ internal static class StatusView
         canvas.Write(table);
     }
 
-    private static string StateOf(VmDto v) => v switch
-    {
-        { IsLost: true } => "lost",
-        { Paused: true } => "paused",
-        { Guest.Failure: not null } => "unhealthy",
-        _ => v.State.ToString().ToLowerInvariant(),
-    };
+    /// <summary>This table has always had the JSON's word for a running VM, and scripts may search for it.</summary>
+    private static string StateOf(VmDto v) => v.StateName == "running" ? "active" : v.StateName;
 
     private static string Why(VmDto v)
     {

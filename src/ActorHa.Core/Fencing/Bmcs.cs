@@ -3,6 +3,9 @@ namespace ActorHa.Core;
 /// <summary>Fence devices that are powered by their host.</summary>
 public static class Bmcs
 {
+    /// <summary>The name under which a site accepts that it has only BMCs.</summary>
+    public const string Risk = "bmc";
+
     private static readonly string[] Agents =
         ["fence_ipmilan", "fence_idrac", "fence_ilo", "fence_imm", "fence_redfish", "fence_drac", "fence_rsa", "fence_amt", "fence_irmc"];
 

@@ -51,7 +51,8 @@ public static class ConfirmCommand
         static string Seconds(TimeSpan time) => $"{time.TotalSeconds:0} s";
         var peer = v.Peer(host);
         if (peer.HeardAt is { } at && v.Now - at < ConfirmSilence)
-            return $"{host} was heard {Seconds(v.Now - at)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life";
+            return $"{host} was heard {Seconds(v.Now - at)} ago: refused within {Seconds(ConfirmSilence)} of a sign of life"
+                + $" (try again in {Math.Ceiling((ConfirmSilence - (v.Now - at)).TotalSeconds):0} s)";
         // A running host withdraws the request once no power-off command can take effect. If it has disputed the request, it is challenged
         // again first.
         var spoke = v.SinceLearned(s.Host(host).Spoke);

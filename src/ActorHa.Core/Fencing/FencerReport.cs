@@ -33,6 +33,9 @@ public sealed record Protection(bool Ready, bool Wrong, string Fingerprint, stri
     /// <summary>Settings of its devices that should be changed although fencing works, each with its remedy.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 
+    /// <summary>Each device has shown that its plug is the host's. Otherwise a plug only reads on while the host runs.</summary>
+    public bool IdentifiesHost { get; init; }
+
     /// <summary>When the last successful check was made.</summary>
     public Instant? ReadyAt { get; init; }
 }

@@ -13,7 +13,7 @@ internal static class PowerCommands
         var unneeded = s.Host(c.Host).Request is { } open && FenceNeeds.OfOpen(s, v, c.Host, open).WhyNot is not null ? open : null;
         var withoutIt = unneeded is null ? s : s.With(c.Host, h => h with { Request = null });
         if (RefuseOff(withoutIt, v, c.Host) is { } refusal) return refusal;
-        var owned = Presence.Vms(s, c.Host);
+        var owned = Presence.Vms(s, c.Host).Where(vm => vm != c.Disposable).ToList();
         if (owned.Count > 0 && !c.Force)
             return Decision.Refused(
                 $"{c.Host} owns {string.Join(", ", owned)}: move or stop them first, or force it (their unwritten data is lost)");
@@ -36,7 +36,9 @@ internal static class PowerCommands
         if (!v.MayFence(s)) return Decision.NotHere(PowerRules.NoDevices);
         if (PowerRules.WhyNot(s, v, c.Host) is { } why) return Decision.Refused(why);
         var wait = Math.Ceiling(PendingPowerOff.Left(s, v, c.Host).TotalSeconds);
-        var when = wait > 0 ? $" in {wait:0} s, when no earlier power-off command can still take effect" : "";
+        var when = wait > 0 ? $" in {wait:0} s, after the last power-off command" : "";
+        if (s.Host(c.Host).OpenSwitches.Any(entry => v.SinceLearned(entry) < s.Config.Timers.SetLifetime))
+            when += $"; a power-off command was not answered, so it may get no VMs for up to {Spans.Of(s.Config.Timers.SetLifetime)}";
         var order = new PowerOnOrdered(c.Host, v.Self, v.Run, c.Operator);
         return Decision.Record("power on", $"{c.Operator} powers {c.Host} on{when}", order);
     }

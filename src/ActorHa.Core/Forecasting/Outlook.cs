@@ -25,15 +25,9 @@ public static class Outlook
 
     private static IEnumerable<string> OfStandby(ClusterState s, View v, MemberName host)
     {
-        var vms = StandbyRules.VmsOf(s, host);
-        foreach (var vm in vms.Take(MostNamed))
-        {
-            if (s.Owns(host, vm) && StandbyRules.TargetOf(s, v, vm) is { } target)
-                s = s.Evolve([.. MoveTargets.Along(s, vm).Prepend(vm).Select(one => Arrival(one, target))], s.Index + 1);
-            yield return s.Owns(host, vm) ? $"{vm} stays ({StandbyRules.WhyKept(s, v, vm)})" : $"{vm} moves to {s.Vm(vm).Owner!.Host}";
-        }
-        if (vms.Count > MostNamed) yield return $"{vms.Count - MostNamed} more follow where there is room";
-
-        VmAssigned Arrival(VmName vm, MemberName target) => new(vm, target, s.Host(target).Joined, s.LastEpoch.Next());
+        foreach (var (vm, target, obstacle) in StandbyPlan.Of(s, v, host).Take(MostNamed))
+            yield return target is null ? $"{vm} stays ({obstacle})" : $"{vm} moves to {target}";
+        var more = StandbyRules.VmsOf(s, host).Count - MostNamed;
+        if (more > 0) yield return $"{more} more follow where there is room";
     }
 }

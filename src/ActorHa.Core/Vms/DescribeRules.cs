@@ -53,7 +53,18 @@ public sealed record VmDescription(VmName Vm, long MemoryMb, MemberName? Home, s
 
     /// <summary>A person has changed its definition on this host, and the configuration is to follow; null = nobody has.</summary>
     public VmEdit? Edit { get; init; }
+
+    /// <summary>The newest change by a person that this agent has undone; null = none.</summary>
+    public UndoneChange? Undone { get; init; }
 }
+
+/// <summary>A change at the hypervisor that ActorHa does not let stand.</summary>
+/// <param name="Number">Tells it from the same change made again.</param>
+/// <param name="Text">The sentence for the history.</param>
+public sealed record UndoneChange(int Number, string Text);
+
+/// <summary>Puts an <see cref="UndoneChange"/> into the history.</summary>
+public sealed record RecordUndoneChange(VmName Vm, string Text, string Operator) : Command(Operator);
 
 /// <summary>A change to a VM's definition that was made at its hypervisor. It holds no new secret.</summary>
 /// <param name="BasedOn">The cluster's definition that was changed.</param>
@@ -96,6 +107,11 @@ internal static class DescribeRules
         }
         return null;
     }
+
+    /// <summary>The event repeats what is known, so the state stays as it is, and every version can read the entry.</summary>
+    public static Decision Decide(ClusterState s, RecordUndoneChange c) => s.Config.Vms.ContainsKey(c.Vm)
+        ? Decision.Record("undo", c.Text, new VmDescribed(c.Vm, s.Vm(c.Vm).MemoryMb, s.Vm(c.Vm).Home))
+        : Decision.Refused($"there is no VM {c.Vm}");
 
     private static bool IsToSay(ClusterState s, View v, VmConfig config, VmDescription told)
     {

@@ -17,38 +17,9 @@ internal sealed record Answer(string Word, string Sentence, Tone Tone)
         var status = picture.Status;
         var outdated = $"{status.Member} has no quorum, so what it shows may be out of date. {status.RecoveryAdvice}".TrimEnd();
         if (!status.Quorate) return new("Unknown", outdated, Tone.Bad);
-        return (During(status) ?? After(picture)) is { } incident ? incident with { Question = "What is happening?" } : Forecast(picture);
-    }
-
-    private static Answer? During(StatusDto status)
-    {
-        if (status.Members.FirstOrDefault(member => member.FenceRequest is not null) is not { } host) return null;
-        List<string> lost = [.. status.Vms.Where(vm => vm.Host == host.Name && vm.Wanted).Select(vm => vm.Name)];
-        var waiting = lost.Count == 0 ? "It had no running VM." : $"Waiting until it is proven off: {UnprotectedGuests.List(lost)}.";
-        return new($"{host.Name} is being fenced", waiting, Tone.Bad);
-    }
-
-    /// <summary>A failover is the headline until its host is back.</summary>
-    private static Answer? After(ClusterPicture picture)
-    {
-        var status = picture.Status;
-        if (picture.Failovers is not [var failover, ..]) return null;
-        var host = status.Members.FirstOrDefault(member => member.Name == failover.Host.Value);
-        if (host is not { Off: true, Verdict: not "alive" }) return null;
-        var had = failover.Vms.Select(start => start.Vm.Value).ToHashSet();
-        var vms = status.Vms.Where(vm => vm.Wanted && had.Contains(vm.Name)).ToList();
-        List<string> down =
-        [
-            .. vms.Where(vm => vm.State != VmState.Active).Select(vm => vm.Name),
-            .. (host.Unmanaged ?? []).Where(guest => guest is { Running: true, Ignored: false })
-                .Select(guest => $"{UnprotectedGuests.NameOf(guest.Name, guest.Id)}, which is not protected"),
-        ];
-        var back = vms.Count(vm => vm.State == VmState.Active);
-        var took = down.Count == 0 && failover.Took is { } time ? $" after {Wording.Seconds(time)}" : "";
-        var sentence = vms.Count == 0 ? "It had no protected VM." : $"{back} of {Wording.Count(vms.Count, "VM")} back{took}.";
-        return down.Count == 0
-            ? new($"{host.Name} was lost", sentence, Tone.Warn)
-            : new($"{host.Name} was lost", $"{sentence} Still down: {UnprotectedGuests.List(down)}.", Tone.Bad);
+        if (status.Situation is not { } situation) return Forecast(picture);
+        var tone = situation.AreGuestsDown ? Tone.Bad : Tone.Warn;
+        return new(situation.Headline, situation.Detail, tone) { Question = "What is happening?" };
     }
 
     private static Answer Forecast(ClusterPicture picture)

@@ -47,20 +47,15 @@ internal static class Wording
 
     public static string RunbookOf(string alarm) => $"/alarms/{AlarmKinds.Named(alarm).Name()}";
 
-    public static Label LabelOf(VmDto vm) => vm switch
+    public static Label LabelOf(VmDto vm) => new(vm.StateName, vm switch
     {
-        { IsLost: true } => new("lost", Tone.Bad),
-        { State: VmState.Waiting } => new("waiting", Tone.Bad),
-        { State: VmState.Failed } => new("failed", Tone.Bad),
-        { State: VmState.Stopped } => new("stopped", Tone.Idle),
-        { Paused: true } => new("paused", Tone.Warn),
-        { Move.IsMigrating: true } => new("migrating", Tone.Warn),
-        { Guest.Failure: not null } => new("unhealthy", Tone.Bad),
-        { Guest.Answers: false } => new("no answer yet", Tone.Warn),
-        { State: VmState.Active } => new("running", Tone.Good),
-        { State: VmState.Starting } => new("starting", Tone.Warn),
-        _ => new(vm.Wanted && vm.Move is null ? "assigned" : "stopping", Tone.Warn),
-    };
+        { State: VmState.Waiting or VmState.Failed } => Tone.Bad,
+        { State: VmState.Stopped } => Tone.Idle,
+        { Paused: true } or { Move.IsMigrating: true } => Tone.Warn,
+        { Guest.Failure: not null } => Tone.Bad,
+        { State: VmState.Active, Guest: null or { Answers: true } } => Tone.Good,
+        _ => Tone.Warn,
+    });
 
     public static Label LabelOf(MemberDto member) => member switch
     {

@@ -118,6 +118,18 @@ public static class ApiContract
     /// <summary>POST <see cref="StandbyCommand"/> → <see cref="CommandResult"/>; each move is a journal entry.</summary>
     public const string Standby = "/standby";
 
+    /// <summary>GET with the query <c>host</c> → <see cref="StandbyPlanDto"/>.</summary>
+    public const string StandbyPlan = "/standby/plan";
+
+    /// <summary>Before the path of a command of the cluster: its <see cref="CommandResult"/> if it were given now.</summary>
+    public const string Preview = "/preview";
+
+    /// <summary>POST <see cref="UpdateRequest"/> → <see cref="UpdateStateDto"/>; a host's refusal is a 400.</summary>
+    public const string HostUpdate = "/host/update";
+
+    /// <summary>POST <see cref="SelfTestRequest"/> → <see cref="SelfTestAnswerDto"/>; a host's refusal is a 400.</summary>
+    public const string SelfTest = "/selftest";
+
     /// <summary>POST <see cref="JournalAcceptCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string JournalAccept = "/journal/accept";
 

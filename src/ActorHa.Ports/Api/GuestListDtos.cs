@@ -20,7 +20,12 @@ public sealed record GuestListDto(IReadOnlyList<ListedGuestDto> Guests)
 /// <param name="Protection">Whether it would be back.</param>
 /// <param name="Reason">Why not, and what to do; may be empty.</param>
 public sealed record ListedGuestDto(
-    string Name, string Driver, string Id, string Key, string? Host, bool Running, bool Managed, GuestProtection Protection, string Reason);
+    string Name, string Driver, string Id, string Key, string? Host, bool Running, bool Managed, GuestProtection Protection, string Reason)
+{
+    /// <summary>The <see cref="VmDto.StateName"/> of a managed guest. "lost" means that it may still be running.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? State { get; init; }
+}
 
 /// <summary>Whether a guest would be back after its host's death.</summary>
 [JsonConverter(typeof(WordConverter<GuestProtection>))]

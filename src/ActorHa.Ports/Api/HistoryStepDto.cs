@@ -8,6 +8,13 @@ namespace ActorHa.Ports.Api;
 [method: JsonConstructor]
 public sealed record HistoryStepDto(string Kind, string Subject)
 {
+    /// <summary>Of a proof: the VMs that it places, or lets wait; null otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Vms { get; init; }
+
+    /// <summary>A step that belongs to a move if one is under way or has just ended, such as a search for the VM's processes.</summary>
+    public const string AroundMove = "around-move";
+
     /// <summary>A host is to be fenced.</summary>
     public const string FenceRequested = "fence-requested";
 

@@ -62,7 +62,11 @@ public sealed record OwnWordDto(
 /// <param name="Detail">What it found.</param>
 /// <param name="AgeMs">How old it is, ms.</param>
 /// <param name="RoundTripMs">Duration of the device's answer, ms.</param>
-public sealed record FenceCheckDto(string Host, bool Ready, string Detail, long AgeMs, long? RoundTripMs);
+public sealed record FenceCheckDto(string Host, bool Ready, string Detail, long AgeMs, long? RoundTripMs)
+{
+    /// <summary>Each of the host's devices has shown, by an address or a serial number, that its plug is this host's.</summary>
+    public bool IdentifiesHost { get; init; }
+}
 
 /// <summary>One member of etcd.</summary>
 /// <param name="Version">Its version.</param>

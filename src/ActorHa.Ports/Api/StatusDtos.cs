@@ -46,6 +46,10 @@ public sealed record StatusDto(
     /// <summary>Hosts that have not yet given their VMs back after <c>actorha unprotect</c>; null outside observe mode.</summary>
     public IReadOnlyList<string>? GivingBack { get; init; }
 
+    /// <summary>What is happening while a host is away; null otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SituationDto? Situation { get; init; }
+
     /// <summary>What to do if the other members do not return; null unless this is a host that has lost them all.</summary>
     public string? RecoveryAdvice { get; init; }
 
@@ -164,6 +168,10 @@ public sealed record MemberDto(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<UnmanagedGuestDto>? Unmanaged { get; init; }
 
+    /// <summary>The names of the unmanaged guests that run on this host.</summary>
+    public IReadOnlyList<string> RunningUnmanaged() =>
+        [.. (Unmanaged ?? []).Where(guest => guest.Running).Select(guest => UnprotectedGuests.NameOf(guest.Name, guest.Id))];
+
     /// <summary>The constructor of version 0.1.0, for programs that were built against it.</summary>
     public MemberDto(
         string Name, string Role, string Verdict, long Incarnation, bool Admitted, bool Closed, bool Leaving,
@@ -228,6 +236,9 @@ public sealed record ProtectionDto(
     string? Drill = null,
     IReadOnlyDictionary<string, FenceCheckDto>? Checks = null)
 {
+    /// <summary>A drill has powered the host off with the plugs that are configured now.</summary>
+    public bool IsDrilled { get; init; }
+
     /// <summary>The host's watchdog; null = it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WatchdogDto? Watchdog { get; init; }
@@ -296,6 +307,19 @@ public sealed record VmDto(
     /// <summary>Its host is down, and not yet proven off.</summary>
     [JsonIgnore]
     public bool IsLost => this is { State: VmState.Waiting, Host: not null, Blocked: false };
+
+    /// <summary>The state in the one word that every view shows.</summary>
+    [JsonIgnore]
+    public string StateName => this switch
+    {
+        { IsLost: true } => "lost",
+        { Paused: true } => "paused",
+        { State: VmState.Active or VmState.Starting, Move.IsMigrating: true } => "migrating",
+        { Guest.Failure: not null } => "unhealthy",
+        { State: VmState.Active } => "running",
+        { State: VmState.Assigned } and ({ Wanted: false } or { Move: not null }) => "stopping",
+        _ => State.ToString().ToLowerInvariant(),
+    };
 
     /// <summary>The move or migration that is under way or waiting. Left out of the JSON where there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -6,16 +6,28 @@ namespace ActorHa.Ports.Api;
 public static class StatusHealth
 {
     /// <summary>Everything runs that should, and another loss could be recovered.</summary>
-    public static bool IsHealthy(this StatusDto status)
+    public static bool IsHealthy(this StatusDto status) => status.WhyUnhealthy() is null;
+
+    /// <summary>The first reason against <see cref="IsHealthy"/>; null if there is none.</summary>
+    public static string? WhyUnhealthy(this StatusDto status)
     {
-        if (!status.Quorate || status.ConfigNumber == 0) return false;
+        if (!status.Quorate) return $"{status.Member} has no quorum";
+        if (status.ConfigNumber == 0) return "no configuration has been applied";
         // Nothing is recovered meanwhile, and a VM that has ended still counts as active.
-        if (status.Maintenance.On || status.Observing) return false;
-        if (status.Alarms.Any(alarm => AlarmKinds.Named(alarm.Name).FailsStatus())) return false;
-        if (status.Vms.Any(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed })) return false;
+        if (status.Maintenance.On) return "maintenance is on";
+        if (status.Observing) return "the cluster is in observe mode";
+        if (status.Alarms.FirstOrDefault(alarm => AlarmKinds.Named(alarm.Name).FailsStatus()) is { } serious) return serious.Because;
+        if (status.Vms.FirstOrDefault(vm => vm is { Wanted: true, State: VmState.Waiting or VmState.Failed }) is { } down)
+            return $"{down.Name} is not running: {down.Reason}";
         var hosts = status.Members.Where(m => m.Role == "host").ToList();
-        // One that had no VM is not fenced, and stays admitted. "unknown" is a gap of a moment.
-        if (hosts.Exists(m => m.Verdict is not ("alive" or "unknown"))) return false;
-        return hosts.Count > 0 && hosts.TrueForAll(m => m is { Admitted: true, Protection.Ready: true });
+        return hosts.Count == 0 ? "there is no host" : hosts.Select(WhyUnhealthy).FirstOrDefault(why => why is not null);
+    }
+
+    private static string? WhyUnhealthy(MemberDto host)
+    {
+        // A host that had no VM is not fenced, and stays admitted. "unknown" is a gap of a moment.
+        if (host.Verdict is not ("alive" or "unknown")) return $"{host.Name} is {host.Verdict}";
+        if (!host.Admitted) return $"{host.Name} may not run VMs yet";
+        return host.Protection is { Ready: true } ? null : $"{host.Name} cannot be fenced: {host.Protection?.Detail}";
     }
 }

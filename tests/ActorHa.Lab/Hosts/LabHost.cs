@@ -12,6 +12,9 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
     /// <summary>reboot(2), "Behavior inside PID namespaces": powering off ends the first process by SIGINT; a shell would say 128 + 2.</summary>
     private const int PoweredOff = 130;
 
+    /// <summary>A reboot ends the first process by SIGHUP.</summary>
+    private const int Rebooted = 129;
+
     private readonly Lock _gate = new();
     private Process? _life;
     private long _bootedAt;
@@ -226,7 +229,8 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
         lock (_gate)
         {
             if (!_power || _life != life) return;
-            if (life.ExitCode != (site.Systemd ? PoweredOff : 0))
+            var reboots = site.Systemd && life.ExitCode == Rebooted;
+            if (!reboots && life.ExitCode != (site.Systemd ? PoweredOff : 0))
             {
                 // The power stays on: the chassis sees a lit blade, as with a crashed kernel.
                 say($"{Name}: its first process ended ({life.ExitCode}); the host is dead, its power on");
@@ -236,6 +240,7 @@ public sealed class LabHost(SiteDescription site, MemberDescription member, LabP
             group.Kill();
             GoOff();
             say($"{Name}: shut down in an orderly way, off");
+            if (reboots) RestorePower();
         }
     }
 

@@ -32,7 +32,8 @@ public sealed class InstalledFiles(SiteDescription site, LabPaths paths)
         }
         if (member.Slot is null) return;
         File.WriteAllText(Path.Combine(unitFolder, "actorha-storage.service"), SiteFiles.Resource("actorha-storage.service"));
-        File.WriteAllText(Path.Combine(unitFolder, "actorha-evacuate.service"), SiteFiles.Resource("actorha-evacuate.service"));
+        foreach (var unit in (string[])["actorha-evacuate.service", "actorha-update.service"])
+            File.WriteAllText(Path.Combine(unitFolder, unit), SiteFiles.Resource(unit));
         Directory.CreateDirectory(Path.Combine(units, "actorha-vm-.scope.d"));
         File.WriteAllText(Path.Combine(units, "actorha-vm-.scope.d", "order.conf"), SiteFiles.Resource("order.conf"));
     }

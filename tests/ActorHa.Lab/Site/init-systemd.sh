@@ -55,6 +55,7 @@ mount --bind "$LAB_HOME/log/systemd.log" /dev/console
 if [ ! -x /usr/bin/dotnet ]; then
   printf '[Service]\nExecStart=\nExecStart=%s /opt/actorha/actorha-agent.dll --config /etc/actorha/actorha.conf\n' \
     "$(command -v dotnet)" >/etc/systemd/system/actorha-agent.service.d/dotnet.conf
+  [ ! -d "$packaged" ] || sed -i "s|/usr/bin/dotnet|$(command -v dotnet)|" /run/lab/units/actorha-update.service
 fi
 [ -d "$packaged" ] || SYSTEMD_OFFLINE=1 systemctl --quiet enable actorha-etcd actorha-agent
 

@@ -1,14 +1,16 @@
 namespace ActorHa.ProxmoxStandIn.Machines;
 
 /// <summary>
-/// Creates, clones, restores and destroys VMs, as qemu-server's API2::Qemu does with their configurations. No disk is made or copied.
+/// Creates, clones, restores and destroys VMs, as qemu-server's API2::Qemu does with their configurations.
+/// Only a disk that is imported is made and deleted.
 /// </summary>
 /// <param name="node">Where.</param>
 /// <param name="tasks">Runs the tasks, for the user who has asked.</param>
 internal sealed class Creating(StandInNode node, Tasks tasks)
 {
     /// <summary>The settings that <c>qm create</c> takes here.</summary>
-    private static readonly string[] Settings = ["name", "memory", "args", "onboot", "hookscript", "smbios1", "scsi0", "virtio0", "tags"];
+    private static readonly string[] Settings =
+        ["name", "memory", "args", "onboot", "hookscript", "smbios1", "scsi0", "virtio0", "tags", "boot"];
 
     /// <summary><c>qm create</c>: the ID is taken by a configuration that has only a lock, and a task fills that in.</summary>
     internal int BeginCreate(string id, string[] words)
@@ -25,6 +27,7 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
             c.Set("meta", $"creation-qemu=10.0.2,ctime={DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
             c.Set("smbios1", NewUuid());
             foreach (var key in Settings.Where(key => options[$"--{key}"] is not null)) c.Set(key, options[$"--{key}"]);
+            new FolderStorage(node).Import(id, c);
         });
         StartIfAsked(id, options);
     }
@@ -78,6 +81,7 @@ internal sealed class Creating(StandInNode node, Tasks tasks)
         var configuration = Configuration.Read(node, id);
         if (new Machine(node, id).Pid is not null) throw new PveException($"VM {id} is running - destroy failed");
         if (configuration["lock"] != "suspended") configuration.MustBeUnlocked();
+        if (new FolderStorage(node).ImageOf(configuration) is { } image) File.Delete(image);
         Configuration.New(node, id, ["lock: destroyed"]).Write();
         File.Delete(Path.Combine(node.Mount, "nodes", node.Name, "qemu-server", $"{id}.conf"));
     }

@@ -106,7 +106,14 @@ internal sealed class Starting(StandInNode node, string id)
         "-m", configuration["memory"] ?? "512",
         .. configuration["smbios1"] is { } smbios ? ["-smbios", $"type=1,{smbios}"] : (string[])[],
         .. new ZfsPool(node).DrivesOf(configuration).SelectMany(Arguments),
+        .. new FolderStorage(node).ImageOf(configuration) is { } image ? Arguments(image) : [],
         .. Split(configuration["args"] ?? ""),
+    ];
+
+    private static string[] Arguments(string image) =>
+    [
+        "-drive", $"file={image},id=drive-virtio0,format=raw,if=none,cache=none",
+        "-device", "virtio-blk-pci,drive=drive-virtio0,bootindex=100",
     ];
 
     /// <summary>Without a boot order, the BIOS takes the empty disk that stands for <c>-id</c> as the first.</summary>

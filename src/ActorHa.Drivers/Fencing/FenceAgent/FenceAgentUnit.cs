@@ -1,10 +1,11 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>One device as one agent reaches it, shared by its plugs, so that one process of it runs at a time.</summary>
-public sealed class FenceAgentUnit : IAsyncDisposable
+public sealed partial class FenceAgentUnit : IAsyncDisposable
 {
     /// <summary>The plug of a device that has but one: no plug is named to the agent.</summary>
     public const string OnlyPlug = "-";
@@ -105,10 +106,23 @@ public sealed class FenceAgentUnit : IAsyncDisposable
     internal string Say(FenceRun run)
     {
         if (run.End == RunEnd.Flooded) return run.Why;
-        var line = Redactor.LastLine(run.Errors) is { Length: > 0 } error ? error : Redactor.LastLine(run.Output);
-        var how = run.End == RunEnd.Exited ? $"exit {run.ExitCode}" : run.Why;
+        var errors = PythonWarning().Replace(run.Errors, "");
+        var line = Redactor.LastLine(errors) is { Length: > 0 } error ? error : Redactor.LastLine(run.Output);
+        // The agents' library says this for every status that it cannot read.
+        if (line.Contains("Unable to obtain correct plug status", StringComparison.Ordinal))
+            line = $"the device does not answer, or refuses the user, the password or the plug ({line})";
+        var how = run switch
+        {
+            { End: RunEnd.Exited } => $"exit {run.ExitCode}",
+            { End: RunEnd.Killed, ExitCode: < 0 } => $"the device did not answer in time ({run.Why})",
+            _ => run.Why,
+        };
         return line.Length > 0 ? $"{how}: {line}" : how;
     }
+
+    /// <summary>A warning of the Python interpreter, with the line of source code below it.</summary>
+    [GeneratedRegex(@"^\S+:\d+: \w*Warning: .*\n(  .*\n?)?", RegexOptions.Multiline)]
+    private static partial Regex PythonWarning();
 
     private TimeSpan Longer(TimeSpan patience)
     {

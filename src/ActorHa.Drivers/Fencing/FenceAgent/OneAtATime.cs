@@ -27,7 +27,7 @@ internal sealed class OneAtATime
         try
         {
             if (!await _door.WaitAsync(patience, either.Token))
-                return FenceRun.Not("the device is busy with another command from this agent");
+                return FenceRun.Not("the device has not answered the previous request yet");
         }
         catch (OperationCanceledException)
         {
@@ -48,7 +48,7 @@ internal sealed class OneAtATime
         try
         {
             await before.CancelAsync();
-            if (!await _door.WaitAsync(patience, cancel)) return FenceRun.Not("the device is busy with another command from this agent");
+            if (!await _door.WaitAsync(patience, cancel)) return FenceRun.Not("the device has not answered the previous request yet");
         }
         catch (OperationCanceledException)
         {

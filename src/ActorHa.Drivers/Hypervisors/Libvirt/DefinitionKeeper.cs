@@ -22,6 +22,9 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
     private readonly ConcurrentDictionary<VmName, string[]> _passedOn = new();
     private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
 
+    /// <summary>What people have done to definitions here, and what has become of it.</summary>
+    internal UndoneChanges Undone { get; } = new();
+
     /// <summary>Takes in where the VMs belong. True if a definition may have to be written or removed now.</summary>
     internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places)
     {
@@ -69,7 +72,11 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
     {
         using var domain = connection.Find(definedAs);
         if (domain is null) return "";
-        if (domain.StartsWithHost) domain.StartsWithHost = false;
+        if (domain.StartsWithHost)
+        {
+            domain.StartsWithHost = false;
+            Undone.Note(vm, $"autostart was set for {vm} on {host}, and ActorHa has cleared it: the cluster starts the VM itself");
+        }
         // Memory that was saved here is out of date once the VM runs, or belongs to another host.
         if (IsSavedMemoryOld(vm, definedAs, domain)) domain.RemoveSavedMemory();
         if (PlaceOf(vm).IsHere) _arrived.TryRemove(vm, out _);

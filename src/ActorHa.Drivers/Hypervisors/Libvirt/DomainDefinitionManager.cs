@@ -20,6 +20,10 @@ internal sealed class DomainDefinitionManager(
     private readonly LibvirtPreflight _preflight = new(host);
     private readonly ConcurrentDictionary<VmName, string> _newest = new();
     private readonly ConcurrentDictionary<VmName, string?> _obstacles = new();
+
+    /// <summary>The name of each VM's definition after the last look; null if it had none here.</summary>
+    private readonly ConcurrentDictionary<VmName, string?> _definedAs = new();
+
     private volatile Managed _managed = new(new Dictionary<VmName, string>(), IsCurrent: false);
     private volatile IReadOnlyDictionary<VmName, GivenBackVm> _givenBack = new Dictionary<VmName, GivenBackVm>();
 
@@ -125,7 +129,7 @@ internal sealed class DomainDefinitionManager(
     private string CannotStart(string why) => $"it cannot be started on {host}: {why}";
 
     private VmDescription Describe(VmName vm, string trouble) =>
-        new(vm, 0, null, trouble) { IsOfThisHost = true, WasDefinedHere = _keeper.HasArrived(vm) };
+        new(vm, 0, null, trouble) { IsOfThisHost = true, WasDefinedHere = _keeper.HasArrived(vm), Undone = _keeper.Undone.Of(vm) };
 
     private string Look(LibvirtConnection connection, VmName vm, string definition, string? definedAs)
     {
@@ -160,6 +164,7 @@ internal sealed class DomainDefinitionManager(
     {
         using var domain = definedAs is null ? null : connection.Find(definedAs);
         var name = ids.NameFor(connection, vm);
+        _definedAs.TryRemove(vm, out _);
         var taken = begun is null
             ? new TakenDefinition(definition, domain?.Definition(), definedAs is not null, IsOut: false) { Name = definedAs }
             : Newest(vm, begun);
@@ -192,10 +197,21 @@ internal sealed class DomainDefinitionManager(
             else _keeper.Add(connection, vm, now.Definition, now.Records);
             var name = definedAs ?? ids.LastName(vm);
             now = now with { IsDefined = IsDefined(connection, name) && (definedAs is not null || _keeper.IsToKeep(vm)) };
+            NoteChanges(vm, definedAs, isDefinedNow: now.IsDefined);
         }
 
         if (now != taken) _taken!.Keep(vm, now);
         return trouble;
+    }
+
+    private void NoteChanges(VmName vm, string? definedAs, bool isDefinedNow)
+    {
+        var advice = $"first run actorha vm release {vm}";
+        if (_definedAs.GetValueOrDefault(vm) is { } before && before != definedAs && isDefinedNow)
+            _keeper.Undone.Note(vm, definedAs is null
+                ? $"{vm} was undefined in libvirt on {host}, and ActorHa has defined it again: to delete it, {advice}"
+                : $"{vm} was renamed to {definedAs} in libvirt on {host}, which a failover will undo: to rename it, {advice}");
+        _definedAs[vm] = isDefinedNow ? definedAs ?? ids.LastName(vm) : null;
     }
 
     private static bool IsDefined(LibvirtConnection connection, string name)

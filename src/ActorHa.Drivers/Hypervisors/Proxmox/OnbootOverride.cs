@@ -14,6 +14,9 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="say">Hears of each change.</param>
 internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> say)
 {
+    /// <summary>The VMs whose onboot a person has set while they were managed.</summary>
+    internal UndoneChanges Undone { get; } = new();
+
     /// <summary>Of a VM in the cluster whose configuration stands here; null, or what a person must do.</summary>
     internal string? Take(string id, VmName vm, VmFile file)
     {
@@ -30,6 +33,8 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         Directory.CreateDirectory(files.Notes);
         File.WriteAllText(note, text);
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
+        if (file.HasTag(ManagedTag.Name))
+            Undone.Note(vm, $"\"Start at boot\" was set for {vm}, and ActorHa has cleared it: the cluster starts the guest itself");
         say($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
         return null;
     }

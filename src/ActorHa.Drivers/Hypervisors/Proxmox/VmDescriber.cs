@@ -123,6 +123,7 @@ internal sealed class VmDescriber
         return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? TroubleOf(id) ?? "")
         {
             Identity = isCurrent && !isChanged ? _numbers.IdentityOf(id, file) : null,
+            Undone = _boots.Undone.Of(vm),
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
             LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),

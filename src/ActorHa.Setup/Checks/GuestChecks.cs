@@ -1,6 +1,6 @@
 using ActorHa.Ports.Api;
 
-namespace ActorHa.Cli.Doctor;
+namespace ActorHa.Setup.Checks;
 
 /// <summary>The check of <c>actorha doctor</c> for guests that are neither managed nor ignored.</summary>
 internal static class GuestChecks

@@ -1,15 +1,14 @@
 using ActorHa.Core;
 using ActorHa.Ports.Api;
-using ActorHa.Setup.Checks;
 
-namespace ActorHa.Cli.Doctor;
+namespace ActorHa.Setup.Checks;
 
 /// <summary>What the checks of the cluster look at.</summary>
 /// <param name="Status">What this member knows.</param>
 /// <param name="Site">Each member's own report.</param>
 /// <param name="Config">The configuration in force.</param>
 /// <param name="Now">This machine's clock, when the reports came.</param>
-internal sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfig Config, DateTimeOffset Now)
+public sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfig Config, DateTimeOffset Now)
 {
     /// <summary>The members that have answered.</summary>
     public IEnumerable<(string Name, OwnWordDto Report)> Reports =>
@@ -22,11 +21,12 @@ internal sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterCon
         where member.Name == Status.Member || Status.Members.Any(m => m.Name == member.Name && m.Verdict == "alive")
         select member.Name;
 
+    /// <summary>The members that run guests.</summary>
     public IEnumerable<MemberDto> Hosts => Status.Members.Where(m => m.Role == "host");
 }
 
 /// <summary>The checks of <c>actorha doctor</c> that concern the cluster as a whole.</summary>
-internal static class ClusterChecks
+public static class ClusterChecks
 {
     /// <summary>The time that the reports take is part of the difference.</summary>
     private static readonly TimeSpan MostClockDifference = TimeSpan.FromSeconds(10);
@@ -40,9 +40,14 @@ internal static class ClusterChecks
         GuestChecks.Unprotected,
     ];
 
-    /// <summary>All findings, the serious ones first.</summary>
+    /// <summary>All findings but the accepted warnings, the serious ones first.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedCluster cluster) =>
-        [.. All.SelectMany(check => check(cluster)).Distinct().OrderByDescending(finding => finding.IsSerious)];
+    [
+        .. All.SelectMany(check => check(cluster))
+            .Where(finding => finding.IsSerious || !cluster.Config.Accepts(finding.Check, finding.Subject))
+            .Distinct()
+            .OrderByDescending(finding => finding.IsSerious),
+    ];
 
     /// <summary>
     /// They cover disks, etcd, expiring certificates, and what a VM lacks on another host. Fencing has a check of its own.
@@ -66,6 +71,8 @@ internal static class ClusterChecks
                 yield return new("member", member.Name, true, "it has not joined", $"actorha member add {member.Name}");
             else if (member.Word is null && c.Late.Contains(member.Name))
                 yield return new("member", member.Name, false, $"it is running, but was not checked: {member.WhyNot}", "run doctor again");
+            else if (member.Word is null && c.Status.Situation is { } situation && situation.Host == member.Name)
+                yield return new("member", member.Name, true, $"{situation.Headline}. {situation.Detail}", situation.Command ?? "wait");
             else if (member.Word is null)
                 yield return new(
                     "member", member.Name, true, $"it was not checked: {member.WhyNot}", "systemctl status actorha-agent, there");
@@ -93,13 +100,13 @@ internal static class ClusterChecks
                     "fencing", host.Name, true, "it has no fence device", $"set cluster.hosts.{host.Name}.fencing (docs/fencing.md)");
             else if (trouble is not null) yield return new(
                 "fencing", host.Name, true, $"it cannot be fenced: {trouble}", "actorha protection");
-            else if (!c.Status.Observing && host.Protection is { Drill: null })
+            else if (!c.Status.Observing && host.Protection is { Drill: null, Switched: null })
                 yield return new(
                     "drill",
                     host.Name,
                     IsSerious: false,
                     "its fencing has never been drilled",
-                    $"on another member: actorha standby on {host.Name}; actorha fence drill {host.Name}; actorha standby off {host.Name}");
+                    $"on another member: {DrillCommands(host.Name, "")}");
             if (HardwareRules.SmartPlugLevel(c.Config, new(host.Name)) is not null)
                 yield return new(
                     "plug",
@@ -109,7 +116,7 @@ internal static class ClusterChecks
                     "keep the plugs in a network that only the members can reach (docs/fencing.md)");
             if (config is { Watchdog: null } && Bmcs.AreAllOf(c.Config, config))
                 yield return new(
-                    "bmc",
+                    Bmcs.Risk,
                     host.Name,
                     IsSerious: false,
                     "its BMC loses power with it, so after a pulled cord its VMs wait for actorha fence confirm",
@@ -128,8 +135,11 @@ internal static class ClusterChecks
             host.Name,
             IsSerious: watchdog.IsOnlyFence && !c.Status.Observing,
             watchdog.IsOnlyFence ? $"it has no fence device, and {why}" : why,
-            $"{first}actorha standby on {host.Name}; actorha fence drill {host.Name} --watchdog; actorha standby off {host.Name}");
+            first + DrillCommands(host.Name, " --watchdog"));
     }
+
+    private static string DrillCommands(string host, string option) =>
+        $"actorha standby on {host} --wait && actorha fence drill {host}{option}; actorha standby off {host}";
 
     private static string? WhyUnprotected(MemberDto host) => host.Protection is { Ready: false } protection ? protection.Detail : null;
 
@@ -186,7 +196,8 @@ internal static class ClusterChecks
             yield return new("versions", c.Status.Cluster, false, $"etcd's versions differ: {stores}", "upgrade all to one Debian release");
     }
 
-    private static IEnumerable<FindingDto> Notifications(CheckedCluster c) => c.Config.Notify.IsEmpty && !c.Status.Observing
+    private static IEnumerable<FindingDto> Notifications(CheckedCluster c) =>
+        c is { Config.Notify.IsEmpty: true, Status: { Observing: false, ConfigNumber: > 0 } }
         ? [new("notify", c.Status.Cluster, false, "nobody is told of alarms and failovers", "set cluster.notify, then actorha notify test")]
         : [];
 }

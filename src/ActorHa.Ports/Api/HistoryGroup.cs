@@ -1,15 +1,20 @@
 using ActorHa.Core;
-using ActorHa.Ports.Api;
 
-namespace ActorHa.Dashboard.Pages;
+namespace ActorHa.Ports.Api;
 
 /// <summary>The journal entries of one incident or one move, oldest first, or an entry that belongs to neither.</summary>
 /// <param name="Title">What happened; null for a single entry.</param>
-internal sealed record HistoryGroup(string? Title)
+public sealed record HistoryGroup(string? Title)
 {
+    private static readonly TimeSpan AroundMoveWithin = TimeSpan.FromSeconds(30);
+
     private readonly HashSet<string> _running = [];
 
+    /// <summary>Its entries.</summary>
     public List<HistoryEntryDto> Entries { get; } = [];
+
+    /// <summary>The entry that says how it has ended.</summary>
+    public HistoryEntryDto Outcome => Entries.FindLast(entry => entry.Step?.Kind != HistoryStepDto.AroundMove) ?? Entries[^1];
 
     /// <summary>Groups entries that are given oldest first. The group with the newest entry comes first.</summary>
     public static IReadOnlyList<HistoryGroup> Of(IReadOnlyList<HistoryEntryDto> entries, IReadOnlyList<PastFailover> failovers)
@@ -24,7 +29,7 @@ internal sealed record HistoryGroup(string? Title)
             if (entry.Step is { Kind: HistoryStepDto.Running } step) group._running.Add(step.Subject);
             if (entry.Step?.Kind is not (HistoryStepDto.Fence or HistoryStepDto.FenceRequested)) continue;
             var failover = failovers.FirstOrDefault(past => (past.ProofEntry.Index, past.ProofEntry.When) == (entry.Index, entry.When));
-            foreach (var vm in failover?.Vms ?? []) vms[vm.Vm.Value] = group;
+            foreach (var vm in failover?.Vms.Select(start => start.Vm.Value) ?? entry.Step.Vms ?? []) vms[vm] = group;
         }
         order.Reverse();
         return [.. order.Distinct<HistoryGroup>(ReferenceEqualityComparer.Instance)];
@@ -40,6 +45,7 @@ internal sealed record HistoryGroup(string? Title)
                 HistoryStepDto.MoveOrdered or HistoryStepDto.Move => vms[subject] = new($"Move of {subject}"),
                 _ when open is null || entry.When - open.Entries[^1].When > PastFailover.Window => null,
                 HistoryStepDto.Answers => open,
+                HistoryStepDto.AroundMove => entry.When - open.Outcome.When < AroundMoveWithin ? open : null,
                 _ => open._running.Contains(subject) ? null : open,
             };
         }

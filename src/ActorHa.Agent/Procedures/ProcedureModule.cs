@@ -1,0 +1,30 @@
+using ActorHa.Agent.Api;
+using ActorHa.Agent.Modules;
+using ActorHa.Core;
+using ActorHa.Hooks;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Agent.Procedures;
+
+/// <summary>Carries out those steps of <c>actorha cluster update</c> and <c>actorha selftest</c> that only a host itself can do.</summary>
+internal static class ProcedureModule
+{
+    private static readonly TimeSpan UpdateTimeout = TimeSpan.FromSeconds(20), SelfTestTimeout = TimeSpan.FromMinutes(2);
+
+    public static void Register(AgentContext agent, ApiServer server)
+    {
+        var self = agent.Who.Name;
+        var updater = new HostUpdater(self, agent.Settings.UpdateCommand, agent.Keys, Host.This);
+        var updates = new HostRequests<UpdateRequest, UpdateStateDto>(
+            "update", self, UpdateTimeout, request => BlockingWork.RunAsync(() => updater.Answer(State(), request)));
+        server.Take<UpdateRequest, UpdateStateDto>(
+            ApiContract.HostUpdate, request => updates.AskAsync(new(request.Host), updater.Sign(State(), request)));
+
+        var tests = new HostRequests<SelfTestRequest, SelfTestAnswerDto>(
+            "selftest", self, SelfTestTimeout, new SelfTestHost(agent).AnswerAsync);
+        server.Take<SelfTestRequest, SelfTestAnswerDto>(ApiContract.SelfTest, request => tests.AskAsync(new(request.Host), request));
+        agent.ClusterServices.AddRange([updates, tests]);
+
+        ClusterState State() => agent.ReadModel.Now?.State ?? ClusterState.Empty;
+    }
+}

@@ -1,0 +1,140 @@
+using ActorHa.Ports.Api;
+using static ActorHa.Cli.Procedures.ClusterOperator;
+
+namespace ActorHa.Cli.Procedures;
+
+/// <summary>The steps of <c>actorha selftest</c>. Each ends with the guest's first write, and with a check of all earlier ones.</summary>
+internal sealed class SelfTest(ClusterOperator cluster, SelfTestPlan plan, SelfTestResults results)
+{
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromMinutes(10), PersonTimeout = TimeSpan.FromMinutes(20);
+
+    /// <summary>A host that still sends heartbeats this long after the order has not lost its power.</summary>
+    private static readonly TimeSpan PowerOffTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly TestGuest _guest = new(cluster, plan.Storage);
+    private readonly TimeProvider _clock = cluster.Call.Terminal.Clock;
+
+    /// <summary>Where the guest has written last.</summary>
+    private string _host = plan.Targets[0].Host;
+
+    /// <exception cref="ProcedureException">A step has failed.</exception>
+    public async Task RunAsync()
+    {
+        await StartAsync();
+        await MoveAsync(Hosts(await cluster.StatusAsync()).First(host => host != _host));
+        await KillAsync();
+        foreach (var target in plan.Targets)
+        {
+            foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, move.Target!, mayRestart: false);
+            if (target.HasDevice) await FenceAsync(target.Host);
+            if (plan.PullsCord) await PullCordAsync(target.Host);
+            foreach (var move in target.Moves) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
+        }
+    }
+
+    private async Task StartAsync()
+    {
+        var step = Begin("start", host: null);
+        await _guest.AskAsync(_host, SelfTestAction.Create);
+        await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name) is null ? "the guest is not configured" : null);
+        var began = _clock.GetTimestamp();
+        await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Start, null, cluster.Call.Terminal.Operator));
+        _host = await _guest.WaitForWriteAsync(StepTimeout, (_, _) => true);
+        await FinishAsync(step, _clock.GetElapsedTime(began));
+    }
+
+    private async Task MoveAsync(string target)
+    {
+        var step = Begin("live move to", target);
+        await _guest.CatchUpAsync(_host);
+        var began = _clock.GetTimestamp();
+        await cluster.MoveAsync(TestGuest.Name, target, mayRestart: true);
+        var boot = _guest.Last.Boot;
+        // What is on the disk now may have been written on the source.
+        await _guest.CatchUpAsync(target);
+        _host = await _guest.WaitForWriteAsync(StepTimeout, (host, _) => host == target);
+        if (_guest.Last.Boot != boot) step.Name = "offline move to";
+        await FinishAsync(step, _clock.GetElapsedTime(began));
+    }
+
+    private async Task KillAsync()
+    {
+        var step = Begin("kill on", _host);
+        var (began, boot) = (_clock.GetTimestamp(), _guest.Last.Boot);
+        await _guest.AskAsync(_host, SelfTestAction.Kill);
+        _host = await _guest.WaitForWriteAsync(StepTimeout, (_, record) => record.Boot != boot);
+        await FinishAsync(step, _clock.GetElapsedTime(began));
+    }
+
+    private async Task FenceAsync(string target)
+    {
+        var (step, survivor) = await PrepareCutAsync("fence", target);
+        var (began, boot) = (_clock.GetTimestamp(), _guest.Last.Boot);
+        // The host that takes the guest over gives the order, as in a real failover. With swapped plugs it never answers.
+        var order = _guest.AskAsync(survivor, SelfTestAction.Fence, target);
+        _host = await _guest.WaitForWriteAsync(FailoverTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
+        await FinishAsync(step, _clock.GetElapsedTime(began));
+        await cluster.PowerOnAsync(target);
+        await cluster.WaitUntilReadyAsync(BootTimeout);
+
+        void Inspect(StatusDto status)
+        {
+            if (order.Exception?.InnerException is BadRequestException refusal) throw new ProcedureException(refusal.Message);
+            if (Member(status, target).Verdict != "alive" || _clock.GetElapsedTime(began) < PowerOffTimeout) return;
+            var cause = status.Members.FirstOrDefault(member => member.Verdict != "alive") is { } other
+                ? $"{other.Name} went silent and {target} did not, so their plugs are swapped"
+                : $"{target} is still running: its fence device has ignored the power-off, or has switched another machine";
+            throw new ProcedureException($"{cause}. The power-off is still pending: start no guest until it has ended (docs/selftest.md)");
+        }
+    }
+
+    private async Task PullCordAsync(string target)
+    {
+        var (step, _) = await PrepareCutAsync("pulled cord of", target);
+        var boot = _guest.Last.Boot;
+        HashSet<string> advised = [];
+        cluster.Say($"Pull all power cords of {target} now, and of no other machine.");
+        _host = await _guest.WaitForWriteAsync(PersonTimeout, (host, record) => host != target && record.Boot != boot, Inspect);
+        await FinishAsync(step, _guest.LastOutage);
+        cluster.Say($"Plug {target} in again and switch it on, by its button or with actorha power on {target}.");
+        await cluster.WaitUntilReadyAsync(BootTimeout);
+
+        void Inspect(StatusDto status)
+        {
+            if (SelfTestGuards.GuestsOn(status, Member(status, target)).FirstOrDefault() is { } arrived)
+                throw new ProcedureException($"DO NOT PULL THE CORDS: {arrived} now runs on {target}");
+            if (status.Situation is { Command: { } command } situation && advised.Add(command)) cluster.Say(situation.Text);
+        }
+    }
+
+    /// <summary>Brings the guest to the target, and returns the step with the host that is to take the guest over.</summary>
+    private async Task<(SelfTestStep Step, string Survivor)> PrepareCutAsync(string name, string target)
+    {
+        if (_host != target) await MoveAsync(target);
+        var step = Begin(name, target);
+        await cluster.WaitUntilReadyAsync(StepTimeout);
+        var forecast = await cluster.GetAsync<ForecastDto>(ApiContract.Forecast);
+        var outcome = forecast.Hosts.SelectMany(host => host.Vms).FirstOrDefault(vm => vm.Vm == TestGuest.Name);
+        if (outcome?.Target is not { } survivor) throw new ProcedureException($"the guest would not fail over: {outcome?.Reason}");
+        step.ForecastSeconds = outcome.Seconds;
+        var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
+        await _guest.CatchUpAsync(target);
+        if (SelfTestGuards.WhyNotCut(await cluster.StatusAsync(), site, target, []) is { } why) throw new ProcedureException(why);
+        return (step, survivor);
+    }
+
+    private SelfTestStep Begin(string name, string? host)
+    {
+        results.Steps.Add(new() { Name = name, Host = host });
+        cluster.Say($"Step {results.Steps.Count}: {name} {host}".TrimEnd());
+        return results.Steps[^1];
+    }
+
+    private async Task FinishAsync(SelfTestStep step, TimeSpan toFirstWrite)
+    {
+        step.Seconds = toFirstWrite.TotalSeconds;
+        step.Writes = await _guest.CheckAsync(_host);
+        if (step.Writes is { Doubled: > 0 }) throw new ProcedureException("two processes have written to the guest's disk");
+        if (step.Writes is { Lost: > 0 }) throw new ProcedureException($"writes were lost: is {plan.Storage} really shared?");
+    }
+}

@@ -1,0 +1,53 @@
+using ActorHa.Ports.Api;
+using static ActorHa.Cli.Procedures.ClusterOperator;
+
+namespace ActorHa.Cli.Procedures;
+
+/// <summary>Undoes a self-test, wherever it has ended. Every step can be repeated.</summary>
+internal sealed class SelfTestCleanUp(ClusterOperator cluster, SelfTestPlan plan)
+{
+    private static readonly TimeSpan FenceTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly TestGuest _guest = new(cluster, plan.Storage);
+
+    public async Task RunAsync()
+    {
+        var status = await cluster.WaitAsync(FenceTimeout, now =>
+            now.Members.FirstOrDefault(member => member.FenceRequest is not null) is { } host ? $"{host.Name} has a fence pending" : null);
+        foreach (var target in plan.Targets.Where(target => target.HasDevice && Member(status, target.Host).Off))
+            await cluster.PowerOnAsync(target.Host);
+        // Any host may have the guest's definition or its disk.
+        status = await cluster.WaitAsync(BootTimeout, WhyHostIsAwayAsync);
+        if (Vm(status, TestGuest.Name) is not null) await RemoveGuestAsync(Hosts(status)[0]);
+        foreach (var host in Hosts(status)) await _guest.AskAsync(host, SelfTestAction.Delete);
+        foreach (var target in plan.Targets)
+        {
+            var away = target.Moves.Where(move => Vm(status, move.Vm)?.Host != target.Host).ToList();
+            if (away.Count > 0) await cluster.WaitUntilReadyAsync(BootTimeout);
+            foreach (var move in away) await cluster.MoveAsync(move.Vm, target.Host, mayRestart: false);
+        }
+    }
+
+    private async Task<string?> WhyHostIsAwayAsync(StatusDto status)
+    {
+        var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
+        var answering = site.Members.Where(member => member.Word is not null).Select(member => member.Name).ToList();
+        return Hosts(status).Find(host => Member(status, host).Off || !answering.Contains(host)) is { } away ? $"{away} is not back" : null;
+    }
+
+    private async Task RemoveGuestAsync(string host)
+    {
+        // The host refuses this if another guest has the test guest's name.
+        await _guest.AskAsync(host, SelfTestAction.Describe);
+        await cluster.OrderAsync(ApiContract.Vm, new VmCommand(TestGuest.Name, VmAction.Stop, null, cluster.Call.Terminal.Operator));
+        await cluster.WaitAsync(StepTimeout, status => Vm(status, TestGuest.Name)?.Host is null ? null : "the guest has not stopped");
+        await _guest.AskAsync(host, SelfTestAction.Remove);
+        await cluster.WaitAsync(StepTimeout, async status =>
+        {
+            var isKnownToAll = Hosts(status).TrueForAll(each => Member(status, each).ConfigNumber == status.ConfigNumber);
+            var isRemoved = Vm(status, TestGuest.Name) is null && isKnownToAll;
+            var isGivenBack = !(await cluster.GetAsync<GuestListDto>(ApiContract.Guests)).BeingGivenBack.ContainsKey(TestGuest.Name);
+            return isRemoved && isGivenBack ? null : "the guest is being removed";
+        });
+    }
+}

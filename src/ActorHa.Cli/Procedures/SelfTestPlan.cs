@@ -1,0 +1,48 @@
+using ActorHa.Ports.Api;
+using static ActorHa.Cli.Procedures.ClusterOperator;
+
+namespace ActorHa.Cli.Procedures;
+
+/// <summary>A host whose power the self-test cuts.</summary>
+/// <param name="Host">The host.</param>
+/// <param name="HasDevice">It has a fence device, and not only a watchdog.</param>
+/// <param name="Moves">The guests that leave it live, and return afterwards.</param>
+internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList<PlannedMoveDto> Moves);
+
+/// <summary>What the operator agrees to. It is saved until the clean-up is complete.</summary>
+internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget> Targets, bool PullsCord)
+{
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="ProcedureException">The test would be unsafe, or the site is not healthy.</exception>
+    public static async Task<SelfTestPlan> MakeAsync(ClusterOperator cluster, string storage, string? only, bool moves, bool pullsCord)
+    {
+        if (Vm(await cluster.StatusAsync(), TestGuest.Name) is not null)
+            throw new ProcedureException($"{TestGuest.Name} exists already: if no test is running, add --clean-up");
+        var status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero);
+        var site = await cluster.GetAsync<SiteDto>(ApiContract.Site);
+        if (only is not null && !Hosts(status).Contains(only)) throw new ProcedureException($"there is no host {only}");
+        List<SelfTestTarget> targets = [];
+        foreach (var host in Hosts(status).Where(host => host != status.Member && host == (only ?? host)))
+        {
+            var live = moves ? (await cluster.PlanAsync(host)).Where(vm => vm is { Target: not null, Restarts: false }).ToList() : [];
+            if (SelfTestGuards.WhyNotCut(status, site, host, live.Select(vm => vm.Vm)) is { } why) throw new ProcedureException(why);
+            var hasDevice = Member(status, host).Protection?.Watchdog is not { IsOnlyFence: true };
+            if (!hasDevice && !pullsCord) throw new ProcedureException($"{host} has no device that could cut its power: add --pull-cord");
+            targets.Add(new(host, hasDevice, live));
+        }
+        if (targets.Count == 0) throw new ProcedureException("the test cannot cut this machine's power: type it on another member");
+        return new(storage, targets, pullsCord);
+    }
+
+    public IEnumerable<string> Describe()
+    {
+        yield return $"The test creates the guest {TestGuest.Name} on {Storage}, moves it, and kills it. Then:";
+        foreach (var (host, hasDevice, moves) in Targets)
+        {
+            if (moves.Count > 0) yield return $"  {string.Join(", ", moves.Select(vm => vm.Vm))}: moved live from {host}, and back later.";
+            if (hasDevice) yield return $"  The power of {host} is CUT under the test guest, and switched on again.";
+            if (PullsCord) yield return $"  You pull the power cords of {host}.";
+        }
+        yield return "While a host is off, the site has one member less to survive another failure.";
+    }
+}

@@ -1,0 +1,39 @@
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Procedures;
+
+/// <summary>What is left of an update.</summary>
+/// <param name="Hosts">The hosts that are not finished, in their order.</param>
+internal sealed record UpdateProgress(IReadOnlyList<HostUpdatePlan> Hosts)
+{
+    /// <summary>The boot of the first host that was told to reboot; null before that.</summary>
+    public long? RebootOf { get; init; }
+
+    /// <summary>This machine is rebooting, and actorha-update.service is to go on once.</summary>
+    public bool ContinuesAfterReboot { get; init; }
+
+    /// <summary>Any guest may be restarted if it cannot move live.</summary>
+    public bool AllowsRestarts { get; init; }
+}
+
+/// <summary>What the operator has agreed to for one host.</summary>
+/// <param name="Host">The host.</param>
+/// <param name="Command">Its update command.</param>
+/// <param name="Moves">The guests that leave it and return. Those that restart come first, and take their groups along.</param>
+/// <param name="Staying">The guests that are shut down with it, managed or not.</param>
+internal sealed record HostUpdatePlan(
+    string Host, IReadOnlyList<string> Command, IReadOnlyList<PlannedMoveDto> Moves, IReadOnlyList<PlannedMoveDto> Staying)
+{
+    public IEnumerable<string> Describe()
+    {
+        yield return $"{Host}:";
+        foreach (var move in Moves)
+            yield return move.Restarts
+                ? $"  {move.Vm} RESTARTS on {move.Target}, and again on its way back: {move.Reason}"
+                : $"  {move.Vm} moves live to {move.Target}, and back";
+        foreach (var guest in Staying) yield return $"  {guest.Vm} STAYS, and is shut down with the host: {guest.Reason}";
+        yield return Command.Count > 0
+            ? $"  runs {string.Join(' ', Command)}, and reboots"
+            : "  reboots (it has no member.update-command)";
+    }
+}

@@ -1,0 +1,56 @@
+using ActorHa.Cli.Procedures;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Cli.Tests.Procedures;
+
+public sealed class SelfTestTests
+{
+    /// <summary>Without a terminal and without --yes, a test that is allowed ends at its question.</summary>
+    private const string Test = "selftest --storage nas", Allowed = "no terminal to ask";
+
+    [Theory]
+    [InlineData("", false, false, "rainbowdash runs blogs")]
+    [InlineData(" --move-guests", false, false, Allowed)]
+    [InlineData(" --move-guests", true, false, "rainbowdash runs blogs")]
+    [InlineData(" --move-guests", false, true, "rainbowdash runs build")]
+    [InlineData(" --host applejack", false, false, "cannot cut this machine's power")]
+    public async Task No_other_guest_may_stay_on_the_target_or_restart(string options, bool restarts, bool hasUnmanaged, string answer)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.Plans.Add(new("blogs", "applejack", restarts, ""));
+        var build = new UnmanagedGuestDto("libvirt", "build", "build", hasUnmanaged) { Ignored = true };
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Unmanaged = [build] };
+        Assert.Contains(answer, (await site.RunAsync(Test + options)).Error);
+        Assert.Empty(site.Acts);
+    }
+
+    [Theory]
+    [InlineData(false, false, true, "first stop all guests: mail")]
+    [InlineData(false, false, false, Allowed)]
+    [InlineData(true, false, true, Allowed)]
+    [InlineData(false, true, true, Allowed)]
+    public async Task A_plug_that_may_be_swapped_needs_all_guests_stopped(bool identifies, bool isDrilled, bool mailRuns, string answer)
+    {
+        await using var site = await ScriptedSite.StartAsync();
+        site.DevicesIdentifyHosts = identifies;
+        site.Members["rainbowdash"] = site.Members["rainbowdash"] with { Protection = new(true, "", 0) { IsDrilled = isDrilled } };
+        site.Vms.Remove("blogs");
+        if (!mailRuns) site.Vms.Remove("mail");
+        Assert.Contains(answer, (await site.RunAsync(Test)).Error);
+    }
+
+    /// <summary>A record is a letter for its boot and its number. Three writes of boot a were seen before the disk is read.</summary>
+    [Theory]
+    [InlineData("a1 a2 a3 a4 b1 b2", 0, 0)]
+    [InlineData("a1 b1 b2 b3", 2, 0)]
+    [InlineData("a1 a3 a4", 1, 0)]
+    [InlineData("", 3, 0)]
+    [InlineData("a1 a2 a3 b1 a4 b2 a5", 0, 2)]
+    [InlineData("a1 a2 a3 a3 a4 a4", 0, 2)]
+    public void Lost_and_doubled_writes_are_counted(string disk, int lost, int doubled)
+    {
+        var words = disk.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var records = words.Select((word, sector) => new TestRecordDto(sector, word[0], word[1] - '0'));
+        Assert.Equal(new(lost, doubled), WriteCheck.Of(new Dictionary<long, long> { ['a'] = 3 }, [.. records]));
+    }
+}

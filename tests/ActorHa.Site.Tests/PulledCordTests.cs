@@ -1,0 +1,78 @@
+using ActorHa.Dashboard.Tests;
+using ActorHa.Lab;
+using ActorHa.Ports.Api;
+using Xunit.Abstractions;
+using static Microsoft.Playwright.Assertions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary>Each host has only a BMC, which Debian's fence_ipmilan reaches. Notifications go into a file.</summary>
+public sealed class BmcOnlySite : SiteUnderTest
+{
+    public const string Programs = "chromium ipmi_sim ipmitool /usr/sbin/fence_ipmilan";
+
+    public SiteDescription Description { get; private set; } = new();
+
+    public string Notified => Path.Combine(Paths.Shared, "notified");
+
+    protected override string Agent => Path.Combine(Needs.Artifacts!, "actorha-agent.dll");
+
+    protected override string? Missing => Needs.Missing(Programs);
+
+    protected override SiteDescription Describe(SiteDescription site) =>
+        Description = site with { Device = "fence_ipmilan", Dashboards = LabDashboards.For(site, isSecure: false) };
+
+    protected override Task BeforeConfigurationAsync() => File.AppendAllTextAsync(Paths.ClusterConf, $$"""
+
+        cluster.hosts.rainbowdash.memory = 2G
+        cluster.vms.monitor { failover = yes, hosts = [applejack, rainbowdash] }
+        cluster.notify.log { by = command, command = ["/bin/sh", "-c", "cat >>{{Notified}}"] }
+        """);
+}
+
+[Trait("Length", "Long")]
+public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) : SiteTests<BmcOnlySite>(site, output)
+{
+    private const string Survivor = "rainbowdash";
+
+    [SiteFact(BmcOnlySite.Programs)]
+    public async Task The_status_the_dashboard_and_the_notification_begin_with_the_same_sentences()
+    {
+        using var forwarder = new DashboardForwarder(Site.Description);
+        await using var browser = await Browser.StartAsync();
+        var phone = await browser.OpenAsync(Site.Description.Dashboards!.UrlOf(Survivor), Browser.Phone);
+        foreach (var member in (string[])[Survivor, "witness"]) await Lab.CutAsync(member, "chassis");
+        await Lab.PowerOffAsync("applejack");
+
+        await AllBeginWithAsync("pulled-cord", "Its BMC at 192.168.41.2 does not answer", "actorha fence confirm applejack");
+        var guests = await Running.GetAsync<GuestListDto>(Survivor, ApiContract.Guests);
+        Assert.All(guests!.Guests, guest => Assert.Equal("lost", guest.State));
+
+        var confirmation = new FenceConfirmCommand("applejack", "applejack", "test");
+        await Running.AwaitAsync("a confirmation to be possible", IsPossibleAsync, TimeSpan.FromMinutes(3));
+        Assert.True((await Running.PostAsync(Survivor, ApiContract.FenceConfirm, confirmation)).Accepted);
+        await AllBeginWithAsync("confirmed", "4 VMs are back", "actorha power on applejack");
+        await phone.ClickAsync("[data-vm=mail] a");
+        await Expect(phone.Locator("#settings")).ToContainTextAsync("mail.img");
+        await browser.CheckAsync(phone, "guest");
+
+        async Task<bool> IsPossibleAsync() =>
+            (await Running.PostAsync(Survivor, ApiContract.Preview + ApiContract.FenceConfirm, confirmation)).Accepted;
+
+        async Task AllBeginWithAsync(string picture, string phrase, string command)
+        {
+            await Expect(phone.Locator(".answer")).ToContainTextAsync(phrase);
+            await Expect(phone.Locator(".next")).ToHaveTextAsync(command);
+            await Expect(phone.Locator(".next")).ToBeInViewportAsync();
+            await browser.CheckAsync(phone, picture);
+            var situation = (await Running.StatusAsync(Survivor))!.Situation!;
+            var script = $"dotnet {Needs.Artifacts}/actorha.dll status || true";
+            var status = (await Lab.AskAsync("inside", Survivor, "sh", "-c", script)).Text;
+            Say(status);
+            Assert.StartsWith(situation.Text, string.Join(' ', status.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)));
+            Assert.DoesNotContain("import", status);
+            await UntilAsync("the notification", async () =>
+                File.Exists(Site.Notified) && (await File.ReadAllTextAsync(Site.Notified)).Contains($"\"body\":\"{situation.Text}"));
+        }
+    }
+}

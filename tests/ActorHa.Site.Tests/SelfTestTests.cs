@@ -1,0 +1,107 @@
+using ActorHa.Lab;
+using ActorHa.Ports.Api;
+using Xunit.Abstractions;
+
+namespace ActorHa.Site.Tests;
+
+/// <summary><c>actorha selftest</c>, typed on the witness of a site that has real guests on applejack.</summary>
+[Trait("Length", "Long")]
+public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests(output)
+{
+    private string OnShare => $"selftest --yes --storage {Paths.Shared}";
+
+    [SiteFact("libvirtd")]
+    public async Task With_libvirt_it_passes_and_then_fails_for_a_local_disk_and_for_a_device_that_ignores_it()
+    {
+        var before = await PrepareAsync("libvirt");
+        Assert.Contains("applejack runs", await Terminal.RefusedAsync("witness", OnShare));
+
+        await Terminal.RunAsync("witness", $"{OnShare} --move-guests --report {Paths.Shared}/report.md");
+        var report = await File.ReadAllTextAsync($"{Paths.Shared}/report.md");
+        Say(report);
+        Assert.Matches(@"fence host 1 .* \| 0 \| 0 \| passed", report);
+        Assert.Matches(@"fence host 2 .* \| 0 \| 0 \| passed", report);
+        Assert.DoesNotMatch("applejack|rainbowdash|ppnrw|192.168|SNMPpass|/var/", report);
+        await AssertCleanAsync(before);
+
+        foreach (var host in Hosts) await Terminal.ShellAsync(host, $"virsh pool-create-as nas dir --target {Paths.Shared}");
+        Assert.Equal(3, (await Terminal.TryAsync("witness", "selftest --yes --storage nas --host rainbowdash", "Step 3")).Code);
+        await AssertCleanAsync(before);
+
+        foreach (var host in Hosts) await Terminal.ShellAsync(host, "mkdir /var/lib/local");
+        Assert.Contains("FAILED", await Terminal.RefusedAsync("witness", "selftest --yes --storage /var/lib/local --host rainbowdash"));
+        await AssertCleanAsync(before);
+
+        await Lab.ChassisAsync("ignores-set", "on");
+        Assert.Contains("has ignored the power-off", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
+        await Lab.ChassisAsync("ignores-set", "off");
+        await Site.AwaitAsync("a clean-up", async () => (await Terminal.TryAsync("witness", $"{OnShare} --clean-up")).Code == 0, Generous);
+        await AssertCleanAsync(before);
+    }
+
+    [SiteFact(ProxmoxSite.Programs)]
+    public async Task With_Proxmox_it_passes_with_a_pulled_cord()
+    {
+        var before = await PrepareAsync("proxmox");
+        var (code, text) = await Terminal.AttendAsync("applejack", "selftest --yes --storage nas --pull-cord", async line =>
+        {
+            if (line.StartsWith("Pull all", StringComparison.Ordinal)) await PowerOffAsync("rainbowdash");
+            if (line.StartsWith("Plug", StringComparison.Ordinal)) await PowerOnAsync("rainbowdash");
+        });
+        Assert.True(code == 0, text);
+        Assert.Matches("pulled cord of rainbowdash .* passed", text);
+        Assert.Contains("applejack is not fenced in this test", text);
+        await AssertCleanAsync(before);
+    }
+
+    [SiteFact("libvirtd ipmi_sim ipmitool")]
+    public async Task Swapped_plugs_fail_it_and_cut_no_power_under_a_real_guest()
+    {
+        await PrepareAsync("libvirt", "ipmi", "cluster.devices { of-applejack.port = 8002, of-rainbowdash.port = 8001 }");
+        var guests = await GuestProcessesAsync("applejack");
+        Assert.Contains("first stop all guests", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
+        Assert.Equal(guests, await GuestProcessesAsync("applejack"));
+
+        foreach (var vm in SiteFiles.Vms) await Terminal.RunAsync("witness", $"vm stop {vm}");
+        await StatusAsync("witness", "no guest", status => status.Vms.All(vm => vm.Host is null));
+        Assert.Contains("plugs are swapped", await Terminal.RefusedAsync("witness", $"{OnShare} --host rainbowdash"));
+        await Terminal.TryAsync("witness", "status");
+
+        // The way back of docs/selftest.md.
+        await PowerOffAsync("rainbowdash");
+        await PowerOnAsync("rainbowdash");
+        await StatusAsync("witness", "no pending fence", status => status.Quorate && status.Members.All(m => m.FenceRequest is null));
+        await PowerOnAsync("applejack");
+        await Terminal.RunAsync("witness", "selftest --clean-up");
+    }
+
+    /// <summary>Returns the journal's newest entry.</summary>
+    private async Task<long> PrepareAsync(string hypervisor, string device = "modular-server", string moreKeys = "")
+    {
+        await BootAsync(hypervisor, device);
+        await ProtectAsync(moreKeys);
+        await AwaitHealthAsync();
+        return (await Site.StatusAsync("witness"))!.Index;
+    }
+
+    private async Task AwaitHealthAsync()
+    {
+        await StatusAsync("witness", "health", status => status.IsHealthy());
+        await Site.AwaitAsync("all members to answer", AllAnswerAsync, Generous);
+
+        async Task<bool> AllAnswerAsync() =>
+            (await Site.GetAsync<SiteDto>("witness", ApiContract.Site))?.Members.All(member => member.Word is not null) == true;
+    }
+
+    private async Task AssertCleanAsync(long before)
+    {
+        await AwaitHealthAsync();
+        await AssertGuestsUndisturbedAsync(before);
+        foreach (var image in (string[])[$"{SelfTestRequest.Guest}.img", "vm-*-disk-0.raw"])
+            Assert.Empty(Directory.GetFiles(Paths.Dir, image, SearchOption.AllDirectories));
+        await Site.AwaitAsync("the test guest to be gone", IsGoneAsync, Generous);
+
+        async Task<bool> IsGoneAsync() =>
+            (await Site.GetAsync<GuestListDto>("witness", ApiContract.Guests))?.Guests.Count == SiteFiles.Vms.Count();
+    }
+}
