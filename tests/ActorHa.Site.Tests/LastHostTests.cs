@@ -36,7 +36,7 @@ public sealed class LastHostTests(ITestOutputHelper output) : InstalledSiteTests
         var (code, text) = await Terminal.AnswerAsync(Last, "cluster recover", "applejack", "is recovered on", () => PowerOnAsync(Lost));
         Assert.True(code == 0, text);
         var guests = await GuestProcessesAsync(Last);
-        Assert.Equal(SiteFiles.Vms.Count(), guests.Length);
+        Assert.Equal(SiteFiles.Vms.Count, guests.Length);
 
         await ReturnAsync(["witness"], ["applejack"]);
         await ReturnAsync(["applejack"], ["witness"]);

@@ -20,7 +20,8 @@ public sealed class RollingUpdateTests(ITestOutputHelper output) : InstalledSite
         foreach (var host in Hosts) await SetCommandAsync(host);
         await Site.AwaitAsync("a plan", async () => (await Terminal.TryAsync("applejack", "cluster update --dry-run")).Code == 0, Generous);
         var before = (await Site.StatusAsync("witness"))!.Index;
-        File.Delete(Path.Combine(Paths.Shared, "notified"));
+        // The shared folder outlives a lab.
+        foreach (var file in (string[])["notified", "repository", "updated"]) File.Delete(Path.Combine(Paths.Shared, file));
         Assert.Contains("type this on applejack or rainbowdash", await Terminal.RefusedAsync("witness", "cluster update --yes"));
 
         Assert.Contains("rainbowdash was not rebooted", await Terminal.RefusedAsync("applejack", "cluster update --yes"));

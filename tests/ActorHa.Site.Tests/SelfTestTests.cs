@@ -102,6 +102,6 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
         await Site.AwaitAsync("the test guest to be gone", IsGoneAsync, Generous);
 
         async Task<bool> IsGoneAsync() =>
-            (await Site.GetAsync<GuestListDto>("witness", ApiContract.Guests))?.Guests.Count == SiteFiles.Vms.Count();
+            (await Site.GetAsync<GuestListDto>("witness", ApiContract.Guests))?.Guests.Count == SiteFiles.Vms.Count;
     }
 }

@@ -211,7 +211,7 @@ public sealed class SimJournal(WorldModel world)
         else member.PostLater(life, NoAnswer, member, new TailFailed("no answer"));
     });
 
-    /// <summary>Stores a checkpoint, and deletes older entries. That takes a moment, in which the agent or the majority may be lost.</summary>
+    /// <summary>Stores a checkpoint, and deletes older entries. The agent or the majority may be lost meanwhile.</summary>
     internal void Store(SimMember member, StoreCheckpoint checkpoint)
     {
         var life = member.Life;

@@ -315,7 +315,11 @@ public sealed partial class SimMember : ILetterBox
             case KeepSeenHead k: Seen = k.Head; break;
             case SendAppend a:
                 foreach (var host in a.Stamps) Fencers.Stamp(host);
-                _world.Step(this, StepKind.Append, _world.OnStep is null ? "" : JournalCodec.Decode(a.Bytes.Span).Command, () => Journal.Append(this, a));
+                _world.Step(
+                    this,
+                    StepKind.Append,
+                    _world.OnStep is null ? "" : JournalCodec.Decode(a.Bytes.Span).Command,
+                    () => Journal.Append(this, a));
                 break;
             case SendPulse p: Journal.Pulse(this, p); break;
             case StateChanged c:

@@ -34,7 +34,7 @@ public sealed class ClusterReadModel
     /// <summary>The state when this agent had first read the whole journal, before it recorded anything; null until then.</summary>
     public Snapshot? First => Volatile.Read(ref _first);
 
-    /// <summary>The newest configurations that were stored whole, with their texts, which <see cref="Entries"/> lacks; oldest first.</summary>
+    /// <summary>The newest configurations that were stored whole, with their texts; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
     {
         lock (_door) return [.. _configurations];

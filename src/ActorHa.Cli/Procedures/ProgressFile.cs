@@ -9,6 +9,8 @@ namespace ActorHa.Cli.Procedures;
 /// </summary>
 internal sealed class ProgressFile<T> : IDisposable where T : class
 {
+    private static readonly JsonSerializerOptions Strict = new(ApiContract.Json) { RespectRequiredConstructorParameters = true };
+
     private readonly string _path;
     private readonly FileStream _lock;
 
@@ -23,7 +25,7 @@ internal sealed class ProgressFile<T> : IDisposable where T : class
         }
         catch (IOException)
         {
-            throw new ProcedureException("an update or a self-test is running here already (after a reboot: journalctl -fu actorha-update)");
+            throw new ProcedureException("an update or a self-test is running here (after a reboot: journalctl -fu actorha-update)");
         }
     }
 
@@ -32,8 +34,7 @@ internal sealed class ProgressFile<T> : IDisposable where T : class
     {
         try
         {
-            var strict = new JsonSerializerOptions(ApiContract.Json) { RespectRequiredConstructorParameters = true };
-            return File.Exists(_path) ? JsonSerializer.Deserialize<T>(File.ReadAllText(_path), strict) : null;
+            return File.Exists(_path) ? JsonSerializer.Deserialize<T>(File.ReadAllText(_path), Strict) : null;
         }
         catch (JsonException e)
         {

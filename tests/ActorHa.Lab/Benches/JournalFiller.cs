@@ -10,7 +10,7 @@ namespace ActorHa.Lab.Benches;
 /// Runs on the witness, and appends entries in its name that change nothing. An agent writes at most 40 in a second. The checkpoints are
 /// left to the hosts' agents, and it waits for each one that is due.
 /// </summary>
-internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings)
+internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, EtcdJournalStore journal)
 {
     private const int AtOnce = 100;
     private static readonly int Interval = new JournalGrowth().MaxEntries;
@@ -19,7 +19,6 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings)
     /// <summary>Makes an entry as large as one of the inventory.</summary>
     private static readonly string Padding = new('.', 450);
 
-    private readonly EtcdJournalStore _journal = new(etcd, settings.Cluster);
     private readonly EtcdCheckpointStore _checkpoints = new(etcd, settings.Cluster);
     private readonly DecisionEngine _reader = new(new View { Self = new("filler"), Run = new("filler"), Keys = new JournalKeys() }, null);
 
@@ -34,7 +33,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings)
         var settings = MemberSettingsReader.Load(memberFile).Settings!;
         var tls = settings.Etcd.Tls is { } t ? new Drivers.Journal.Etcd.EtcdTls(t.CaFile, t.CertificateFile, t.KeyFile) : null;
         await using var etcd = new EtcdMembers(new EtcdOptions { Members = [new(settings.Name, settings.Etcd.Endpoint)], Tls = tls });
-        var filler = new JournalFiller(etcd, settings);
+        var filler = new JournalFiller(etcd, settings, new EtcdJournalStore(etcd, settings.Cluster));
         await filler.ReadAsync();
         await filler.FillAsync(until ?? filler.NextCheckpoint - 20);
         if (until is not null) return 0;
@@ -49,7 +48,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings)
         return 0;
     }
 
-    private Task ReadAsync() => JournalReplay.CatchUpAsync(_reader, _journal, _checkpoints, CancellationToken.None);
+    private Task ReadAsync() => JournalReplay.CatchUpAsync(_reader, journal, _checkpoints, CancellationToken.None);
 
     private async Task FillAsync(long until)
     {
