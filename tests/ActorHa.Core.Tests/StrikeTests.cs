@@ -12,7 +12,7 @@ public sealed class StrikeTests
     public void An_order_to_power_on_is_accepted_at_once_and_says_what_it_waits_for()
     {
         var site = Recovered(ProvenOff()).Later(1);
-        site.Commands(On).ThenBecause("operator powers applejack on in 4 s, when no earlier power-off command can still take effect");
+        site.Commands(On).ThenBecause("operator powers applejack on in 4 s, after the last power-off command");
         Ordered(site).Decides().ThenSays("it can be powered on after that", alarm: false);
         site.Later(4.1).Decides().ThenSaysNo("it can be powered on after that");
         Assert.Equal("operator powers applejack on", site.Commands(On).Findings.Next!.Because);

@@ -46,6 +46,7 @@ public static class Sessions
         Give(_ => new BeginRotation("late")),
         Give(s => new FinishRotationStep("older", s.Pick(Enum.GetValues<RotationStep>()))),
         Give(_ => new ConfirmSecret(1)),
+        Give(s => new RecordUndoneChange(s.Vm, "a change at the hypervisor was undone", Who)),
         KeyValuePair.Create(typeof(AnnounceStop), Script.Kind("agent restarted in order", Class, RestartAgent)),
         KeyValuePair.Create(typeof(LeaveHost), Script.Kind("member rebooted in order", Class, Reboot)),
     }.ToImmutableDictionary();

@@ -49,6 +49,7 @@ public abstract class InstalledSiteTests(ITestOutputHelper output) : IAsyncLifet
         {
             _proxmox = new ProxmoxNodes();
             _proxmox.Install(site);
+            if (Directory.Exists($"{Paths.Shared}/images")) Directory.Delete($"{Paths.Shared}/images", recursive: true);
             var storage = $"dir: nas\n\tpath {Paths.Shared}\n\tshared 1\n\tcontent images\n";
             await File.WriteAllTextAsync(Path.Combine(_proxmox.Node(Hosts[0]).Store, "tree", "storage.cfg"), storage);
             foreach (var host in Hosts) await EnableAsync(host, "pve-cluster", $"{_proxmox.ProgramsOf(host)}/node");
