@@ -36,6 +36,14 @@ public sealed class AdoptionTests
     }
 
     [Fact]
+    public void A_vm_that_is_added_during_a_migration_is_not_adopted_on_its_target()
+    {
+        var c = Configured().As(A).Sees(Wiki, VmCondition.Running)
+            .Sees(Wiki, seen => seen with { Activity = seen.Activity with { CameByMigration = true, IsInert = true } });
+        Assert.DoesNotContain(c.Settle(), e => e is HostReported { Running.IsEmpty: false });
+    }
+
+    [Fact]
     public void An_adopted_vm_is_no_stray_also_for_the_next_agent()
     {
         var c = Configured().As(A).Sees(Wiki, VmCondition.Running);

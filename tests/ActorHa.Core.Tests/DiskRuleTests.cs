@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using static ActorHa.Core.Tests.Cast;
 
 namespace ActorHa.Core.Tests;
@@ -198,6 +199,17 @@ public sealed class DiskRuleTests
         var c = Site().As(B).Sees(A, Verdict.Unheard).Sees(Mail, VmCondition.Running)
             .And(new VmExited(Mail, E(1), false), new VmSearchBegan(Mail, false), new VmSearched(Mail, B, I(1), 7));
         Assert.Contains(Has(c, "@overlay", epoch: 0).Settle(), e => e is VmDisksChanged);
+    }
+
+    [Theory]
+    [InlineData(Verdict.AgentSilent, true)]
+    [InlineData(Verdict.Alive, false)]
+    public void In_observe_mode_the_old_report_of_a_silent_agent_hides_no_change_of_disks(Verdict source, bool isRecorded)
+    {
+        var c = Site().And(new ObservationBegan("root"), RunsMail(A), RunsMail(B)).As(B).Sees(A, source).Sees(Mail, VmCondition.Running);
+        Assert.Equal(isRecorded, Has(c, "@overlay", epoch: 0).Settle().Any(e => e is VmDisksChanged));
+
+        static VmsObserved RunsMail(MemberName host) => new(host, 1, [Mail], ImmutableSortedDictionary<VmName, bool>.Empty);
     }
 
     [Fact]

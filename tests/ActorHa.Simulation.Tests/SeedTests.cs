@@ -24,6 +24,7 @@ public sealed class SeedTests
     [InlineData(90101215)] // people run a guest on another local disk in observe mode, and protect stops their process
     [InlineData(90101878)] // a VM is added while a migration by hand hangs
     [InlineData(92001006)] // people have started two guests on one disk in observe mode, and a standby would migrate one
+    [InlineData(93001526)] // observe mode: a VM leaves a host whose agent is down, and then gets an overlay
     public void A_seed_of_any_size_has_no_finding(int seed) => Assert.Null(Run.Play(Plan.Of(seed)).Breach);
 
     [Fact]
@@ -56,7 +57,8 @@ public sealed class SeedTests
     [Fact]
     public void Every_fault_of_the_catalogue_is_drawn()
     {
-        var drawn = Enumerable.Range(1, 2000).SelectMany(s => Plan.Of(s).Faults).Select(f => f.Kind).ToHashSet();
+        var plans = Enumerable.Range(1, 2000).Select(Plan.Of);
+        var drawn = plans.SelectMany(plan => plan.Faults.Append(plan.LastFault)).Select(fault => fault?.Kind).ToHashSet();
         Assert.All(Catalogue.All, k => Assert.Contains(k.Name, drawn));
     }
 

@@ -93,10 +93,13 @@ public sealed class AftermathRun(WorldModel world, Plan plan, Liveness liveness)
         var forecast = SimForecast.Of(world, Pick(askable), victim.Name);
         var began = world.Time.Now;
         Kill(victim);
-        VmForecast? Broken() => forecast.Vms.FirstOrDefault(vm =>
-            vm.Target is { } target && !world.Starts.Exists(start => start.At >= began && start.Vm == vm.Vm && start.Host == target));
+        VmForecast? Broken() => forecast.Vms.FirstOrDefault(vm => vm.Target is not null && !HasStarted(vm));
         if (Within(FailoverWithin, () => Broken() is null)) return;
         Fail($"the forecast promised {Broken()!.Vm} on {Broken()!.Target} after the loss of {victim.Name}");
+
+        // Which of several replicas is the newest changes with each run of a job (docs/replication.md).
+        bool HasStarted(VmForecast vm) => world.Starts.Where(start => start.At >= began && start.Vm == vm.Vm)
+            .Any(start => start.Host == vm.Target || vm.Loss is not null);
     }
 
     private void GoesOnBesideAnUnprovableFence()

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -51,6 +53,9 @@ public sealed class Totals
     /// <summary>Hosts that their own watchdog has reset.</summary>
     public long Resets { get; private set; }
 
+    /// <summary>A checksum of all journals, whatever the order of the runs. A refactoring must not change it.</summary>
+    public ulong Journals { get; private set; }
+
     /// <summary>Adds a run.</summary>
     public void Add(RunResult r)
     {
@@ -61,6 +66,7 @@ public sealed class Totals
         Seconds += world.Time.Now.Seconds;
         Shortest = Math.Min(Shortest, world.Time.Now.Seconds);
         Took += r.Took;
+        Journals ^= BitConverter.ToUInt64(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(world.Journal.Hashes))));
         Checks += world.Audit.Checks;
         Steps += world.Time.Events;
         Starts += world.Starts.Count;
@@ -92,6 +98,7 @@ public sealed class Totals
         to.WriteLine(Line($"runs {Runs}, with a finding {Breaches}; simulated {Seconds / 3600:0.0} h ({Years:0.0000} years), shortest run {Shortest / 60:0.0} min, at least {LeastFaults} faults each"));
         to.WriteLine(Line($"checks {Checks}, steps {Steps}, process starts {Starts}, power-offs {Hits}, resets by watchdogs {Resets}"));
         to.WriteLine(Line($"speed {SpeedOfCore:0.0} cluster-minutes per second of processor time, {Speed:0.0} per second and job"));
+        to.WriteLine(Line($"checksum of the journals {Journals:x16}"));
         Histogram(to, "sites", _sizes);
         Histogram(to, "faults", _faults);
         Histogram(to, "fences", _fences);

@@ -86,7 +86,13 @@ public sealed class SimHypervisor(WorldModel world, SimMember host)
     internal VmActivity ActivityOf(VmName vm)
     {
         var process = ProcessOf(vm);
-        if (!world.Operations) return new() { WasMigrated = WasMigrated(vm), CameByMigration = process?.Guest.CameByMigration == true };
+        if (!world.Operations)
+            return new()
+            {
+                WasMigrated = WasMigrated(vm),
+                CameByMigration = process?.Guest.CameByMigration == true,
+                IsInert = process?.Guest.AwaitsHandMigration == true,
+            };
         if (process is not null) _endedBy.Remove(vm);
         return new VmActivity
         {

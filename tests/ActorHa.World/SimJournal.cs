@@ -56,6 +56,9 @@ public sealed class SimJournal(WorldModel world)
     /// <summary>All entries, for stories and checks.</summary>
     public IReadOnlyList<JournalEntry> Entries => [.. _entries.Select(e => e.Entry)];
 
+    /// <summary>The hash of each entry's bytes.</summary>
+    public IEnumerable<string> Hashes => _entries.Select(e => e.Head.Hash);
+
     private JournalHead? Head => _entries.Count == 0 ? null : _entries[^1].Head;
 
     /// <summary>The line that its newest entry is of.</summary>

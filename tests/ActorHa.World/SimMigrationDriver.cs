@@ -147,7 +147,8 @@ internal sealed class SimMigrationDriver(WorldModel world, SimMember host, VmNam
     private void Await(MigrationOrder order, Instant began)
     {
         if (Process is not { } process) Answer(order, Failed("its process on the target has ended"));
-        else if (!process.Guest.IsInert) Answer(order, MigrationAnswer.Done with { Pid = process.Pid, Epoch = process.Epoch });
+        else if (process.Guest is { IsInert: false, AwaitsHandMigration: false })
+            Answer(order, MigrationAnswer.Done with { Pid = process.Pid, Epoch = process.Epoch });
         else if (world.Time.Now - began > order.Timeout) Answer(order, Failed("the target has not received all of it"));
         else Later(Poll, () => Await(order, began));
     }

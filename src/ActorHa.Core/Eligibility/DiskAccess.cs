@@ -23,6 +23,8 @@ internal static class DiskAccess
                 q.Say($"has its newest data on {r.Source}, and {why}"),
             DataElsewhere => q.Say(WhyDataElsewhere(s, q.VmState, host)),
             DiskInUse => q.Say(s.Derived.Disks(v!).WhyWait(vm)),
+            // Rule 21: two guests that people have started on one disk at least share their host's cache.
+            SecondWriter => s.Derived.Disks(v!).SecondWriter(vm),
             FormerDisks when s.Derived.Disks(v!).HasFormerDisks(vm) => q.Say("leaves the disks of its former definition"),
             UnsettledDisks => q.Say(WhyUnsettled(vm, q.VmState)),
             UnrecordedDisks when q.Own.Owned && RunningDisks.IsUnrecorded(s, v!, q.Own) => "its new disks are not recorded yet",

@@ -70,6 +70,7 @@ internal enum ObstacleKind
     NoReplica,
     DataElsewhere,
     DiskInUse,
+    SecondWriter,
     FormerDisks,
     UnsettledDisks,
     UnrecordedDisks,

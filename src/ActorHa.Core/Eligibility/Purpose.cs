@@ -101,6 +101,9 @@ internal sealed record Purpose(Subject Subject, ImmutableArray<ObstacleKind> Obs
     /// <summary>The guest is migrated to this host now, or shut down to be started there.</summary>
     public static readonly Purpose BeginMove = new(Subject.It, [.. Target.Obstacles, NoMemory, PlacementRule]);
 
+    /// <summary>The running guest is migrated to this host now.</summary>
+    public static readonly Purpose BeginLiveMove = new(Subject.It, [.. BeginMove.Obstacles, SecondWriter]);
+
     /// <summary>A VM fails back to this host.</summary>
     public static readonly Purpose Failback = new(Subject.Name, [FailedThere, Operation, Search, Stray, GaveUpThere, NotAnswering]);
 

@@ -110,9 +110,7 @@ internal static class MoveRules
             return since > WaitsAtMost ? Fail(s, vm, wait) : no.Say(vm.Value, $"the move of {vm} to {target} has not begun: {wait}");
         if (seen.Condition != VmCondition.Running || seen.SearchedSince < plan.Index || seen.Activity.IsBusy)
             return v.SinceLearned(plan.Index) > TargetSilence ? no.Say(vm.Value, $"the move of {vm} waits for its hypervisor") : null;
-        if (Eligibility.Of(Purpose.BeginMove, s, null, vm, target) is { } obstacle) return Fail(s, vm, obstacle.Text);
-        // Rule 21: two guests that people have started on one disk at least share their host's cache.
-        if (s.Derived.Disks(v).SecondWriter(vm) is { } writers) return Fail(s, vm, writers);
+        if (Eligibility.Of(Purpose.BeginLiveMove, s, v, vm, target) is { } obstacle) return Fail(s, vm, obstacle.Text);
         if (WhyNotLive(state, own.Config!) is { } lasting) return GiveUp(s, vm, lasting, isImpossible: true);
         if (seen.Migration.Of(plan.Index)[MigrationStep.Check] is not { } check) return null;
         if (check.HasFailed) return GiveUp(s, vm, check.Text, check.Outcome == MigrationOutcome.Impossible);

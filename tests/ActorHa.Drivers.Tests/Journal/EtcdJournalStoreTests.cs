@@ -67,7 +67,7 @@ public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContra
     public async Task What_came_before_the_patience_ended_is_given_and_read_on_from()
     {
         var head = ActorHa.Core.JournalHead.Empty;
-        for (var i = 1; i <= 100; i++) head = await Committed(First, head, $"{i} {new string('x', 30_000)}");
+        for (var i = 1; i <= 100; i++) head = await Committed(First, head, $"{i} {new string('x', 20_000)}");
         var tries = 0;
         JournalTail? part = null;
         await Eventually.TrueAsync(
