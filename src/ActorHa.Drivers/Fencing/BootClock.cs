@@ -3,14 +3,14 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Drivers.Fencing;
 
 /// <summary>
-/// The kernel's CLOCK_BOOTTIME (clock_gettime(2)): monotonic, and it counts the time in which the machine was suspended,
-/// which the framework's own clock (CLOCK_MONOTONIC) does not. An executor that slept must see that it did.
+/// The kernel's CLOCK_BOOTTIME (clock_gettime(2)). Unlike .NET's clock (CLOCK_MONOTONIC), it keeps counting while the machine is suspended,
+/// so a fencer that wakes up sees how old its power-off command is.
 /// </summary>
 internal sealed class BootClock : TimeProvider
 {
     private const int Boottime = 7;
 
-    /// <summary>The framework's own clock where there is no such kernel.</summary>
+    /// <summary>This clock on Linux, and .NET's own on other systems.</summary>
     public static TimeProvider Instance { get; } = OperatingSystem.IsLinux() ? new BootClock() : System;
 
     public override long TimestampFrequency => 1_000_000_000;

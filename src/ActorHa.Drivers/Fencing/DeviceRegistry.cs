@@ -9,9 +9,9 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing;
 
-/// <summary>Fence drivers by name: a new device is its folder in the drivers and one line here.</summary>
-/// <param name="secrets">By their names in <c>member.secrets</c>. A device has those of the moment when it was made.</param>
-/// <param name="warn">Is told a device's name and what is weak in its settings.</param>
+/// <summary>Creates fence devices by driver name. A new kind of device needs a folder and a line here.</summary>
+/// <param name="secrets">The secrets by their names in <c>member.secrets</c>. A device keeps the values that it was created with.</param>
+/// <param name="warn">Receives a device's name and a warning about its settings.</param>
 public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, Action<string, string>? warn = null) : IAsyncDisposable
 {
     private static readonly Dictionary<string, Func<DeviceRegistry, string, DeviceConfig, string, IFenceDevice>> Makers = new()
@@ -36,7 +36,7 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
     /// <summary>The path of ipmitool.</summary>
     public string IpmiProgram { get; init; } = FenceAgentPackage.IpmiTool;
 
-    /// <summary>The plug's device; one that cannot be made answers every question with the reason.</summary>
+    /// <summary>Creates a plug's device. If that fails, the result answers every call with the reason.</summary>
     public IFenceDevice Make(string name, DeviceConfig device, string plug)
     {
         if (!Makers.TryGetValue(device.Driver, out var make)) return new NoDevice($"{name}: there is no fence driver \"{device.Driver}\"");
@@ -90,14 +90,14 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
 
     private string PasswordOf(string name) => secrets[$"{name}-password"].RevealText();
 
-    /// <summary>Says which passwords of the device this member has not; null where it has them.</summary>
+    /// <summary>A placeholder that names the device's passwords that this member lacks; null if it has them all.</summary>
     private NoDevice? Lacks(string name, DeviceConfig device)
     {
         var missing = DeviceSecrets.Of(name, device).Where(s => !secrets.ContainsKey(s)).Select(s => $"{s}-file").ToArray();
         return missing.Length > 0 ? new NoDevice($"{name}: this member has no {string.Join(", ", missing)}") : null;
     }
 
-    /// <summary>One for all plugs of a device: one question at a time.</summary>
+    /// <summary>Returns the one instance that all plugs of a device share, so that the device gets one request at a time.</summary>
     private T Shared<T>(string name, DeviceConfig device, Func<T> make) where T : IAsyncDisposable
     {
         var key = (name, device, new Secret(string.Join('\n', DeviceSecrets.Of(name, device).Select(s => secrets[s].RevealText()))));
@@ -106,7 +106,7 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
     }
 }
 
-/// <summary>Stands where a device cannot be made: nothing is ever off by its word.</summary>
+/// <summary>The placeholder for a fence device that cannot be created. It gives the reason, and never reports power off.</summary>
 public sealed class NoDevice(string why) : IFenceDevice
 {
     /// <inheritdoc/>

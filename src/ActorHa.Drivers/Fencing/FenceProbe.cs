@@ -26,7 +26,7 @@ public static class FenceProbe
         List<PlugProbeDto> plugs = [];
         foreach (var plug in s.Config.Hosts[host].Fencing.SelectMany(level => level.Plugs))
         {
-            // One for each plug, so that each recording has all that its replay asks for.
+            // Each plug gets its own registry, so that no cached answer is missing from its recording.
             await using var registry = new DeviceRegistry(secrets);
             var config = s.Config.Devices[plug.Device];
             await using var device = registry.Make(plug.Device, config, plug.Plug);

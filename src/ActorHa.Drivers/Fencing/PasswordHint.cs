@@ -3,7 +3,9 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing;
 
-/// <summary>A device says "wrong password" at best, and the file looks right: a check that fails says what is odd about it.</summary>
+/// <summary>
+/// Adds a hint to a failed check if a password looks mistyped. The device says "wrong password" at best, and the file looks right.
+/// </summary>
 internal sealed class PasswordHint(IEnumerable<string?> passwords)
 {
     private readonly string? _oddity = passwords.Select(SavedPassword.Oddity).FirstOrDefault(odd => odd is not null);

@@ -5,10 +5,10 @@ using ActorHa.Drivers.Hypervisors.Qemu;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>The kinds of guest: a new one is a folder, and a line here.</summary>
+/// <summary>Lists the hypervisor backends. A new kind of guest needs a folder and a line here.</summary>
 internal static class BackendRegistry
 {
-    /// <summary>Makes them. Nothing is asked of any yet, nor need any be installed.</summary>
+    /// <summary>Creates all backends. No hypervisor is contacted yet, so none has to be installed.</summary>
     internal static IReadOnlyList<IHypervisorBackend> Make(HypervisorOptions options) =>
     [
         new QemuBackend(options.Qemu),

@@ -7,11 +7,11 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
-/// Starts by a hypervisor's own daemon or program: it makes the process, not we. Its call may hang, and may still make one later: it has a
-/// thread of its own, and counts as a start that can take effect until it has ended.
+/// Starts VMs through a hypervisor's daemon or program, which creates the process. Such a call may hang and create the process much later.
+/// So each call has its own thread, and counts as a pending start until it returns.
 /// </summary>
-/// <param name="processes">They say whether the VM runs, whatever the call says: error codes of hypervisors are coarse.</param>
-/// <param name="patience">With one call.</param>
+/// <param name="processes">Decides whether the VM runs, because the hypervisors' error codes are too coarse for that.</param>
+/// <param name="patience">How long to wait for one call.</param>
 internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patience)
 {
     private readonly ConcurrentDictionary<VmName, Task<string?>> _calls = new();
@@ -34,7 +34,7 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
 
     /// <summary>Starts a VM.</summary>
     /// <param name="order">The order.</param>
-    /// <param name="call">Asks the hypervisor, waits for its answer: null, or what is wrong. May block; an exception is one, too.</param>
+    /// <param name="call">Calls the hypervisor and blocks. Returns null on success; a failure is a message or an exception.</param>
     /// <param name="mayGoOn">Ends the waiting.</param>
     internal async Task<StartAnswer> RunAsync(StartOrder order, Func<string?> call, CancellationToken mayGoOn)
     {
@@ -59,7 +59,7 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
             trouble = $"pid {vm.Process.Pid} does not belong to this start";
         }
 
-        // Half a start is none: whoever tries again, here or elsewhere, must find nothing.
+        // Kill what a failed start has left: the next attempt, here or on another host, must find no process.
         if (vm is null) return No(order, trouble);
         return No(order, await processes.KillAsync(vm) ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} cannot be killed");
     }

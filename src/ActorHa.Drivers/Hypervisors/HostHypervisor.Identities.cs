@@ -9,7 +9,7 @@ public sealed partial class HostHypervisor
 {
     private static readonly IReadOnlyDictionary<VmName, VmDefinition> NotTold = new Dictionary<VmName, VmDefinition>();
 
-    /// <summary>Replaced only by a list that differs.</summary>
+    /// <summary>The managed VMs. The instance is replaced only when its content changes, so references can be compared.</summary>
     private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = NotTold;
 
     /// <inheritdoc/>
@@ -39,8 +39,8 @@ public sealed partial class HostHypervisor
     private bool IsOtherGuest(VmProcess process) => Of(process.Driver)?.IsOtherGuest(process) == true;
 
     /// <summary>
-    /// A process may have been taken for a VM's before that VM's identity was told, as while the agent reads older entries of the journal.
-    /// A stop kills what is watched without looking again.
+    /// Stops watching processes that have turned out to be unrelated guests, because a stop kills every watched process without checking
+    /// again. A process can be mistaken for a VM's while the VM's identity is unknown, as when the agent replays old entries.
     /// </summary>
     private void ForgetOtherGuests()
     {

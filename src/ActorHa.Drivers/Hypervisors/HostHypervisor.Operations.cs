@@ -5,16 +5,16 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-// What people and tools do to VMs through their hypervisors, and live migration.
+// This part handles live migration, and the operations that people and tools run through a hypervisor.
 public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
 {
-    /// <summary>A search waits no longer for what a hypervisor is doing. It takes milliseconds, unless something hangs.</summary>
+    /// <summary>How long a scan waits for a hypervisor's list of tasks, which normally takes milliseconds.</summary>
     private static readonly TimeSpan ActivityTimeout = TimeSpan.FromMilliseconds(500);
 
     private static readonly VmActivity Busy = new() { IsBusy = true };
     private static readonly VmActivity Unanswered = new() { IsBusy = true, IsIncomplete = true };
 
-    /// <summary>The processes whose end has not been told yet.</summary>
+    /// <summary>The processes whose exit has not been reported yet.</summary>
     private readonly ConcurrentDictionary<WatchedVm, bool> _untold = new();
 
     /// <inheritdoc/>
@@ -53,7 +53,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         var listing = managed == NotTold
             ? Task.FromResult<IReadOnlyList<HostGuest>?>(null)
             : _inventory.ListAsync([.. _runtimes.SelectMany(runtime => runtime.Guests)], managed);
-        // The question costs a file or a call for each, and nobody asks what is being done to an unmanaged guest.
+        // Leave out unmanaged guests: each check costs a file or a call, and no rule needs their activity.
         var running = found.Where(vm => vm.Epoch is not null || managed.ContainsKey(vm.Vm))
             .Select(vm => _watched.GetValueOrDefault(vm.Pid)).OfType<WatchedVm>().ToList();
         var inert = await Task.WhenAll(running.Select(IsInertAsync));
@@ -67,7 +67,8 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
                 WasMigrated = false,
             };
         var guests = await listing;
-        // The hypervisor says only a moment after an end who has caused it. Missing from a search before that, it would count as a crash.
+        // The hypervisor reports who ended a process only a moment after the exit. The process stays in the scan's result until then, or
+        // its exit would count as a crash.
         var ending = _untold.Keys.Where(vm => vm.Ended.IsCompleted && vm.Backend is not null).Select(vm => vm.Process).ToList();
         foreach (var process in ending)
             activities[process.Vm] = activities.GetValueOrDefault(process.Vm, Busy) with { IsBusy = true, IsInert = null };

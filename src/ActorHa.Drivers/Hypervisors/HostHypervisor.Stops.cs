@@ -40,8 +40,8 @@ public sealed partial class HostHypervisor
         var stuck = new List<string>();
         var met = new HashSet<WatchedVm>();
         List<VmProcess> found;
-        // First what is watched: it is killed also where the table cannot be read. Then, once more, what a search met: more
-        // than one process of one VM cannot be ours, but none may survive a stop.
+        // The first pass ends the watched processes, which works even if the process table cannot be read. The second pass ends what the
+        // scan has found in addition. ActorHa starts only one process for a VM, but none may survive a stop.
         for (var search = 1; ; search++)
         {
             foreach (var watched in Alive(vm).Where(met.Add))
@@ -56,7 +56,7 @@ public sealed partial class HostHypervisor
         }
 
         if (stuck.Count > 0) return new StopAnswer(vm, false, string.Join(", ", stuck));
-        // Whatever could not be watched above (no descriptor left) or came meanwhile by another hand.
+        // A process remains if it could not be watched (no free descriptor), or if somebody else has started it meanwhile.
         if (found.Find(p => p.Is(vm)) is { } still) return new StopAnswer(vm, false, $"pid {still.Pid} is still there");
         if (queue.Unlisted() is { Count: > 0 } unlisted)
             return new StopAnswer(vm, false, $"gone, but the files that pid {string.Join(", ", unlisted)} held open could not be listed");
@@ -79,14 +79,14 @@ public sealed partial class HostHypervisor
     private List<WatchedVm> Alive(VmName vm) =>
         [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted && !IsOtherGuest(w.Process))];
 
-    /// <summary>Ends one process; how, or null where it does not end.</summary>
+    /// <summary>Ends one process, and returns how it ended; null if it has not exited.</summary>
     private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,
         CancellationToken cancel)
     {
         queue.Learn(watched.Process.Images);
         var refreshed = watched.Backend?.RefreshAsync(watched.Process) ?? Task.CompletedTask;
         await Task.WhenAny(refreshed, Task.Delay(grace > TimeSpan.Zero ? RefreshBeforeShutdown : RefreshBeforeKill, cancel));
-        // Afterwards nobody knows them any more; but where they cannot be had, the kill does not wait.
+        // The open files can be listed only while the process exists. If the listing hangs, the kill goes ahead without it.
         if (watched.Handle.HoldsImages)
             await Task.WhenAny(queue.ListAsync(watched.Process.Pid, _kernel.OpenFiles), Task.Delay(_kernel.ListPatience, cancel));
         cancel.ThrowIfCancellationRequested();
@@ -100,8 +100,8 @@ public sealed partial class HostHypervisor
     }
 
     /// <summary>
-    /// Presses the VM's power button, no more: the guest's end is then its own doing and told as a notice. False where no
-    /// process of ours is known that would hear it.
+    /// Only presses the VM's power button. If the guest then shuts down, that is reported as its own shutdown. Returns false if the VM has
+    /// no known process, or the button cannot be pressed.
     /// </summary>
     public async Task<bool> PressPowerButtonAsync(VmName vm, CancellationToken cancel) =>
         _watched.Values.FirstOrDefault(w => w.Process.Vm == vm) is { Backend: { } backend } watched
@@ -115,7 +115,7 @@ public sealed partial class HostHypervisor
         patience.CancelAfter(grace);
         try
         {
-            // Whatever the hypervisor does meanwhile: a hand that hangs does not keep the guest's end from being seen.
+            // Wait for the exit too, so that a backend that hangs does not hide the guest's shutdown.
             var pressed = backend.PressPowerButtonAsync(vm, patience.Token);
             await Task.WhenAny(pressed, vm.Ended).WaitAsync(patience.Token);
             if (pressed.IsCompleted && !await pressed) return vm.Ended.IsCompleted;

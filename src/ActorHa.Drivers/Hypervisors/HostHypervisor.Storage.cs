@@ -62,7 +62,7 @@ public sealed partial class HostHypervisor : IUsesStorage
         return trouble;
     }
 
-    /// <summary>What the storage has against a step of a live migration; null = nothing.</summary>
+    /// <summary>Prepares the storage for a step of a live migration. Returns the refusal, or null if the step may proceed.</summary>
     private async Task<MigrationAnswer?> PrepareMigrationAsync(VmName vm, MigrationOrder order, CancellationToken cancel)
     {
         var definition = new VmDefinition(order.Driver, order.Definition);

@@ -16,8 +16,8 @@ namespace ActorHa.Drivers.Hypervisors;
 /// kills them. It keeps no state of its own: the next agent finds the same guests, with their epochs.
 /// </summary>
 /// <remarks>
-/// One driver per host and process namespace; that no second agent works beside it is the agent's business (its lock).
-/// Orders for one VM are carried out one after the other; a stop voids every start that was asked before it.
+/// There must be one instance per host and process namespace, which the agent's lock ensures. Orders for one VM run one after the other,
+/// and a stop cancels every start that was requested before it.
 /// </remarks>
 public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts, IDescribesVms, IFollowsDisks, IVmProcessMonitor
 {
@@ -40,10 +40,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly CancellationToken _closed;
     private int _disposed;
 
-    // A notice waits for room (its sender is the follower of that one process), so none is lost and the queue has an end.
+    // The bounded queue of VM events. When it is full, the task that follows the process waits, so no event is lost.
     private readonly Channel<VmNotice> _notices = Channel.CreateBounded<VmNotice>(1024);
 
-    /// <summary>Makes it; nothing is started or adopted by that.</summary>
+    /// <summary>Creates the driver, without starting or adopting any VM.</summary>
     public HostHypervisor(HypervisorOptions options)
         : this(options, BackendRegistry.Make(options), new KernelCalls())
     {
@@ -95,12 +95,12 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     public async Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel)
     {
         var found = await SearchAsync(cancel);
-        // Whoever finds also keeps house: QEMU's own chatter must not fill /run.
+        // Each scan also does the periodic work, such as keeping QEMU's log from filling /run.
         foreach (var process in found) Of(process.Driver)?.KeepHouse(process);
         return [.. found.SelectMany(p => Names(p).Select(vm => new FoundVm(vm, p.Epoch, p.Pid)))];
     }
 
-    /// <summary>All VMs that a process may be: more than one only where its name is cut.</summary>
+    /// <summary>The VMs that a process may belong to. There are several only if the kernel has truncated its name.</summary>
     private List<VmName> Names(VmProcess process)
     {
         if (!process.NameIsCut) return [process.Vm];
@@ -122,7 +122,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             throw new IOException($"the process table cannot be read: process {_table.At} has not answered within {_kernel.SearchPatience.TotalSeconds:0.#} s");
         }
 
-        // An identity may have been told during the scan.
+        // A VM's identity may have become known during the scan.
         ForgetOtherGuests();
         List<VmProcess> watched = [.. _watched.Values.Where(w => !w.Ended.IsCompleted).Select(w => w.Process)];
         var byPid = watched.ToLookup(w => w.Pid);
@@ -135,7 +135,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
         var before = _watched.ToArray().ToDictionary();
         var found = _runtimes.SelectMany(scan).ToList();
-        // One that is just ending shows no arguments: it is what was known of it, and where it has ended meanwhile, nothing.
+        // An exiting process shows no arguments. Use what was known about it before, or drop it if it has exited meanwhile.
         for (var i = found.Count - 1; i >= 0; i--)
             if (found[i].Epoch is null && before.TryGetValue(found[i].Pid, out var known) && found[i].Is(known.Process.Vm))
                 if (known.Ended.IsCompleted) found.RemoveAt(i);
@@ -178,15 +178,17 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
     }
 
-    /// <summary>A VM's name becomes a file name, a unit name and a QEMU option: letters, digits and ".-_" only, up to 64.</summary>
+    /// <summary>
+    /// Whether a VM's name can be used as a file name, a unit name and a QEMU option: up to 64 letters, digits and ".-_".
+    /// </summary>
     internal static bool IsUsable(VmName vm) =>
         vm.Value is { Length: > 0 and <= 64 } v && v[0] is not ('.' or '-') && v.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
     /// <inheritdoc/>
     WatchedVm? IVmProcessMonitor.Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log)
     {
-        // A search that meets it before we watch it leaves it to us: only we can reap it. No lock meanwhile: the
-        // program's own storage may hang.
+        // A concurrent scan must not adopt the new process, because only this method arranges for it to be reaped. The lock is not held
+        // during the spawn: the storage that holds the program may hang.
         lock (_watching) _spawning.Add(vm);
         try
         {
@@ -198,7 +200,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
                 return watched;
             }
 
-            // Our own child cannot vanish before we reap it: we are out of descriptors. Unwatched it may not run.
+            // A child cannot vanish before it is reaped, so there is no free descriptor. A VM must not run unwatched.
             _ = Native.Kill(pid, 9);
             return null;
         }
@@ -246,7 +248,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
         {
-            // The driver is closed: nobody is left to be told.
+            // The driver was disposed of, so nothing reads its events.
         }
     }
 
@@ -269,7 +271,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
 
         if ((Of(process.Driver)?.Runtime ?? _table).Open(process) is not { } handle) return;
-        // It may end before any stop looks at it, and nobody knows its images then.
+        // Remember the images now: if the process exits before the next stop, that stop must still flush them.
         QueueOf(process.Vm).Learn(process.Images);
         Watch(process, handle, young: false);
     }
@@ -280,7 +282,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             _notices.Writer.WriteAsync(n with { EndedBy = Judge(n.EndedBy) }, _closed).AsTask());
         lock (_watching)
         {
-            // Its start may have come to watch it since the search met it, or is about to.
+            // Since the scan found the process, the start that created it may have begun to watch it, or be about to.
             if (!young && (_spawning.Contains(process.Vm) || (_watched.TryGetValue(process.Pid, out var known) && !known.Ended.IsCompleted)))
             {
                 handle.Dispose();
@@ -293,7 +295,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         _ = vm.Backend?.RefreshAsync(process);
         handle.Watch(_ends, how =>
         {
-            // First: a stop that no longer finds the process must find its end.
+            // Record the exit first: a stop that no longer finds the process must find how it ended.
             if (_watched.GetValueOrDefault(process.Pid) == vm) QueueOf(vm.Process.Vm).NoteEnd(vm.Departed);
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
             vm.End(how);
@@ -311,7 +313,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
         {
-            // The driver is closed: nobody is left to be told.
+            // The driver was disposed of, so nothing reads its events.
         }
         finally
         {

@@ -6,7 +6,7 @@ using ActorHa.Drivers.Hypervisors.Qemu;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>What the hypervisors of a host need to know of it.</summary>
+/// <summary>The host's settings for all hypervisor backends.</summary>
 public sealed record HypervisorOptions
 {
     /// <summary>For VMs with <c>driver = qemu</c>.</summary>
@@ -24,10 +24,10 @@ public sealed record HypervisorOptions
     /// <summary>Whether this host is being shut down. Asked only when somebody else stops a VM; may take a moment.</summary>
     public Func<bool> IsShuttingDown { get; init; } = () => false;
 
-    /// <summary>Patience with a killed process until it is gone (one stuck in storage may never be), and with each flush.</summary>
+    /// <summary>How long to wait for a killed process to exit (one that is stuck in storage may never), and for each flush.</summary>
     public TimeSpan KillPatience { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Hears what is done at a hypervisor beside the orders, as a sentence for the log.</summary>
+    /// <summary>Logs what the backends do besides executing orders.</summary>
     public Action<string> Say { get; init; } = _ => { };
 
     /// <summary>The options that a member's own file sets.</summary>

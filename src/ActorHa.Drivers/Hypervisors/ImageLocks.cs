@@ -4,12 +4,12 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
-/// Tells a start that failed for a lock on an image from other failures. Storage keeps a dead host's locks for a while (NFS, Ceph), and
-/// gives them up by itself: such a start is tried again, and is no failure of the VM or of this host.
+/// Recognises starts that have failed because an image is locked. NFS and Ceph keep a dead host's locks for a while, and then release them.
+/// Such a start is retried, and counts as no failure of the VM or of this host.
 /// </summary>
 internal static partial class ImageLocks
 {
-    /// <summary>The answer, marked as blocked and in words that do not change from try to try where a lock is the reason.</summary>
+    /// <summary>Marks the answer as blocked if a lock is the cause, with a message that is the same for every attempt.</summary>
     internal static StartAnswer Judge(StartAnswer answer)
     {
         if (answer.Started || answer.IsBlocked) return answer;
@@ -24,8 +24,8 @@ internal static partial class ImageLocks
     }
 
     /// <summary>
-    /// QEMU's own words (block/file-posix.c), and those of libvirt's lock manager. "Failed to lock byte" with another reason, such as "No
-    /// locks available", is a mount without a lock service: that does not pass.
+    /// Matches the messages of QEMU (block/file-posix.c) and of libvirt's lock manager. "Failed to lock byte" with another reason, such as
+    /// "No locks available", means a mount without a lock service, where waiting does not help.
     /// </summary>
     [GeneratedRegex("""
         Failed to get (shared )?"[a-z ]+" lock|Failed to lock byte \d+(?!\d|: (?!Resource temporarily))|Lockspace resource .* is locked

@@ -5,30 +5,30 @@ using ActorHa.Hooks;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>
-/// Permits to start: laid down before an order of ours, taken away when it has been answered. A hypervisor's hook compares: it lets no
-/// other start of a VM pass that ActorHa manages, also while the agent is away. In memory: no permit outlives a boot.
+/// Writes the permit files by which a hypervisor's hook recognises ActorHa's own starts of managed VMs, even while the agent is down. A
+/// permit exists from just before a start until its answer. The files are in memory, so none survives a reboot.
 /// </summary>
 /// <param name="runtimeDirectory">Where this host's VMs have their folders.</param>
 internal sealed class Permits(string runtimeDirectory)
 {
-    /// <summary>As the hook looks for it.</summary>
+    /// <summary>The folder in which the hook looks for permits.</summary>
     internal const string Folder = StartPermits.Folder;
 
-    /// <summary>Lays one down, until it is disposed of.</summary>
-    /// <param name="driver">Whose hook will look.</param>
-    /// <param name="id">What that hypervisor calls the VM: a domain's name, a number.</param>
-    /// <param name="epoch">What the start carries.</param>
+    /// <summary>Writes a permit. Disposing of the result removes it.</summary>
+    /// <param name="driver">The driver whose hook reads the permit.</param>
+    /// <param name="id">The hypervisor's name for the VM: a domain's name or a VM ID.</param>
+    /// <param name="epoch">The epoch of the start.</param>
     internal IDisposable Lay(string driver, string id, Epoch epoch)
     {
         var folder = Path.Combine(runtimeDirectory, Folder, driver);
         Directory.CreateDirectory(folder);
         var file = Path.Combine(folder, id);
-        // Whole or not at all: a hook may look at any moment.
+        // Write atomically, because a hook may read the file at any moment.
         AtomicFile.Write(file, epoch.Number.ToString(CultureInfo.InvariantCulture), durable: false);
         return new Permit(file);
     }
 
-    /// <summary>Removes one that an earlier agent process has left.</summary>
+    /// <summary>Removes a permit that an earlier agent process has left.</summary>
     internal void Revoke(string driver, string id) => new Permit(Path.Combine(runtimeDirectory, Folder, driver, id)).Dispose();
 
     private sealed class Permit(string file) : IDisposable
@@ -41,7 +41,7 @@ internal sealed class Permits(string runtimeDirectory)
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // It names an epoch that is never given again.
+                // The permit that stays behind names an epoch that is never assigned again.
             }
         }
     }

@@ -1,9 +1,9 @@
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>Where a program lies.</summary>
+/// <summary>Finds installed programs.</summary>
 internal static class Programs
 {
-    /// <summary>Looked up in PATH and where a system keeps its own; null where it is not installed.</summary>
+    /// <summary>Searches PATH and the system's usual directories. Returns null if the program is not installed.</summary>
     internal static string? OnPath(string program) => Path.IsPathRooted(program)
         ? File.Exists(program) ? program : null
         : $"{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/usr/bin:/sbin:/bin".Split(':')

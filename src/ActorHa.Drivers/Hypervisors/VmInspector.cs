@@ -4,9 +4,9 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>What hypervisors say of VMs without starting them: by configurations of their own, and what a start would lack.</summary>
-/// <param name="backend">All of them.</param>
-/// <param name="patience">With one look at what a start would lack: storage may hang.</param>
+/// <summary>Asks the hypervisors about VMs without starting them: what their configurations say, and what a start would lack.</summary>
+/// <param name="backend">All backends.</param>
+/// <param name="patience">The timeout of one check for what a start would lack, because storage may hang.</param>
 /// <param name="unmounted">Names a share that a definition needs, and that is not mounted.</param>
 internal sealed class VmInspector(
     IReadOnlyList<IGuestDefinitions> backend, TimeSpan patience, Func<IGuestDefinitions, VmName, string, string?> unmounted)
@@ -25,7 +25,7 @@ internal sealed class VmInspector(
         return [.. told.SelectMany(t => t)];
     }
 
-    /// <summary>Where one hypervisor cannot say anything now, what it said last stands; the others are heard all the same.</summary>
+    /// <summary>Returns a backend's previous descriptions if it fails now, so that the other backends are still reported.</summary>
     private async Task<IReadOnlyList<VmDescription>> DescribeAsync(IGuestDefinitions one, CancellationToken cancel)
     {
         try

@@ -4,8 +4,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal;
 
 /// <summary>
-/// What a failed compare-and-append means, from head and the entry's place as the very same transaction saw them.
-/// One rule for all stores.
+/// Interprets a failed compare-and-append, from the head and the entry that the same transaction has read. All journal stores share this
+/// rule.
 /// </summary>
 internal static class AppendVerdict
 {
@@ -23,15 +23,15 @@ internal static class AppendVerdict
             return new AppendUnknown($"the journal is damaged: head is {expected}, yet entry {next.Index} exists");
         if (ours && !reached)
             return new AppendUnknown($"the journal is damaged: our entry {next.Index} exists, yet head is {head?.ToString() ?? "absent"}");
-        // An earlier attempt of ours had won, and nobody told us.
+        // An earlier attempt of this append has succeeded, and its answer was lost.
         if (ours) return new AppendCommitted();
-        // Entries are removed only when they fold into a snapshot: whether this one was ours cannot be read here any more.
+        // The entry was deleted after a checkpoint, so the store no longer shows whether it was ours.
         if (stored is null && reached)
             return new AppendUnknown($"entry {next.Index} is no longer in the store, head is {head}: read the journal again");
         return new AppendConflict(head);
     }
 
-    /// <summary>The caller is wrong, not the world.</summary>
+    /// <summary>Checks that the new head follows the expected one. A failure is a bug in the caller.</summary>
     /// <exception cref="ArgumentException"><paramref name="next"/> does not follow <paramref name="expected"/>.</exception>
     public static void CheckFollows(JournalHead expected, JournalHead next)
     {

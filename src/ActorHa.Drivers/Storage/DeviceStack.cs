@@ -3,8 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Storage;
 
 /// <summary>
-/// Reads in /sys what a disk lies on. A copy that is made below a volume or a file system has the same identity as its original, however
-/// old it is.
+/// Reads from /sys which devices are below a disk. A replica that is made below a volume or a file system has the same identity as its
+/// original, however old it is.
 /// </summary>
 internal sealed class DeviceStack(StorageSystem system)
 {
@@ -13,7 +13,7 @@ internal sealed class DeviceStack(StorageSystem system)
     /// <summary>Whether the kernel's name of a device is one of DRBD's.</summary>
     public static bool IsDrbd(string device) => device.StartsWith("drbd", StringComparison.Ordinal);
 
-    /// <summary>The same for a path without symbolic links.</summary>
+    /// <summary>Whether a path without symbolic links is a DRBD device.</summary>
     public static bool IsDrbdNode(string real) => real.Split('/') is ["", "dev", var device] && IsDrbd(device);
 
     /// <summary>The devices that one is made of: a partition's disk, a logical volume's physical ones.</summary>

@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Storage;
 
-/// <summary>How the kinds of storage add to the facts. The first finding stands, so a message lasts as long as its cause.</summary>
+/// <summary>Adds the storage drivers' findings to the facts. The first finding wins, so a message lasts as long as its cause.</summary>
 internal static class DiskFindings
 {
     public static DiskFacts With(this DiskFacts facts, DiskDoubt? doubt) =>

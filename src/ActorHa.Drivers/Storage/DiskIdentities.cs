@@ -48,7 +48,9 @@ internal sealed class DiskIdentities(StorageSystem system) : IStorageKind
         return new(path, $"{source}/{Path.GetRelativePath(mount.Place, real)}", IsExact: false);
     }
 
-    /// <summary>What lies below a DRBD device is one host's copy, and is meant to be.</summary>
+    /// <summary>
+    /// A doubt from the devices below a disk. A DRBD device raises none, because its backing device is meant to be a local copy.
+    /// </summary>
     private DiskDoubt? DoubtByStack(string disk, string real)
     {
         if (system.DeviceOf(real) is { } device) return DeviceStack.IsDrbd(device) ? null : _stack.DoubtAbout(disk, _stack.PartsOf(device));

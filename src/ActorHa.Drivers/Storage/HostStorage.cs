@@ -11,11 +11,14 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Storage;
 
 /// <summary>Why a VM's storage is not ready for its start.</summary>
-/// <param name="Why">In the same words for as long as it lasts.</param>
-/// <param name="IsTemporary">It is a reason to wait, and no failure.</param>
+/// <param name="Why">The reason. Its text stays the same while the obstacle lasts.</param>
+/// <param name="IsTemporary">Whether the start should wait rather than fail.</param>
 internal sealed record StorageObstacle(string Why, bool IsTemporary);
 
-/// <summary>Calls the kinds of storage in their order, on threads that may hang, and asks the cluster in between.</summary>
+/// <summary>
+/// Checks, prepares and releases VMs' disks with each kind of storage in turn, and asks the cluster before it makes them writable. Each
+/// step has its own thread, because storage may hang.
+/// </summary>
 internal sealed class HostStorage
 {
     public const string Silent = "its storage does not answer";
@@ -126,7 +129,7 @@ internal sealed class HostStorage
         }
     }
 
-    /// <summary>A step that hangs may still take effect, so no later one passes it.</summary>
+    /// <summary>Runs a step on its own thread. A step that hangs may still take effect, so no later one may overtake it.</summary>
     private Task<T> StepAsync<T>(VmName vm, Func<T> step, CancellationToken cancel)
     {
         if (_steps.GetValueOrDefault(vm) is { IsCompleted: false }) throw new StorageTimeoutException(Silent);

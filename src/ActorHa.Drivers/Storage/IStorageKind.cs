@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Storage;
 internal interface IStorageKind
 {
     /// <summary>Adds what a start must know: identities, replicas, doubts, and what this host lacks.</summary>
-    /// <exception cref="IOException">That is not known.</exception>
+    /// <exception cref="IOException">The storage cannot be queried.</exception>
     DiskFacts Check(VmStorageParts vm, DiskFacts facts) => facts;
 
     /// <summary>Adds what a failover would meet: clients and delays. It may ask a server, and keeps the answer for a while.</summary>
@@ -25,7 +25,7 @@ internal interface IStorageKind
     }
 
     /// <summary>Makes the disks writable, after the cluster has allowed the start on these facts.</summary>
-    /// <exception cref="IOException">Not yet.</exception>
+    /// <exception cref="IOException">The disks cannot be made writable yet.</exception>
     void Open(VmStorageParts vm, DiskFacts facts)
     {
     }
@@ -33,10 +33,10 @@ internal interface IStorageKind
     /// <summary>Takes away the locks of a dead client.</summary>
     /// <param name="client">The client.</param>
     /// <param name="vm">The VM that is to start.</param>
-    /// <param name="policies">Those in force.</param>
+    /// <param name="policies">The cluster's current policies.</param>
     /// <param name="isAllowed">Whether that is still allowed.</param>
     /// <returns>Whether it has done so.</returns>
-    /// <exception cref="IOException">It has failed.</exception>
+    /// <exception cref="IOException">The eviction has failed.</exception>
     bool Evict(StorageClient client, VmStorageParts vm, Policies policies, Func<bool> isAllowed) => false;
 
     /// <summary>Undoes <see cref="Open"/>, after the VM's process has ended and its disks are flushed.</summary>
@@ -45,11 +45,13 @@ internal interface IStorageKind
     {
     }
 
-    /// <summary>Whether a server that no path leads to is silent. Asked after a start has timed out.</summary>
+    /// <summary>
+    /// Whether a server that is not reached through a file path, such as Ceph, fails to answer. Called after a start has timed out.
+    /// </summary>
     bool IsSilent(VmStorageParts vm) => false;
 
     /// <summary>Why a running VM cannot be migrated; null = its storage is no reason.</summary>
-    /// <exception cref="IOException">That is not known.</exception>
+    /// <exception cref="IOException">The storage cannot be queried.</exception>
     string? WhyNotLive(VmStorageParts vm) => null;
 }
 

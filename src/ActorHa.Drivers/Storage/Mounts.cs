@@ -6,7 +6,7 @@ namespace ActorHa.Drivers.Storage;
 /// <param name="Place">Where it is mounted.</param>
 /// <param name="Type">Such as <c>nfs4</c>.</param>
 /// <param name="Source">The device or the export, with the folder of it that is mounted.</param>
-/// <param name="Options">Those of the file system.</param>
+/// <param name="Options">The file system's mount options.</param>
 internal sealed partial record Mount(string Place, string Type, string Source, string[] Options)
 {
     /// <summary>Its device or export, without a folder.</summary>

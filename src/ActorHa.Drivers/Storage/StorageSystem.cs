@@ -37,7 +37,7 @@ internal class StorageSystem
         Resolve(path) is { } real && real.StartsWith("/dev/", StringComparison.Ordinal) ? KernelName(real) : null;
 
     /// <summary>Runs a program, and returns its output.</summary>
-    /// <exception cref="IOException">It has failed, is not installed, or has not ended in time.</exception>
+    /// <exception cref="IOException">The program has failed, is not installed, or has timed out.</exception>
     public string Ask(TimeSpan timeout, params string[] words) => Checked(words[0], Run(timeout, words));
 
     /// <summary>Its output, if it has succeeded.</summary>
@@ -47,7 +47,7 @@ internal class StorageSystem
             PlainText.Short($"{Path.GetFileName(program)} exited with code {result.ExitCode}: {result.Errors.Trim()}", 300));
 
     /// <summary>Runs a program without a shell, and without the agent's variables, which may hold passwords.</summary>
-    /// <exception cref="IOException">It is not installed, or has not ended in time.</exception>
+    /// <exception cref="IOException">The program is not installed, or has timed out.</exception>
     public virtual ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
     {
         var program = Programs.OnPath(words[0]) ?? throw new IOException($"{words[0]} is not installed");

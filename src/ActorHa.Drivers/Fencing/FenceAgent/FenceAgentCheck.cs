@@ -4,7 +4,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
-/// <summary>Looks, without switching, whether an agent would fence.</summary>
+/// <summary>Checks whether a fence agent could fence, without switching anything.</summary>
 internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
 {
     /// <summary>A vCenter lists thousands of machines.</summary>
@@ -14,7 +14,7 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
 
     public async Task<ProtectionCheck> RunAsync(TimeSpan patience, CancellationToken cancel)
     {
-        // Two runs of the agent, the first time three, one after the other, each with its own patience.
+        // The check runs the agent twice in a row (three times at first), each run with its own timeout.
         var roundTrip = TimeSpan.Zero;
         var agent = unit.Options.Agent;
         ProtectionCheck Not(string why) => new(false, $"{agent}: {why}", roundTrip);
@@ -34,7 +34,7 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
 
         if (await NotListed(metadata, patience, cancel) is { } missing) return Not(missing);
         var trust = judgement.Believed ? "" : $"; TRUST-OFF: it {judgement.Why}, and two such readings fail this host's VMs over";
-        // Off: whether that is wrong is for those to say who know whether the host lives.
+        // Whether "off" is an error is left to the caller, which knows whether the host is running.
         return reading.Power == Power.On
             ? new(true,
                 $"{reading.Detail}; plug {plug.Id} is on, which does not show that it powers this host: prove it with a drill{trust}",

@@ -5,12 +5,12 @@ using System.Xml.Linq;
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>
-/// What an agent says of itself (<c>action=metadata</c>; ClusterLabs' FenceAgentAPI and metadata.rng): its options and
-/// actions. It comes from a program, so it is read as a stranger's word: bounded, no DTD, no entities, nothing fetched.
+/// A fence agent's options and actions (<c>action=metadata</c>; ClusterLabs' FenceAgentAPI and metadata.rng). The XML is untrusted input:
+/// its size is limited, and DTDs, entities and external references are refused.
 /// </summary>
 internal sealed class FenceAgentMetadata
 {
-    /// <summary>Most bytes that are read; the longest of Debian's agents writes less than a tenth.</summary>
+    /// <summary>The size limit. The longest metadata of Debian's agents is less than a tenth of it.</summary>
     public const int MostBytes = 256 * 1024;
 
     private static readonly string[] Flags = ["1", "yes", "on", "true", "0", "no", "off", "false"];
@@ -29,7 +29,7 @@ internal sealed class FenceAgentMetadata
     public ImmutableHashSet<string> Actions { get; }
 
     /// <summary>Reads the XML.</summary>
-    /// <exception cref="FormatException">It is none, too long, has a document type, or describes no agent.</exception>
+    /// <exception cref="FormatException">The text is not XML, is too long, has a DTD, or describes no agent.</exception>
     public static FenceAgentMetadata Parse(string xml)
     {
         var settings = new XmlReaderSettings { DtdProcessing = DtdProcessing.Prohibit, XmlResolver = null, MaxCharactersInDocument = MostBytes, CloseInput = true };
@@ -66,8 +66,8 @@ internal sealed class FenceAgentMetadata
     }
 
     /// <summary>
-    /// The plug must be named where the agent has plugs, and must not where it has none: two hosts with two plugs of a
-    /// device that has but one would be one host.
+    /// Checks that a plug is named exactly if the agent has plugs. On a device with a single plug, two hosts' different plug names would
+    /// otherwise switch the same machine.
     /// </summary>
     private string? PlugProblem(FenceAgentOptions options, string plug)
     {
@@ -88,7 +88,7 @@ internal sealed class FenceAgentMetadata
 
     private Parameter? Find(string name) => _parameters.FirstOrDefault(p => IsSame(p.Name, name));
 
-    // The library takes - and _ for the same.
+    // Compares option names as the agents' library does, which treats - and _ alike.
     private static bool IsSame(string one, string other) => one.Replace('-', '_') == other.Replace('-', '_');
 
     private static Parameter Read(XElement e)

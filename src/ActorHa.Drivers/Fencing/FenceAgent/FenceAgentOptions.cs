@@ -4,21 +4,23 @@ using System.Globalization;
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>
-/// How an agent is run. Parsed at the door: whatever is here can be used. Secrets are no options: options stand in the
-/// journal, secrets in each member's own files.
+/// The validated options of a fence agent. They hold no secret values: options are stored in the journal, and secrets in each member's own
+/// files.
 /// </summary>
 /// <param name="Agent">Name of the program: <c>fence_ipmilan</c>.</param>
-/// <param name="Options">What the agent is told besides action, plug and secrets.</param>
+/// <param name="Options">The agent's options besides action, plug and secrets.</param>
 /// <param name="Secrets">Names of the options whose values are secrets.</param>
 /// <param name="Patience">Time that one run of the agent may take; then it is killed.</param>
-/// <param name="TrustOff">"Off" is taken for off though the agent is not in the table of believed ones.</param>
+/// <param name="TrustOff">Whether "off" counts as proof even though the agent is not in the table of trusted agents.</param>
 public sealed record FenceAgentOptions(
     string Agent, ImmutableSortedDictionary<string, string> Options, ImmutableArray<string> Secrets, TimeSpan Patience, bool TrustOff)
 {
-    /// <summary>Before the name of an agent's own option.</summary>
+    /// <summary>The prefix of the options that are passed to the agent itself.</summary>
     public const string Prefix = "option.";
 
-    /// <summary>Room that all options together may take on the agent's standard input: a pipe holds as much without a reader (pipe(7)).</summary>
+    /// <summary>
+    /// The size limit for all options on the agent's standard input. A pipe buffers this much without a reader (pipe(7)).
+    /// </summary>
     private const int MostBytes = 32 * 1024;
 
     private static readonly ImmutableSortedSet<string> Known = ["agent", "patience", "secrets", "trust-off"];

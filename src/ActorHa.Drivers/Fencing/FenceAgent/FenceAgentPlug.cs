@@ -6,8 +6,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>
-/// One plug, switched by an agent of the fence-agents project. What the agent says of its own success proves nothing;
-/// the power is what a later <c>status</c> of our own reads.
+/// One plug that is switched by an agent of the fence-agents project. The agent's report of success proves nothing: only a later
+/// <c>status</c> call tells the power state.
 /// </summary>
 public sealed partial class FenceAgentPlug : IFenceDevice
 {
@@ -26,13 +26,15 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     /// <summary>The plug as the device names it.</summary>
     internal string Id { get; }
 
-    /// <summary>An agent tells no identity of its device: two readings are of one source when one address was asked.</summary>
+    /// <summary>
+    /// Identifies the device by its address, because agents report no identity. The readings of one proof must have the same source.
+    /// </summary>
     private string Source => $"{_unit.Options.Agent} {Option("ip") ?? Option("ipaddr") ?? "local"}";
 
     /// <summary>
-    /// Runs <c>status</c>: on only with exit 0 and the words <c>Status: ON</c>, off only with exit 2, the words
-    /// <c>Status: OFF</c>, and an agent whose off is believed. Exit 2 alone is also how shells and interpreters report that
-    /// a program is broken. All else is unknown: a time-out, a signal, a flood, words that do not fit.
+    /// Runs <c>status</c>. "On" needs exit code 0 and <c>Status: ON</c>. "Off" needs exit code 2, <c>Status: OFF</c> and a trusted agent;
+    /// shells and interpreters also exit with 2 when a program is broken. Anything else is unknown, such as a timeout, a signal, or output
+    /// that is too long or does not match.
     /// </summary>
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
@@ -59,10 +61,9 @@ public sealed partial class FenceAgentPlug : IFenceDevice
     public SwitchStamp? Stamp() => new FenceAgentStamp(_unit.Time.GetTimestamp());
 
     /// <summary>
-    /// Runs <c>off</c>, under a deadline, no later than <see cref="FenceAgentStamp.LatestStart"/> after the stamp. Only exit
-    /// 0 is an answer: the agent has seen the exchange to its end. Exit 1 may mean that the order lies unsent, or half sent,
-    /// in a connection that the kernel still serves; so does every other end. None of them is a refusal: an agent's failure
-    /// is one code for all reasons.
+    /// Runs <c>off</c> with a deadline, no later than <see cref="FenceAgentStamp.LatestStart"/> after the stamp. Only exit code 0 counts as
+    /// answered. After any other end, the command may still be waiting in a connection that the kernel keeps sending on. No result counts
+    /// as a refusal, because an agent has one exit code for all failures.
     /// </summary>
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
         FenceAgentStamp.WithinAsync(
@@ -73,17 +74,17 @@ public sealed partial class FenceAgentPlug : IFenceDevice
         Answer(await _unit.SwitchAsync("on", Id, () => true, patience, cancel));
 
     /// <summary>
-    /// Whether the agent is there, knows its options, reads this plug and finds it in its list. That the plug is the host's
-    /// no agent can say: <see cref="ProtectionCheck.Shown"/> leaves that to whoever knows whether the host lives.
+    /// Checks that the agent is installed, accepts the options, and can read and list this plug. No agent knows whether the plug is the
+    /// host's, so the caller compares <see cref="ProtectionCheck.Shown"/> with whether the host is running.
     /// </summary>
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         _unit.Hint.AddTo(await _check.RunAsync(patience, cancel));
 
-    /// <summary>The same check: its actions (metadata, status, list, monitor) only read.</summary>
+    /// <summary>Runs <see cref="CheckAsync"/>, whose actions (metadata, status, list, monitor) only read.</summary>
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         CheckAsync(hostMacs, patience, cancel);
 
-    /// <summary>Nothing: the unit is shared by its plugs.</summary>
+    /// <summary>Does nothing, because all plugs share their <see cref="FenceAgentUnit"/>.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private SwitchAnswer Answer(FenceRun run) => new(
@@ -91,8 +92,8 @@ public sealed partial class FenceAgentPlug : IFenceDevice
         {
             { End: RunEnd.NotStarted } => SwitchResult.NotSent,
             { End: RunEnd.Exited, ExitCode: 0 } => SwitchResult.Answered,
-            // 126 and 127 too: timeout and unshare say so that the program could not be executed, but a shell agent ends so
-            // after its order went out, when a later command is missing or it passes on what ssh ended with.
+            // This includes the exit codes 126 and 127. From timeout and unshare they mean that the agent never ran. But a shell agent can
+            // return them after it has sent the command, if a later program is missing or it passes on ssh's exit code.
             _ => SwitchResult.Unanswered,
         },
         $"{_unit.Options.Agent}: {_unit.Say(run)}");

@@ -4,16 +4,16 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
-/// <summary>One device as one agent reaches it, shared by its plugs, so that one process of it runs at a time.</summary>
+/// <summary>Runs the fence agent of one device. All plugs of the device share it, so that only one process runs at a time.</summary>
 public sealed partial class FenceAgentUnit : IAsyncDisposable
 {
-    /// <summary>The plug of a device that has but one: no plug is named to the agent.</summary>
+    /// <summary>The plug name for a device with a single plug. No plug is then passed to the agent.</summary>
     public const string OnlyPlug = "-";
 
     /// <summary>Where distributions put the agents.</summary>
     public const string Folder = "/usr/sbin";
 
-    /// <summary>Output that one run may print: a status is a line.</summary>
+    /// <summary>The limit for one run's output. A status is only one line.</summary>
     private const int MostOutput = 64 * 1024;
 
     private readonly OneAtATime _door = new();
@@ -24,7 +24,7 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     /// <param name="secrets">Values of the options that <see cref="FenceAgentOptions.Secrets"/> names.</param>
     /// <param name="folder">Where the agent's program is.</param>
     /// <param name="time">Clock of the stamps; default: one that counts suspended time.</param>
-    /// <exception cref="FormatException">A secret is missing or cannot be told on one line; the text does not hold it.</exception>
+    /// <exception cref="FormatException">A secret is missing or does not fit on one line. The message does not contain it.</exception>
     public FenceAgentUnit(FenceAgentOptions options, IReadOnlyDictionary<string, string> secrets, string folder = Folder, TimeProvider? time = null)
     {
         foreach (var name in options.Secrets)
@@ -49,16 +49,16 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     internal PasswordHint Hint => new(_secrets.Values);
 
     /// <summary>The fence device of one plug.</summary>
-    /// <param name="plug">As the device names it; <c>-</c> where it has but one.</param>
-    /// <exception cref="FormatException">It is no plug's name.</exception>
+    /// <param name="plug">The device's name for the plug; <c>-</c> if it has only one.</param>
+    /// <exception cref="FormatException">The plug's name is invalid.</exception>
     public FenceAgentPlug Plug(string plug) =>
         plug.Length is 0 or > 256 || plug.Any(char.IsControl) || plug != plug.Trim()
             ? throw new FormatException($"\"{plug}\" is not a valid plug")
-            // The library would split it and ask about each: a level lists its plugs itself.
+            // The agents' library would split the name at commas. Several plugs belong in the fence level's list instead.
             : plug.Contains(',', StringComparison.Ordinal) ? throw new FormatException($"plug \"{plug}\" names several; a level is a list of plugs")
             : new FenceAgentPlug(this, plug);
 
-    /// <summary>Nothing: a process that runs ends by its own deadline, whoever waits for it.</summary>
+    /// <summary>Does nothing: a running process is ended by its own deadline.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Runs an action that changes nothing.</summary>
@@ -74,15 +74,15 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     /// <param name="action">off or on.</param>
     /// <param name="plug">The plug.</param>
     /// <param name="mayStill">Asked when the process already waits for its options.</param>
-    /// <param name="patience">Time of the run; the time at the door before it is bounded likewise.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="patience">The timeout of the run, and separately of the wait for an earlier run.</param>
+    /// <param name="cancel">Cancels the run.</param>
     internal Task<FenceRun> SwitchAsync(string action, string plug, Func<bool> mayStill, TimeSpan patience, CancellationToken cancel)
     {
         var longer = Longer(patience);
         return _door.SwitchAsync(longer, ct => FenceRun.RunAsync(Program, () => mayStill() ? Text(action, plug) : null, longer, MostOutput, ct), cancel);
     }
 
-    /// <summary>The agent's metadata, read again only when its program is another.</summary>
+    /// <summary>The agent's metadata, cached until its program file changes.</summary>
     internal async Task<(FenceAgentMetadata? Metadata, string Why)> MetadataAsync(TimeSpan patience, CancellationToken cancel)
     {
         if (!File.Exists(Program)) return (null, $"there is no {Program} (actorha doctor names its package)");
@@ -102,7 +102,7 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
         }
     }
 
-    /// <summary>A run in words, without secrets.</summary>
+    /// <summary>Describes a run for messages, without secrets.</summary>
     internal string Say(FenceRun run)
     {
         if (run.End == RunEnd.Flooded) return run.Why;
@@ -130,14 +130,16 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
         return longer < FenceAgentStamp.LongestLife ? longer : FenceAgentStamp.LongestLife;
     }
 
-    /// <summary>What the agent is told. The last one wins (FenceAgentAPI), so nothing in the options can change action or plug.</summary>
+    /// <summary>
+    /// The agent's standard input. The last value of a name wins (FenceAgentAPI), so no option can override the action or the plug.
+    /// </summary>
     private string Text(string action, string plug)
     {
         var text = new StringBuilder();
         foreach (var (name, value) in Options.Options) Line(name, value);
         foreach (var name in Options.Secrets) Line(name, _secrets[name]);
         if (plug != OnlyPlug) Line("plug", plug);
-        // Without it an agent would reboot.
+        // An agent's default action is a reboot.
         Line("action", action);
         return text.ToString();
 

@@ -12,51 +12,51 @@ internal enum RunEnd
     /// <summary>The agent was not told what to do: it did nothing and will do nothing.</summary>
     NotStarted,
 
-    /// <summary>It ended by itself, with an exit code.</summary>
+    /// <summary>The agent exited by itself.</summary>
     Exited,
 
-    /// <summary>It ended by a signal: ours at the deadline, or another's.</summary>
+    /// <summary>The agent was ended by a signal, at the deadline or by somebody else.</summary>
     Killed,
 
-    /// <summary>It printed more than is listened to, and was killed for it.</summary>
+    /// <summary>The agent was killed because its output exceeded the limit.</summary>
     Flooded,
 }
 
-/// <summary>One run of an agent, and what it left behind.</summary>
+/// <summary>The result of one run of a fence agent or of ipmitool.</summary>
 /// <param name="End">How it ended.</param>
-/// <param name="ExitCode">Where it exited.</param>
+/// <param name="ExitCode">The exit code; -1 if there is none.</param>
 /// <param name="Output">Its standard output; may hold secrets until it went through a <see cref="Redactor"/>.</param>
 /// <param name="Errors">Its standard error; likewise.</param>
-/// <param name="Why">Of an end that is not an exit.</param>
+/// <param name="Why">The reason, if the program did not exit by itself.</param>
 /// <param name="Gone">Ends when the agent and all that it started are gone.</param>
 internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string Errors, string Why, Task Gone)
 {
     private const int Sigkill = 9;
 
-    /// <summary>The guard outside of us strikes this much after our own deadline, should we be frozen or dead.</summary>
+    /// <summary>How long after the deadline timeout(1) kills the program, in case ActorHa's agent is frozen or dead.</summary>
     private static readonly TimeSpan Guard = TimeSpan.FromSeconds(1);
 
     /// <summary>After SIGKILL a process is gone at once, unless it waits for a disk.</summary>
     private static readonly TimeSpan KillTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>A run that never was.</summary>
+    /// <summary>The result for a program that was not started.</summary>
     public static FenceRun Not(string why) => new(RunEnd.NotStarted, -1, "", "", why, Task.CompletedTask);
 
     /// <summary>Runs a program under a hard deadline and gives back how it ended, always after it has ended.</summary>
     /// <param name="program">Path of the agent.</param>
     /// <param name="input">
-    /// The text for its standard input, asked for when the process already waits for it: the last moment at which an order
-    /// can still be held back. Null: held back.
+    /// Supplies the standard input. It is called after the process has started, which is the last moment at which a command can be
+    /// withheld. Null withholds it.
     /// </param>
-    /// <param name="deadline">From the start of the process.</param>
-    /// <param name="mostBytes">Of output that are listened to, each of the two streams.</param>
-    /// <param name="cancel">Ends it like the deadline.</param>
+    /// <param name="deadline">The time limit, from the start of the process.</param>
+    /// <param name="mostBytes">The limit for each of standard output and standard error.</param>
+    /// <param name="cancel">Kills the program, as the deadline does.</param>
     /// <param name="complete">Adds the program's arguments and variables, if it has any.</param>
     /// <remarks>
-    /// The agent runs as the first process of a PID namespace of its own (unshare(1) of util-linux): when it ends, the
-    /// kernel kills all that it started, also what left its process group (ssh under a pseudo terminal does), and unshare
-    /// returns only then. Around it stands timeout(1) of coreutils in a process group of its own: it kills at the deadline
-    /// also when this agent is frozen, or dead. The surroundings are clean: variables of ours may hold secrets.
+    /// The program is the first process of its own PID namespace (unshare(1) of util-linux). When it exits, the kernel kills all its
+    /// descendants, even those that left its process group, as ssh does under a pseudo terminal. Only then does unshare return. timeout(1)
+    /// of coreutils wraps both in their own process group, and enforces the deadline even if ActorHa's agent is frozen or dead. The
+    /// environment is cleared, because it may hold secrets.
     /// </remarks>
     public static async Task<FenceRun> RunAsync(
         string program,
@@ -82,7 +82,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         return await AttendAsync(process, input, deadline, mostBytes, cancel);
     }
 
-    /// <summary>The agent with what stands around it.</summary>
+    /// <summary>The command line of the program, wrapped in timeout(1) and unshare(1).</summary>
     internal static ProcessStartInfo StartInfo(string program, TimeSpan deadline)
     {
         var start = new ProcessStartInfo("/usr/bin/timeout")
@@ -107,7 +107,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         over.CancelAfter(deadline);
         var flood = new TaskCompletionSource();
-        // All that is needed of the process is taken before anybody waits for its end, which gives it up.
+        // Take the streams and the pid first, because GoneAsync disposes of the process when it exits.
         var told = process.StandardInput.BaseStream;
         var output = ListenAsync(process.StandardOutput.BaseStream, mostBytes, flood);
         var errors = ListenAsync(process.StandardError.BaseStream, mostBytes, flood);
@@ -157,12 +157,12 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            // It ended without reading; its exit code says what to think of that.
+            // The program has exited without reading its input. Its exit code tells the result.
         }
         return text is not null;
     }
 
-    /// <summary>Hears a stream to its end, but keeps no more than the cap: one that has no end is ended.</summary>
+    /// <summary>Reads a stream to its end, up to the limit. Beyond that it signals the caller, which kills the program.</summary>
     private static async Task<string> ListenAsync(Stream stream, int mostBytes, TaskCompletionSource flood)
     {
         var (kept, buffer) = (new MemoryStream(), new byte[4096]);
@@ -185,7 +185,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception)
         {
-            // It has ended by itself.
+            // The process has already exited.
         }
     }
 }

@@ -3,8 +3,8 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 #pragma warning disable CA1001 // Neither the semaphore nor the source holds anything of the system's; a process may come out of the door after the device was given up.
 
 /// <summary>
-/// One process per device at a time: many devices serve one session, and two agents at once confuse each other. A
-/// switching order does not wait for readings: the one that runs is ended, those that wait give way.
+/// Lets one process at a time use a fence device, because many devices serve only one session. A power command has priority: it cancels the
+/// running query and all waiting ones.
 /// </summary>
 internal sealed class OneAtATime
 {
@@ -13,7 +13,7 @@ internal sealed class OneAtATime
     private CancellationTokenSource _giveWay = new();
     private int _switching;
 
-    /// <summary>Runs a question; its time at the door counts.</summary>
+    /// <summary>Runs a query. The wait for the device counts towards its timeout.</summary>
     public async Task<FenceRun> AskAsync(TimeSpan patience, Func<TimeSpan, CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
     {
         CancellationToken giveWay;
@@ -36,7 +36,7 @@ internal sealed class OneAtATime
         return await HoldAsync(() => run(patience - TimeProvider.System.GetElapsedTime(began), either.Token));
     }
 
-    /// <summary>Runs a switching order.</summary>
+    /// <summary>Runs a power command.</summary>
     public async Task<FenceRun> SwitchAsync(TimeSpan patience, Func<CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
     {
         CancellationTokenSource before;
@@ -70,7 +70,7 @@ internal sealed class OneAtATime
         }
         finally
         {
-            // A process that even SIGKILL does not end at once (it waits for a disk) keeps the door until it is gone.
+            // A process that survives SIGKILL, because it waits for a disk, keeps the device reserved until it is gone.
             if (done is null || done.Gone.IsCompleted) _door.Release();
             else _ = done.Gone.ContinueWith(_ => _door.Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         }

@@ -6,8 +6,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
 /// <summary>
-/// Takes secrets out of what an agent printed, before anything of it is kept: as they are, and as agents write them into
-/// addresses, XML and headers. What an agent turns them into otherwise (a digest, its own encoding) cannot be known here.
+/// Removes secrets from a fence agent's output before it is stored, both in plain form and as encoded for URLs, XML and headers. Other
+/// forms, such as a digest or an agent's own encoding, cannot be recognised.
 /// </summary>
 internal sealed class Redactor
 {
@@ -35,7 +35,7 @@ internal sealed class Redactor
         yield return WebUtility.UrlEncode(secret);
         yield return WebUtility.HtmlEncode(secret);
         yield return Convert.ToBase64String(Encoding.UTF8.GetBytes(secret));
-        // As a shell quotes it: a quote inside ends the quotes, stands alone, and opens them again.
+        // A shell's quoting closes the single quotes around each apostrophe, and then reopens them.
         yield return secret.Replace("'", "'\"'\"'", StringComparison.Ordinal);
         yield return secret.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
     }

@@ -30,7 +30,9 @@ internal sealed class DeviceTls
         ?? $"the TLS handshake fails{(_offersOld ? "" : "; old firmware may need old-ciphers = yes")} "
             + $"({failure.GetBaseException().Message})";
 
-    /// <summary>Those of TLS 1.3, and AES with a server that proves who it is. The framework's own list lacks RSA key exchange.</summary>
+    /// <summary>
+    /// Allows the AES suites of TLS 1.3, and older AES suites that authenticate the server. .NET's own list lacks RSA key exchange.
+    /// </summary>
     private static bool IsUsable(TlsCipherSuite suite) => ((string[])
         ["TLS_AES_", "TLS_ECDHE_ECDSA_WITH_AES_", "TLS_ECDHE_RSA_WITH_AES_", "TLS_DHE_RSA_WITH_AES_", "TLS_RSA_WITH_AES_"])
         .Any(start => $"{suite}".StartsWith(start, StringComparison.Ordinal));

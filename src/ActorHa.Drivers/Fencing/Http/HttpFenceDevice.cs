@@ -3,15 +3,17 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.Http;
 
-/// <summary>Bounds the commands of one switching: none is sent later than <see cref="HttpFenceDevice.LatestCommand"/> after it.</summary>
+/// <summary>
+/// Limits the power-off commands of one fence: none is sent later than <see cref="HttpFenceDevice.LatestCommand"/> after the stamp.
+/// </summary>
 internal sealed record HttpStamp(long TakenAt) : SwitchStamp;
 
-/// <summary>
-/// What the devices that speak HTTP have in common: one exchange at a time, within its timeout, and a fault is an answer.
-/// </summary>
+/// <summary>The base class of HTTP fence devices. It runs one exchange at a time with a timeout, and returns failures as results.</summary>
 public abstract class HttpFenceDevice : IFenceDevice
 {
-    /// <summary>With the timeout of the request this stays far below the least <c>set-lifetime</c>.</summary>
+    /// <summary>
+    /// How long after its stamp a command may be sent. Even with the request's timeout, this is far below the minimum <c>set-lifetime</c>.
+    /// </summary>
     public static readonly TimeSpan LatestCommand = TimeSpan.FromSeconds(60);
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -54,12 +56,12 @@ public abstract class HttpFenceDevice : IFenceDevice
     /// <inheritdoc/>
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel)
     {
-        // It asks several things, and a fence may have to wait for it.
+        // A check makes several requests, but its time must stay short because a fence may have to wait for it.
         const int timeouts = 2;
         return _hint.AddTo(await InTurnAsync(CheckAsync, why => new(false, why, TimeSpan.Zero), Timeout(patience) * timeouts, cancel));
     }
 
-    /// <summary>The same check, which only reads.</summary>
+    /// <summary>Runs the ordinary check, which only reads.</summary>
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         CheckAsync(hostMacs, patience, cancel);
 

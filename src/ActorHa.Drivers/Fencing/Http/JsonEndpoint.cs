@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Fencing.Http;
 /// <summary>A device has not answered, or not as it must. The message is for people, and holds no secret.</summary>
 internal sealed class DeviceException(string message) : Exception(PlainText.Short(message))
 {
-    /// <summary>It has taken the request, and its answer was cut short.</summary>
+    /// <summary>The device has received the request, but its answer was cut short.</summary>
     public bool IsBrokenAnswer { get; init; }
 }
 
@@ -53,7 +53,7 @@ internal sealed class JsonEndpoint : IDisposable
     public static Uri AddressOf(string scheme, IReadOnlyDictionary<string, string> options) =>
         new($"{scheme}://{new IPEndPoint(IPAddress.Parse(Option(options, "address")), int.Parse(Option(options, "port")))}");
 
-    /// <exception cref="FormatException">It is missing.</exception>
+    /// <exception cref="FormatException">The option is missing.</exception>
     public static string Option(IReadOnlyDictionary<string, string> options, string name) =>
         options.GetValueOrDefault(name) ?? throw new FormatException($"the option {name} is missing");
 
@@ -62,7 +62,7 @@ internal sealed class JsonEndpoint : IDisposable
     public async Task<JsonAnswer> SendAsync(
         HttpMethod method, string? path, object? body, CancellationToken cancel, Action<HttpRequestHeaders>? add = null)
     {
-        // A device names paths. One that led elsewhere would be sent its session.
+        // Paths come from the device. One that led to another server would leak the session's token.
         if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(_http.BaseAddress, path, out var target))
             throw new DeviceException("it names no usable path");
         for (var redirects = 0; redirects <= MostRedirects; redirects++)
@@ -89,7 +89,7 @@ internal sealed class JsonEndpoint : IDisposable
         HttpMethod method, Uri target, object? body, Action<HttpRequestHeaders>? add, CancellationToken cancel)
     {
         using var request = new HttpRequestMessage(method, target);
-        // With a length and without a charset, which some controllers refuse.
+        // Send a Content-Length and no charset, because some controllers refuse anything else.
         if (body is not null)
             request.Content =
                 new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body)) { Headers = { ContentType = new("application/json") } };
@@ -176,7 +176,7 @@ internal static class JsonPaths
         }
         catch (InvalidOperationException)
         {
-            // It is not UTF-8.
+            // The string is not valid UTF-8.
             return null;
         }
     }

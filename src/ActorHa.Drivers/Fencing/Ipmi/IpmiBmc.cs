@@ -59,7 +59,7 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         return new(reading.Power == Power.On, $"{reading.Detail}; {evidence}", roundTrip) { Shown = reading.Power };
     }
 
-    /// <summary>The same check, which only reads.</summary>
+    /// <summary>Runs the ordinary check, which only reads.</summary>
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         CheckAsync(hostMacs, patience, cancel);
 

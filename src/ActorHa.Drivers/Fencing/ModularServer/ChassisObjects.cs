@@ -5,8 +5,8 @@ using ActorHa.Snmp;
 namespace ActorHa.Drivers.Fencing.ModularServer;
 
 /// <summary>
-/// The objects of the chassis' MIB (INTELCORPORATION-MULTI-FLEX-SERVER-BLADES-MIB) that fencing uses, and what their
-/// values mean. Here alone it is decided what counts as off.
+/// The objects of the chassis' MIB (INTELCORPORATION-MULTI-FLEX-SERVER-BLADES-MIB) that fencing uses. Only this class decides which values
+/// count as power off.
 /// </summary>
 internal static class ChassisObjects
 {
@@ -36,11 +36,13 @@ internal static class ChassisObjects
     /// <summary>bladePresenceLed, the lamp that shows a person which blade is meant: 0 off; writable as the power is.</summary>
     public static Oid IdentifyLamp(int slot) => Root.With(202, 1, 1, 8, (uint)slot);
 
-    /// <summary>What one answer about presence, power LED and serial says. Everything unclear is unknown, with what was read.</summary>
+    /// <summary>
+    /// Interprets an answer with presence, power LED and serial. Any unclear answer is unknown, with the values as its detail.
+    /// </summary>
     public static PowerReading Read(SnmpAnswer answer, string? expectedSerial)
     {
         if (answer is not SnmpAnswer.Response response) return PowerReading.Unknown(Why(answer));
-        // The options offer no user that does not sign; should one come all the same, its readings prove nothing.
+        // The options allow only authenticated users. Should an unauthenticated answer arrive anyway, it proves nothing.
         if (response is not { Authenticated: true, At: { } at }) return PowerReading.Unknown("the answer is not signed");
         if (response.Error != SnmpError.None) return PowerReading.Unknown($"the chassis returned an error: {response.Error}");
         var (presence, led, serial) = (response.Binds[0].Value, response.Binds[1].Value, SerialText(response.Binds[2].Value));

@@ -11,8 +11,8 @@ public sealed class ModularServerChassis : IAsyncDisposable
 
     private readonly SnmpManager manager;
 
-    /// <param name="options">How it is reached.</param>
-    /// <param name="password">Of the user, 8 octets at least.</param>
+    /// <param name="options">The chassis' address and SNMP user.</param>
+    /// <param name="password">The user's password, at least 8 octets.</param>
     /// <param name="time">Monotonic clock; default: one that counts suspended time.</param>
     /// <param name="privacyPassword">For the encryption, 8 octets at least; needed at level authPriv only.</param>
     /// <exception cref="ArgumentException">User or password cannot be used; the text does not hold the password.</exception>
@@ -25,16 +25,16 @@ public sealed class ModularServerChassis : IAsyncDisposable
         manager = new SnmpManager(options.Address, new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword), time: Time);
     }
 
-    /// <summary>How it is reached.</summary>
+    /// <summary>The chassis' address and SNMP user.</summary>
     public ModularServerOptions Options { get; }
 
     /// <summary>
-    /// How often the chassis' clock went back: it forgets its boots at a restart, and the bound on late SETs is only as
-    /// good as nobody records them. Worth an alarm.
+    /// How often the chassis' SNMP clock has gone back, which deserves an alarm. Such a chassis forgets its boot counter at a restart, so a
+    /// captured power-off command could be replayed.
     /// </summary>
     public int ClockWentBack => manager.ClockWentBack;
 
-    /// <summary>Datagrams that were not believed.</summary>
+    /// <summary>Counts the datagrams that were rejected.</summary>
     public DropCounters Dropped => manager.Dropped;
 
     internal SnmpManager Manager => manager;

@@ -5,7 +5,9 @@ using ActorHa.Snmp.Security;
 
 namespace ActorHa.Drivers.Fencing.ModularServer;
 
-/// <summary>The chassis' clock at one moment: SETs that carry it die 150 s later (RFC 3414 section 3.2).</summary>
+/// <summary>
+/// The chassis' SNMP clock at one moment. The chassis rejects a command with this time after 150 s (RFC 3414 section 3.2).
+/// </summary>
 /// <param name="Moment">Engine, boots and time.</param>
 /// <param name="TakenAt">When it was taken, on our own monotonic clock (the unit of <see cref="TimeProvider.GetTimestamp"/>).</param>
 public sealed record ModularServerStamp(EngineMoment Moment, long TakenAt) : SwitchStamp;
@@ -28,8 +30,8 @@ public sealed class ModularServerDevice : IFenceDevice
     public string Name => $"modular-server {chassis.Options.Address.Address} blade {slot}";
 
     /// <summary>
-    /// Presence, power LED and chassis serial in one question, so that they belong together. Off is only presence 1 with
-    /// LED 0, signed. The source is the engine's id and the chassis' serial.
+    /// Reads presence, power LED and chassis serial in one request, so that they are consistent. Only an authenticated answer with presence
+    /// 1 and LED 0 means off. The reading's source is the SNMP engine ID and the serial.
     /// </summary>
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
@@ -42,20 +44,19 @@ public sealed class ModularServerDevice : IFenceDevice
     /// <inheritdoc/>
     public SwitchStamp? Stamp()
     {
-        // Before the moment is read: who sleeps between the two has an old stamp, and must see that it is.
+        // Read the local clock first. If this thread is frozen between the two readings, the stamp then counts as old.
         var takenAt = chassis.Time.GetTimestamp();
         return chassis.Manager.Now is { } now ? new ModularServerStamp(now, takenAt) : null;
     }
 
-    /// <summary>
-    /// Writes 3, forced off, in one datagram that carries the stamp's time. Not repeated: who wants another SET calls
-    /// again, with the same stamp.
-    /// </summary>
+    /// <summary>Sends "forced off" in a single datagram that carries the stamp's time. To retry, call again with the same stamp.</summary>
     /// <remarks>
-    /// A chassis that forgets its boots and has restarted would take an old stamp again when its clock has come that far: an
-    /// executor that froze before its SET must not rely on the chassis alone. The age is looked at once more when the SET has
-    /// had its turn and lies ready, as the last thing before it is sent. A freeze between that look and the kernel's taking it
-    /// cannot be seen from here: only the chassis' own clock is then left.
+    /// The chassis' own time check is not enough:
+    /// 1. The fencer takes a stamp, and freezes before it sends the command.
+    /// 2. The chassis restarts, and forgets its boot counter.
+    /// 3. When its clock reaches the stamp's time again, it would accept the old command.
+    /// So the stamp's age is checked again just before the datagram is sent. Against a freeze between that check and the kernel's sending,
+    /// only the chassis' clock protects.
     /// </remarks>
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
@@ -65,19 +66,19 @@ public sealed class ModularServerDevice : IFenceDevice
             ModularServerStamp(_, var takenAt) when TooOld(takenAt) is { } why => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why)),
             ModularServerStamp(var moment, var takenAt) =>
                 SwitchAsync(ChassisObjects.SwitchOff, moment, patience, () => TooOld(takenAt) ?? Late(called, patience), cancel),
-            // Without a stamp nothing would bound the time in which this SET can strike.
+            // Without a stamp, nothing would limit how long this command can still take effect.
             null => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, "no stamp: the chassis has not been heard yet")),
             _ => throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp)),
         };
     }
 
-    /// <summary>Writes 2, on, with the chassis' time by now.</summary>
+    /// <summary>Sends "on", with the chassis' current time.</summary>
     public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
         SwitchAsync(ChassisObjects.SwitchOn, null, patience, null, cancel);
 
     /// <summary>
-    /// Whether power can be read, and whether the slot is the host's: the slot's network addresses against the host's
-    /// own. Whether the user may *write* cannot be known without switching; only a drill shows it.
+    /// Checks that the power can be read, that the slot has the host's MAC addresses, and that the user may write to the identify lamp.
+    /// Only a drill shows that the user may also switch the power.
     /// </summary>
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: true, patience, cancel));
@@ -86,14 +87,16 @@ public sealed class ModularServerDevice : IFenceDevice
     public async Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
         chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: false, patience, cancel));
 
-    /// <summary>Nothing: the chassis is shared by its slots, and closed by whoever opened it.</summary>
+    /// <summary>Does nothing: all slots share the chassis, which its creator disposes of.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private string? TooOld(long takenAt) => chassis.Time.GetElapsedTime(takenAt).TotalSeconds > EngineMoment.WindowSeconds
         ? $"the stamp is older than {EngineMoment.WindowSeconds} s"
         : null;
 
-    /// <summary>Who slept while it waited for its turn wakes with an order that may be taken back by now: whoever gave it looks first.</summary>
+    /// <summary>
+    /// Refuses a command that has been queued beyond its timeout. The fence may have been withdrawn since, so the caller must decide again.
+    /// </summary>
     private string? Late(long called, TimeSpan patience) =>
         chassis.Time.GetElapsedTime(called) > patience ? $"its {patience.TotalSeconds:0.###} s timeout expired while it was queued" : null;
 
@@ -106,11 +109,11 @@ public sealed class ModularServerDevice : IFenceDevice
             SnmpAnswer.Response { Error: SnmpError.None } => new SwitchAnswer(SwitchResult.Answered, "acknowledged"),
             SnmpAnswer.Response { Error: var error } when HadNoEffect(error) =>
                 new SwitchAnswer(SwitchResult.Refused, $"the chassis refused: {Explain(error)}"),
-            // An error from half-way: it is over and will not strike later, but what it did is for a reading to say.
+            // The command failed halfway. It cannot take effect later, but only a reading shows what it has done.
             SnmpAnswer.Response { Error: var error } => new SwitchAnswer(SwitchResult.Answered, $"answered with an error: {error}"),
             SnmpAnswer.Refused { Authenticated: true } refused => new SwitchAnswer(SwitchResult.Refused, refused.Detail),
-            // Nobody can sign "unknown user" or "wrong password". With two devices at one address one may refuse while the
-            // other obeys, so an unsigned refusal does not end the time in which the SET can strike.
+            // A report of an unknown user or a wrong password cannot be authenticated. With two devices at one address, one may refuse
+            // while the other obeys. So after an unauthenticated refusal, the command may still take effect.
             SnmpAnswer.Refused refused => new SwitchAnswer(SwitchResult.Unanswered, $"{refused.Detail} (not signed, so not relied on)"),
             SnmpAnswer.NoAnswer { Sent: false } none => new SwitchAnswer(SwitchResult.NotSent, none.Why),
             SnmpAnswer.NoAnswer none => new SwitchAnswer(SwitchResult.Unanswered, none.Why),
@@ -118,7 +121,7 @@ public sealed class ModularServerDevice : IFenceDevice
         };
     }
 
-    /// <summary>Errors of a SET's first phase, in which nothing is done yet (RFC 3416 section 4.2.5).</summary>
+    /// <summary>Whether an error comes from the validation phase of an SNMP SET, which changes nothing (RFC 3416 section 4.2.5).</summary>
     private static bool HadNoEffect(SnmpError error) => error is
         SnmpError.TooBig or SnmpError.NoSuchName or SnmpError.BadValue or SnmpError.ReadOnly or SnmpError.NoAccess
         or SnmpError.WrongType or SnmpError.WrongLength or SnmpError.WrongEncoding or SnmpError.WrongValue or SnmpError.NoCreation

@@ -6,20 +6,19 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Drivers.Fencing.ModularServer;
 
 /// <summary>
-/// How a chassis is reached. Parsed at the door: whatever is here can be used. The password is no option: options stand
-/// in the journal, secrets in each member's own files.
+/// The validated options of a chassis. They hold no password: options are stored in the journal, and secrets in each member's own files.
 /// </summary>
-/// <param name="Address">Of the management module. An address, not a name: name servers fail when hosts do.</param>
+/// <param name="Address">The management module's IP address. Names are not allowed, because DNS may fail together with a host.</param>
 /// <param name="User">User name.</param>
-/// <param name="Auth">How it signs.</param>
+/// <param name="Auth">The authentication protocol.</param>
 /// <param name="Serial">The chassis' serial that is expected; null = whatever answers first with the right password.</param>
-/// <param name="Priv">How it encrypts; none at level authNoPriv.</param>
+/// <param name="Priv">The encryption protocol; none at level authNoPriv.</param>
 public sealed record ModularServerOptions(
     IPEndPoint Address, string User, AuthProtocol Auth, string? Serial, PrivProtocol Priv = PrivProtocol.None)
 {
     private static readonly ImmutableSortedSet<string> Known = ["address", "port", "user", "auth", "level", "privacy", "serial"];
 
-    /// <summary>Options of others' configurations that mean SNMPv1 or v2c.</summary>
+    /// <summary>Options from other tools' configurations that imply SNMPv1 or v2c.</summary>
     private static readonly ImmutableSortedSet<string> Unsigned = ["community", "version", "snmp-version", "snmp_version"];
 
     private static readonly ImmutableSortedDictionary<string, AuthProtocol> AuthNames =
@@ -33,7 +32,7 @@ public sealed record ModularServerOptions(
             ["SHA-512"] = AuthProtocol.Sha512,
         }.ToImmutableSortedDictionary(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>What is weak about them, for the operator; nothing here keeps fencing from working.</summary>
+    /// <summary>Warnings about weak protocols. None of them keeps fencing from working.</summary>
     public IReadOnlyList<string> Warnings => [.. Weaknesses()];
 
     /// <summary>

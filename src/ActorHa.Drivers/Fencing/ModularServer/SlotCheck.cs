@@ -28,7 +28,7 @@ internal sealed class SlotCheck(
         TimeSpan Left() => patience - chassis.Time.GetElapsedTime(began);
 
         if (reading.Power == Power.Unknown) return Not($"the power of slot {slot} cannot be read: {reading.Detail}");
-        // Looked at all the same: where the host is found elsewhere, the next blade that is put in here would read off for it.
+        // Check an empty slot too. If the host is in another slot, a blade that is inserted here later would report power off for it.
         var empty = reading.Power == Power.Absent ? $"slot {slot} is empty ({reading.Detail})" : null;
 
         var (rows, fault) = await chassis.Manager.WalkAsync(ChassisObjects.Nics, MostNics, Left(), cancel);
@@ -51,8 +51,8 @@ internal sealed class SlotCheck(
     }
 
     /// <summary>
-    /// What is another than at the check before: told once as not protected, so that somebody looks; the check after it
-    /// has proven everything anew, and goes by that.
+    /// Reports a changed engine ID, or a clock that went back, since the previous check. That fails one check, so that an operator notices.
+    /// The next check verifies everything again, and accepts the new values.
     /// </summary>
     private string? Changed()
     {
@@ -73,9 +73,8 @@ internal sealed class SlotCheck(
     }
 
     /// <summary>
-    /// Why the slot is not proven to be the host's; null when it is. Wrong: it is shown not to be. That is so wherever the
-    /// host is found in another slot, also when this one shows nothing: a blade that was never on reads off, and would be
-    /// the proof for a host that runs elsewhere.
+    /// Why the slot is not proven to be the host's; null if it is. <c>Wrong</c> means that it is proven not to be. That includes a slot
+    /// without addresses when the host is in another: a blade that was never on would report power off for the running host.
     /// </summary>
     private static (string Why, bool Wrong)? Mapping(IReadOnlyList<string> hostMacs, ILookup<int, string> nics, int slot)
     {

@@ -94,7 +94,7 @@ public sealed class ShellyPlug : SmartPlug
                 continue;
             }
             if (answer.Status != HttpStatusCode.TooManyRequests) return answer;
-            // It also answers so to a nonce that it has dropped, however often that is sent.
+            // A Shelly also answers 429 to a nonce that it has dropped, however often that is sent.
             _login?.Forget();
             if (wasThrottled) return answer;
             (wasChallenged, wasThrottled) = (false, true);

@@ -4,16 +4,16 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Fencing.Plugs;
 
-/// <summary>What a smart plug says in one answer. Null means that it does not say.</summary>
+/// <summary>A smart plug's status from one answer. A value is null if the plug does not report it.</summary>
 internal sealed record PlugStatus(string? Mac, bool? IsOn, double? Watts);
 
 /// <summary>A setting of a plug that does harm, with its remedy.</summary>
 internal sealed record BadSetting(string Text, Harm Harm = Harm.BlocksFencing);
 
-/// <summary>What a setting does.</summary>
+/// <summary>The harm that a plug's setting can do.</summary>
 internal enum Harm
 {
-    /// <summary>It would block or undo a power-off.</summary>
+    /// <summary>The setting would block or undo a power-off.</summary>
     BlocksFencing,
 
     /// <summary>The host stays off after a power failure. Fencing works, so a plug that is armed stays so.</summary>

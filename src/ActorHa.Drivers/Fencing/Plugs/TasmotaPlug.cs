@@ -15,7 +15,7 @@ public sealed class TasmotaPlug : SmartPlug
     private readonly string _login;
     private readonly int _relay;
 
-    /// <summary>Its words for off and on, which its owner can change. It uses them for the relay and for its settings alike.</summary>
+    /// <summary>The device's configurable texts for off and on, which it uses for the relay and for its settings.</summary>
     private (string Off, string On) _words = ("OFF", "ON");
 
     /// <exception cref="FormatException">An option is missing or wrong.</exception>
@@ -37,7 +37,7 @@ public sealed class TasmotaPlug : SmartPlug
         var relays = status.At("StatusSTS");
         // A device with one relay leaves its number out.
         var state = relays.At($"POWER{_relay}").Text() ?? (_relay == 1 ? relays.At("POWER").Text() : null);
-        // "Off" never rests on words that were read earlier.
+        // Read the texts again before reporting off, because the owner may have changed them.
         if (state != _words.On) await ReadWordsAsync(cancel);
         var power = status.At("StatusSNS", "ENERGY", "Power");
         var watts = power.ValueKind == JsonValueKind.Array ? power.Items().ElementAtOrDefault(_relay - 1).Number() : power.Number();
@@ -48,7 +48,7 @@ public sealed class TasmotaPlug : SmartPlug
     private protected override async Task<SwitchAnswer> SetAsync(bool on, CancellationToken cancel)
     {
         var answer = await CallAsync($"Power{_relay} {(on ? 1 : 0)}", cancel);
-        // It answers with the relay's state, also when a lock has kept that as it was.
+        // Tasmota answers with the relay's state, even if a lock has prevented the change.
         var state = answer.At($"POWER{_relay}").Text() ?? answer.At("POWER").Text();
         if (IsOn(state) is not { } isOn) return new(SwitchResult.Unanswered, $"{Name}: its answer has no state");
         return isOn == on
@@ -86,7 +86,7 @@ public sealed class TasmotaPlug : SmartPlug
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Without this option the firmware reports 0 W whenever it believes the relay to be off.</summary>
+    /// <summary>Whether SetOption21 is on. Without it, the firmware reports 0 W whenever it considers the relay off.</summary>
     private async Task<bool> MeasuresWhileOffAsync(CancellationToken cancel) =>
         IsOn((await CallAsync("SetOption21", cancel)).At("SetOption21").Text()) == true;
 

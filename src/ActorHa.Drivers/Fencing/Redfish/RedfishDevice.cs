@@ -40,7 +40,7 @@ public sealed class RedfishDevice : HttpFenceDevice
         return await JudgeAsync(await OwnSystemAsync(cancel), expected, cancel);
     }
 
-    /// <summary>Whose system it is cannot be judged before its host has joined.</summary>
+    /// <summary>Checks only that the system can be read. Its identity cannot be compared before the host has joined.</summary>
     private protected override async Task<string?> WhyNoAnswerAsync(CancellationToken cancel)
     {
         await _session.GetAsync((await RedfishSystem.FindAsync(_session, _plug, cancel)).Path, cancel);
@@ -60,7 +60,7 @@ public sealed class RedfishDevice : HttpFenceDevice
             if (answer.IsSuccess) return new(SwitchResult.Answered, said);
             // A server's error does not say whether the command was carried out.
             if ((int)answer.Status is < 400 or >= 500) return new(SwitchResult.Unanswered, said);
-            // So BMCs say that the system is in that state already.
+            // BMCs answer 400 or 409 if the system is already in the requested state.
             var state = answer.Status is HttpStatusCode.BadRequest or HttpStatusCode.Conflict ? StateOf(await OwnSystemAsync(cancel)) : "";
             return new(state == goal || state == $"Powering{goal}" ? SwitchResult.Answered : SwitchResult.Refused, said);
         }
@@ -80,7 +80,7 @@ public sealed class RedfishDevice : HttpFenceDevice
             return new(false, $"{Name}: its system does not offer ForceOff", roundTrip);
         var reading = await JudgeAsync(system, expected, cancel);
         if (reading.Power == Power.Unknown) return new(false, reading.Detail, roundTrip);
-        // Whether off is right is for the caller to say, who knows whether the host is heard.
+        // Whether "off" is an error is left to the caller, which knows whether the host is running.
         var detail = $"{reading.Detail}; the system has the host's UUID or serial; only a drill shows that it also reports Off";
         return new(reading.Power == Power.On, detail, roundTrip) { Shown = reading.Power };
     }
@@ -112,7 +112,7 @@ public sealed class RedfishDevice : HttpFenceDevice
         return new(Power.Off, Name, _system.Chassis.Count > 0 ? $"{detail}, and so is its chassis'" : detail);
     }
 
-    /// <summary>Read anew each time: two BMCs may have swapped their addresses since the last check.</summary>
+    /// <summary>Reads the system and verifies its identity each time: two BMCs may have swapped addresses since the last check.</summary>
     private async Task<JsonElement> OwnSystemAsync(CancellationToken cancel)
     {
         _system ??= await RedfishSystem.FindAsync(_session, _plug, cancel);

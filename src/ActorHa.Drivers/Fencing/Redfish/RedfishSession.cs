@@ -13,8 +13,8 @@ internal sealed class RedfishSession : IAsyncDisposable
     public const string Root = "/redfish/v1/", Link = "@odata.id";
 
     /// <summary>
-    /// After each refused login. OpenBMC locks an account, for all members, after five in a quarter of an hour. The first pause is short,
-    /// because a BMC that is starting refuses everybody. A corrected password makes a new session, which does not wait.
+    /// The pauses after refused logins. OpenBMC locks an account, for all members, after five failures in 15 minutes. The first pause is
+    /// short, because a starting BMC refuses everybody. A corrected password creates a new session object, which does not wait.
     /// </summary>
     private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(20), TimeSpan.FromMinutes(15)];
 
@@ -34,8 +34,8 @@ internal sealed class RedfishSession : IAsyncDisposable
 
     public Uri Address { get; }
 
-    /// <summary>A resource.</summary>
-    /// <exception cref="DeviceException">It cannot be had.</exception>
+    /// <summary>Reads a resource.</summary>
+    /// <exception cref="DeviceException">The resource cannot be read.</exception>
     public async Task<JsonElement> GetAsync(string? path, CancellationToken cancel) =>
         await SendAsync(HttpMethod.Get, path, null, cancel) is var answer
             && answer is { IsSuccess: true, Body.ValueKind: JsonValueKind.Object }
@@ -115,7 +115,7 @@ internal sealed class RedfishSession : IAsyncDisposable
                 return;
             }
         }
-        // It has no sessions, or none left.
+        // The BMC does not support sessions, or has no free one.
         var basic = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_user.Name}:{_user.Password}"));
         _login = headers => headers.Authorization = new("Basic", basic);
     }

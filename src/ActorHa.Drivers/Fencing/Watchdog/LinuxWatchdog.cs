@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Fencing.Watchdog;
 /// </summary>
 public sealed class LinuxWatchdog : IWatchdogDevice
 {
-    // Any letter feeds; V, as the last one before closing, switches the timer off where that is allowed.
+    // Writing any character feeds the watchdog. A V just before closing stops the timer, if the driver allows that.
     private static readonly byte[] Food = "k"u8.ToArray();
     private static readonly byte[] Magic = "V"u8.ToArray();
 
@@ -43,8 +43,8 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     {
         try
         {
-            // Closed on exec by the framework: a child that held a copy would feed once more at its own end.
-            // A stream, because the device cannot seek and so refuses a write at an offset.
+            // .NET opens files close-on-exec, which matters here: a child with a copy would feed the watchdog again when it exits. A stream
+            // is needed because the device cannot seek, and so refuses a write at an offset.
             _open ??= new FileStream(_device, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -100,7 +100,7 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         IsAlarmOnly = WatchdogProtection.IsAlarmOnly(facts.Identity, options),
     };
 
-    /// <summary>Only a device that can have one has the file.</summary>
+    /// <summary>The pretimeout; zero if the device does not support one, and so lacks the file.</summary>
     private TimeSpan Pretimeout() => TimeSpan.FromSeconds(int.TryParse(OptionalFact("pretimeout"), out var seconds) ? seconds : 0);
 
     private string OptionalFact(string name) => File.Exists(Path.Combine(_facts, name)) ? Fact(name) : "";
@@ -134,7 +134,8 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         : throw new WatchdogException($"{Path.Combine(_facts, "nowayout")} is not a number");
 
     /// <summary>
-    /// Only 0 keeps it running: by default its driver decides, and most switch it off. Kernels without the parameter say nothing.
+    /// Whether the kernel may stop the timer at a reboot. Only 0 keeps it running: by default the driver decides, and most stop it. False
+    /// on kernels without the parameter.
     /// </summary>
     private bool StopsAtReboot()
     {

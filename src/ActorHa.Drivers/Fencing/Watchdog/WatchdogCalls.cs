@@ -23,7 +23,7 @@ internal interface IWatchdogCalls
 }
 
 /// <summary>
-/// Those calls on Linux. Their numbers are made as in asm-generic/ioctl.h (x86-64 and arm64): direction, size, 'W', number.
+/// The watchdog ioctls on Linux. Their numbers follow asm-generic/ioctl.h (x86-64 and arm64): direction, size, 'W', number.
 /// </summary>
 internal sealed class WatchdogCalls : IWatchdogCalls
 {
@@ -42,7 +42,7 @@ internal sealed class WatchdogCalls : IWatchdogCalls
     /// <summary>_IOWR('W', 8, int).</summary>
     public const uint SetPretimeoutCall = 0xC0045708;
 
-    /// <summary>WDIOF_MAGICCLOSE: closed without the letter V, the timer runs on.</summary>
+    /// <summary>WDIOF_MAGICCLOSE: the timer keeps running if the device is closed without writing V.</summary>
     public const uint MagicClose = 0x0100;
 
     /// <inheritdoc/>

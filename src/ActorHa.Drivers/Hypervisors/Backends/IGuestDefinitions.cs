@@ -5,7 +5,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>What a hypervisor's definitions say of its guests, and how they are given back.</summary>
+/// <summary>Reads a hypervisor's definitions of its guests, and restores them when the guests leave the cluster.</summary>
 internal interface IGuestDefinitions
 {
     /// <summary>See <see cref="IKnowsVms.Confirm"/>.</summary>
@@ -14,8 +14,8 @@ internal interface IGuestDefinitions
     }
 
     /// <summary>
-    /// What the hypervisor's own configuration says of the VMs that it was told of; none where it has no configuration of its own. May
-    /// take its time: nothing waits for it.
+    /// Describes the managed VMs from the hypervisor's own configuration, if it has one. The call may be slow: no start or stop waits for
+    /// it.
     /// </summary>
     Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<VmDescription>>([]);
 
@@ -34,12 +34,14 @@ internal interface IGuestDefinitions
     bool HadAutostart(VmName vm) => false;
 
     /// <summary>
-    /// What a VM lacks on this host to be started, by looking alone; empty where nothing can be seen. May be stuck: nothing waits for it.
+    /// Names what this host lacks to start a VM, or returns an empty string. The check only reads. It may block, so no start or stop waits
+    /// for it.
     /// </summary>
     string Lacks(VmName vm, string definition) => "";
 
     /// <summary>
-    /// What is against a start here at this moment, besides <see cref="Lacks"/>; null = nothing. It may ask the hypervisor, and be stuck.
+    /// Why the VM could not start here now, apart from <see cref="Lacks"/>; null if it could. The call may contact the hypervisor and
+    /// block.
     /// </summary>
     /// <exception cref="IOException">The hypervisor does not answer.</exception>
     string? WhyNoStart(VmName vm, string definition) => null;

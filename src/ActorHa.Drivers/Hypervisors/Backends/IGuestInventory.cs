@@ -7,15 +7,15 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <summary>Which guests a hypervisor has, and which of them the cluster manages.</summary>
 internal interface IGuestInventory
 {
-    /// <summary>As <c>driver = …</c> in the configuration names it.</summary>
+    /// <summary>The value of <c>driver</c> in the configuration that selects this backend.</summary>
     string Driver { get; }
 
-    /// <summary>Finds, watches and kills its guests; null = they are QEMU processes, which it recognises in <see cref="Claim"/>.</summary>
+    /// <summary>Finds, watches and kills the guests. Null if they are QEMU processes, which <see cref="Claim"/> recognises.</summary>
     IGuestRuntime? Runtime => null;
 
     /// <summary>
-    /// The VMs of this driver that the cluster manages, with their definitions; again with each change. What is missing then was taken out
-    /// by people, and may still run.
+    /// Receives the managed VMs of this driver with their definitions, after every change. A VM that is no longer listed was removed by an
+    /// operator, and may still be running.
     /// </summary>
     void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
@@ -26,20 +26,20 @@ internal interface IGuestInventory
     {
     }
 
-    /// <summary>The same for <see cref="VmDefinition.Name"/>.</summary>
+    /// <summary>Receives each VM's <see cref="VmDefinition.Name"/>, where that is known. Called just before <see cref="Know"/>.</summary>
     void KnowNames(IReadOnlyDictionary<VmName, string> names)
     {
     }
 
     /// <summary>
-    /// Whether a process is of this hypervisor's making; null where it is not. Else with what only the hypervisor knows: which VM that
-    /// is, and its epoch where the arguments do not say it. Reads small files at most: a start waits for it.
+    /// Returns null unless this hypervisor created the process. Otherwise adds what only the hypervisor knows: the VM, and the epoch if the
+    /// arguments lack it. A start waits for this call, so it may read only small files.
     /// </summary>
     VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) => null;
 
     /// <summary>
-    /// Whether a process that it has claimed is another guest, which only has the VM's name or number. That may turn out later, when the
-    /// VM's identity is told. Must not wait for anything.
+    /// Whether a claimed process is an unrelated guest that only has the VM's name or ID. The answer can change when the VM's identity
+    /// becomes known. The call must not block.
     /// </summary>
     bool IsOtherGuest(VmProcess process) => false;
 
@@ -47,7 +47,7 @@ internal interface IGuestInventory
     /// The guests that the hypervisor has on this host, running or not, with <see cref="HostGuest.IsRunning"/> left to the caller. Called
     /// on a thread of its own, one call at a time; it changes nothing, and reads again only what has changed.
     /// </summary>
-    /// <exception cref="IOException">They are not known.</exception>
+    /// <exception cref="IOException">The guests cannot be listed.</exception>
     IReadOnlyList<HostGuest> ListGuests() => [];
 
     /// <summary>The managed VM that a guest of <see cref="ListGuests"/> is while it has no process; null = none.</summary>

@@ -11,22 +11,27 @@ namespace ActorHa.Drivers.Hypervisors;
 /// </remarks>
 internal interface IGuestLifecycle
 {
-    /// <summary>Comes once, before all else.</summary>
+    /// <summary>Initialises the backend. Called once, before any other method.</summary>
     void Begin(IVmProcessMonitor processes);
 
-    /// <summary>The cluster's hosts, and whether the life of each is proven over: before any order, and with each change.</summary>
+    /// <summary>
+    /// Receives the cluster's hosts, and for each whether its last boot is proven to have ended. Called before the first order and after
+    /// every change.
+    /// </summary>
     void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts)
     {
     }
 
     /// <summary>Starts a VM that has no process on this host. Returns when it runs, or when nothing of this start is left.</summary>
-    /// <exception cref="IOException">It did not start; the message says why. So for the other exceptions of files and programs.</exception>
+    /// <exception cref="IOException">
+    /// The VM did not start; the message says why. Other exceptions from files and programs mean the same.
+    /// </exception>
     Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn);
 
     /// <summary>Presses the guest's power button, without waiting for its exit. False if that fails: the VM is then killed.</summary>
     Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel);
 
-    /// <summary>Why a process has ended, in QEMU's words (<c>guest-shutdown</c>), where the hypervisor was told; soon, or null.</summary>
+    /// <summary>Why a process has exited, in QEMU's terms (<c>guest-shutdown</c>); null if the hypervisor does not know soon.</summary>
     Task<string?> WhyEndedAsync(VmProcess process) => Task.FromResult<string?>(null);
 
     /// <summary>
@@ -36,12 +41,12 @@ internal interface IGuestLifecycle
     Task RefreshAsync(VmProcess process) => Task.CompletedTask;
 
     /// <summary>
-    /// Clears away what the hypervisor holds of a VM whose process is gone. Null when that is done and no earlier start can take effect any
-    /// more, else why not: then the VM is not given up.
+    /// Cleans up after a VM whose process is gone. Returns null when that is done and no earlier start can still take effect. Otherwise
+    /// returns the reason, and the VM is not released.
     /// </summary>
     Task<string?> SettleAsync(VmName vm, CancellationToken cancel) => Task.FromResult<string?>(null);
 
-    /// <summary>Small housekeeping for a VM that runs; with each search.</summary>
+    /// <summary>Does small periodic work for a running VM. Called with each scan.</summary>
     void KeepHouse(VmProcess process)
     {
     }

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <summary>Migrations, and the other tasks that people and tools run through a hypervisor.</summary>
 internal interface IGuestOperations
 {
-    /// <summary>How it migrates running VMs; null = it cannot.</summary>
+    /// <summary>The hypervisor's live migration; null if it has none.</summary>
     IMigrationBackend? Migration => null;
 
     /// <summary>See <see cref="IFollowsOperations.Know"/>.</summary>

@@ -10,24 +10,24 @@ internal interface IGuestRuntime
     IEnumerable<ScannedGuest> Guests { get; }
 
     /// <summary>The guests that may be the cluster's.</summary>
-    /// <exception cref="IOException">They are not known.</exception>
+    /// <exception cref="IOException">The guests cannot be listed.</exception>
     List<VmProcess> Scan();
 
-    /// <summary>The same while <see cref="Scan"/> hangs. It may leave out the processes that are known.</summary>
-    /// <exception cref="IOException">They are not known.</exception>
+    /// <summary>The fallback while <see cref="Scan"/> hangs. It may leave out processes that are already known.</summary>
+    /// <exception cref="IOException">The guests cannot be listed.</exception>
     List<VmProcess> ScanLikely(Func<int, bool> isKnown) => Scan();
 
     /// <summary>A handle of a guest that a scan has found; null if that guest has ended since.</summary>
     IGuestHandle? Open(VmProcess process);
 }
 
-/// <summary>One run of a guest. It never comes to mean another one. Dispose of it only if it is not watched.</summary>
+/// <summary>A handle of one run of a guest. Unlike a pid, it is never reused. Dispose of it only if it is not watched.</summary>
 internal interface IGuestHandle : IDisposable
 {
     /// <summary>Whether the files that its process has open are this host's, and must be flushed after its end.</summary>
     bool HoldsImages { get; }
 
-    /// <summary>Kills it without waiting; false if it has ended.</summary>
+    /// <summary>Kills the guest without waiting. Returns false if it has already exited.</summary>
     bool Kill();
 
     /// <summary>Calls <paramref name="ended"/> once, on the monitor's thread, with how the guest has ended if that is known.</summary>

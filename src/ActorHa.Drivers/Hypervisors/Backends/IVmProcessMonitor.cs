@@ -4,12 +4,12 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors;
 
-/// <summary>What a backend may ask of the process monitor.</summary>
+/// <summary>The process monitor's services for backends.</summary>
 internal interface IVmProcessMonitor
 {
     /// <summary>
-    /// Executes a program that becomes the VM's process: watched, and reaped, from its first instant. Null where it could not be watched;
-    /// then it was killed.
+    /// Executes the program that becomes the VM's process, watches it from the start, and reaps it later. If the process cannot be watched,
+    /// it is killed and the result is null.
     /// </summary>
     WatchedVm? Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log);
 
@@ -28,11 +28,11 @@ internal interface IVmProcessMonitor
     /// <summary>Kills a process and waits for its end; false where it does not end.</summary>
     Task<bool> KillAsync(WatchedVm vm);
 
-    /// <summary>Tells what the hypervisor says of a running VM.</summary>
+    /// <summary>Publishes a hypervisor's event about a running VM.</summary>
     void Tell(VmName vm, GuestNews news);
 }
 
-/// <summary>What a hypervisor says of a running VM; see <see cref="VmNotice"/>.</summary>
+/// <summary>An event that a hypervisor reports for a running VM; see <see cref="VmNotice"/>.</summary>
 internal sealed record GuestNews(VmNoticeKind Kind, string Why, bool IsIoError = false)
 {
     internal static readonly GuestNews Resumed = new(VmNoticeKind.Resumed, "the guest has resumed");

@@ -6,8 +6,8 @@ using ActorHa.Drivers.Storage;
 namespace ActorHa.Drivers.Hypervisors.Inventory;
 
 /// <summary>
-/// What the disks of running unmanaged guests are, so that no VM starts on one of them under another name. A path is looked at once while
-/// a guest has it, and a search waits only briefly for that: the storage may hang.
+/// Finds the identities of the disks of running unmanaged guests, so that no VM starts on such a disk under another name. Each path is
+/// examined once while a guest uses it. A scan waits only briefly for that, because the storage may hang.
 /// </summary>
 internal sealed class GuestDiskIds
 {
@@ -20,7 +20,7 @@ internal sealed class GuestDiskIds
 
     internal GuestDiskIds(StorageSystem system) => (_identities, _reader) = (new(system), new(Read));
 
-    /// <summary>The same guests, with <see cref="HostGuest.DiskIds"/> where they are known.</summary>
+    /// <summary>Adds <see cref="HostGuest.DiskIds"/> to the guests for which they are known.</summary>
     internal async Task<IReadOnlyList<HostGuest>> AddAsync(IReadOnlyList<HostGuest> guests)
     {
         HashSet<string> paths = [.. guests.Where(NeedsIds).SelectMany(Paths)];

@@ -5,8 +5,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Inventory;
 
 /// <summary>
-/// What one hypervisor's files last said of its guests. They are read beside the searches, which wait only for a guest that has just
-/// started, and only briefly: the files may be on a file system that hangs.
+/// Caches one hypervisor's list of guests. The list is read in the background, because its file system may hang. A scan waits for it only
+/// at first and when a guest has just started, and only briefly.
 /// </summary>
 internal sealed class HypervisorGuests
 {
@@ -59,7 +59,7 @@ internal sealed class HypervisorGuests
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // What was read last stands.
+            // Keep the previous list.
             return false;
         }
     }

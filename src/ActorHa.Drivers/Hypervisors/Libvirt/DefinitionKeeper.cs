@@ -22,10 +22,10 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
     private readonly ConcurrentDictionary<VmName, string[]> _passedOn = new();
     private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
 
-    /// <summary>What people have done to definitions here, and what has become of it.</summary>
+    /// <summary>The changes that people have made to definitions here, and that ActorHa undoes.</summary>
     internal UndoneChanges Undone { get; } = new();
 
-    /// <summary>Takes in where the VMs belong. True if a definition may have to be written or removed now.</summary>
+    /// <summary>Updates where the VMs belong. Returns true if a definition may have to be written or removed now.</summary>
     internal bool Know(IReadOnlyDictionary<VmName, VmPlace> places)
     {
         var before = _places;
@@ -53,9 +53,11 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
 
     /// <summary>Writes a definition where one is missing and belongs.</summary>
     /// <param name="connection">To this host's libvirt.</param>
-    /// <param name="vm">Which.</param>
-    /// <param name="definition">The cluster's.</param>
-    /// <param name="records">Those of its last process here: libvirt dropped them if that ended without a definition.</param>
+    /// <param name="vm">The VM.</param>
+    /// <param name="definition">The cluster's definition.</param>
+    /// <param name="records">
+    /// The snapshot records of the VM's last process here. libvirt has dropped them if the domain was transient.
+    /// </param>
     internal void Add(LibvirtConnection connection, VmName vm, string definition, string records)
     {
         _arrived.TryRemove(vm, out _);
@@ -156,7 +158,7 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
                 + $"does not know yet: start it there with \"virsh start {definedAs}\", and on no other host";
         if (!IsToKeep(vm)) return SayChanged(definedAs, "on a host where it does not belong, or without the hook");
         var earlier = _passedOn.GetValueOrDefault(vm, []);
-        // Following it would undo what the cluster has changed since.
+        // Adopting an edit of an old definition would undo what the cluster has changed since.
         if (!isCurrent && !earlier.Contains(definition.Trim()))
             return SayChanged(definedAs, "from a text that is not the cluster's newest");
         var edited = DomainEdits.ForConfiguration(kept.Domain, vm, host);

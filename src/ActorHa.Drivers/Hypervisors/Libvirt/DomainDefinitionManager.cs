@@ -6,8 +6,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Takes libvirt's own definition of a VM out when the cluster begins to manage it: it could be started from that, by people or with the
-/// host, while it runs elsewhere. libvirt gets it back when the VM leaves the cluster. For the time between, see
+/// Removes libvirt's own definition of a VM when the cluster begins to manage it. Otherwise a person or autostart could start the VM from
+/// it while it runs elsewhere. The definition is restored when the VM leaves the cluster. For the time between, see
 /// <see cref="DefinitionKeeper"/>.
 /// </summary>
 internal sealed class DomainDefinitionManager(
@@ -36,7 +36,7 @@ internal sealed class DomainDefinitionManager(
     /// <summary>Whether there is anything to ask libvirt about.</summary>
     internal bool IsIdle => Vms.Count == 0 && _taken?.All() is null or { Count: 0 } && !Due().Any();
 
-    /// <summary>Takes in what the cluster manages.</summary>
+    /// <summary>Updates the managed VMs.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> vms) => Note(_managed with { Vms = vms });
 
     /// <summary>See <see cref="DefinitionKeeper.Know"/>.</summary>
@@ -49,7 +49,7 @@ internal sealed class DomainDefinitionManager(
         foreach (var vm in _returned.Keys.Where(vm => !givenBack.ContainsKey(vm))) _returned.TryRemove(vm, out _);
     }
 
-    /// <summary>Takes in whether that list is the newest: an agent that starts, or was cut off, reads lists of the past first.</summary>
+    /// <summary>Notes whether the list of managed VMs is current. An agent that starts, or was cut off, replays old lists first.</summary>
     internal void Confirm(bool isCurrent) => Note(_managed with { IsCurrent = isCurrent });
 
     /// <summary>Why libvirt could not have started the VM at the last look; null where it could.</summary>
@@ -82,16 +82,14 @@ internal sealed class DomainDefinitionManager(
         _managed = managed;
     }
 
-    /// <summary>Asked right before each change: a look may have hung in libvirt for long.</summary>
+    /// <summary>Checks the current list again just before each change, because the pass may have hung in libvirt for long.</summary>
     private bool IsSurelyManaged(VmName vm, bool isManaged) => _managed is { IsCurrent: true } now && now.Vms.ContainsKey(vm) == isManaged;
 
-    /// <summary>
-    /// Compares libvirt's definitions with the cluster's VMs and sets them right; what people must know of each. May hang with libvirt.
-    /// </summary>
+    /// <summary>Reconciles libvirt's definitions with the managed VMs, and describes each VM. Blocks if libvirt hangs.</summary>
     /// <exception cref="IOException">libvirt does not answer.</exception>
     internal List<VmDescription> Look(LibvirtConnection connection)
     {
-        // First: once its definition is taken out, a domain's records end with it.
+        // Read the snapshot records first: once a domain has no definition, libvirt drops them when it stops.
         follower.SyncRecords(connection);
         var defined = connection.Defined();
         var said = new List<VmDescription>();
@@ -116,7 +114,7 @@ internal sealed class DomainDefinitionManager(
         return said;
     }
 
-    /// <summary>The same of each VM: none can be started here.</summary>
+    /// <summary>Describes every VM as unable to start here, for the same reason.</summary>
     internal List<VmDescription> DescribeAll(string why) => [.. Vms.Keys.Select(vm => Describe(vm, CannotStart(_obstacles[vm] = why)))];
 
     private string WhyNoStart(LibvirtConnection connection, VmName vm, string definition) =>
@@ -156,7 +154,7 @@ internal sealed class DomainDefinitionManager(
         }
     }
 
-    /// <summary>libvirt's own definition, given back, would be older than what the VM has run with.</summary>
+    /// <summary>Applies the cluster's newest definition. If that has changed, libvirt's original XML is outdated and is dropped.</summary>
     private TakenDefinition Newest(VmName vm, TakenDefinition taken) =>
         _newest.TryGetValue(vm, out var newest) && newest != taken.Definition ? taken with { Definition = newest, Xml = null } : taken;
 
@@ -175,9 +173,9 @@ internal sealed class DomainDefinitionManager(
             if (domain.StartsWithHost) _taken.NoteAutostart(vm, had: true);
             domain.StartsWithHost = false;
             var xml = domain.Definition();
-            // Its end without a definition would take the TPM's store along: it is taken out when it does not run.
+            // libvirt would delete the TPM's state when the domain stops without a definition. So wait until it has stopped.
             if (domain.IsActive && DomainText.MayLoseTpm(xml)) return;
-            // Replaced, it keeps its snapshots and its saved memory.
+            // If the definition is replaced rather than removed, the domain keeps its snapshots and its saved memory.
             var isReplaced = definedAs == name && _keeper.IsToKeep(vm) && _keeper.Write(connection, vm, definition);
             if (isReplaced) taken = taken with { IsDefined = true };
             else domain.Undefine(DomainText.HasTpm(xml));
@@ -238,7 +236,7 @@ internal sealed class DomainDefinitionManager(
         }
         catch (Exception e) when (e is IOException or FormatException)
         {
-            // With the next look: a domain of that name may run under another identity until it ends.
+            // The next pass tries again. A domain of that name may be running under another UUID.
         }
     }
 

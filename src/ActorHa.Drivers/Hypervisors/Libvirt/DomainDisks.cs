@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal static class DomainDisks
 {
-    /// <summary>What belongs to a disk's image, as opposed to how the guest sees the disk.</summary>
+    /// <summary>The elements that describe a disk's image, as opposed to how the guest sees the disk.</summary>
     private static readonly string[] ImageParts = ["source", "backingStore", "auth", "encryption"];
 
     private static readonly string[] Location = ["file", "dev", "dir", "pool", "volume", "protocol", "name", "path", "namespace"];
@@ -61,7 +61,7 @@ internal static class DomainDisks
     internal static IEnumerable<XElement> DisksIn(XElement domain) =>
         domain.Elements("devices").Elements("disk").Where(disk => (string?)disk.Attribute("device") is not ("cdrom" or "floppy"));
 
-    /// <summary>What a disk is known by.</summary>
+    /// <summary>The target device that identifies a disk, such as <c>vda</c>.</summary>
     internal static string? TargetOf(XElement disk) => (string?)disk.Element("target")?.Attribute("dev");
 
     /// <summary>Where a definition does not spell out a backing chain, libvirt reads it from the images at each start.</summary>
@@ -72,7 +72,7 @@ internal static class DomainDisks
         return IsSameImage(backing, live.Element("backingStore") ?? new XElement("backingStore"), fill);
     }
 
-    /// <summary>Without what libvirt adds to a running domain, such as default ports.</summary>
+    /// <summary>An image's location as comparable text, without what libvirt adds to a running domain, such as default ports.</summary>
     private static string NameOf(XElement? source)
     {
         if (source is null) return "";
@@ -108,7 +108,7 @@ internal static class DomainDisks
             (string?)controller.Attribute("type") == "scsi" && ((string?)controller.Attribute("index") ?? "0") == index;
     }
 
-    /// <summary>A running device without what holds for this process alone.</summary>
+    /// <summary>Copies a running domain's device without the details that apply only to the present process.</summary>
     private static XElement Cleaned(XElement live)
     {
         var device = new XElement(live);

@@ -11,7 +11,7 @@ internal static class DomainEdits
 {
     private static readonly string[] SecretWords = ["passw", "secret", "token", "key=", "cookie"];
 
-    /// <summary>Without what ActorHa adds, and printed as libvirt does, so that a comparison shows only the changed lines.</summary>
+    /// <summary>Removes ActorHa's additions and formats the XML as libvirt does, so that a diff shows only the edited lines.</summary>
     internal static string ForConfiguration(XElement edited, VmName vm, MemberName host)
     {
         var domain = XElement.Parse(DomainText.ForKeeping(edited.ToString(), vm, host, edited.Element("name")?.Value));
@@ -29,7 +29,9 @@ internal static class DomainEdits
         return isNew ? "with a password or the like, which every member's journal would keep" : null;
     }
 
-    /// <summary>A <c>secret</c> element only refers to one of libvirt's secrets. Free text counts if it speaks of any.</summary>
+    /// <summary>
+    /// The values that may be secrets. A <c>secret</c> element is only a reference; free text counts if it has a word such as "token".
+    /// </summary>
     private static IEnumerable<string> SecretsIn(string xml)
     {
         foreach (var element in LibvirtDomain.Read(xml, out _)?.Element.Descendants() ?? [])

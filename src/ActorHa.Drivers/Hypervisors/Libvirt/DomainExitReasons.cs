@@ -27,7 +27,7 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
     private readonly ConcurrentDictionary<VmName, long> _pressedByOthers = new();
     private readonly ConcurrentDictionary<VmName, long> _pressedByUs = new();
 
-    /// <summary>A new life: what was heard of the one before says nothing.</summary>
+    /// <summary>Forgets how the VM's previous run ended, because a new run begins.</summary>
     internal void Begin(VmName vm) => _ends.TryRemove(vm, out _);
 
     /// <summary>ActorHa is about to press the VM's power button.</summary>
@@ -37,7 +37,7 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
     internal bool IsShuttingDown(VmName vm) =>
         _pressedByOthers.TryGetValue(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < shutdownTimeout;
 
-    /// <summary>Takes in an event.</summary>
+    /// <summary>Applies one of libvirt's events.</summary>
     internal void Hear(VmName vm, DomainEvent told)
     {
         switch (told.Kind)
@@ -46,7 +46,7 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
                 var isOurs = _pressedByUs.TryRemove(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < OwnPressWithin;
                 if (!isOurs) _pressedByOthers[vm] = Stopwatch.GetTimestamp();
                 break;
-            // A reboot, too, may be a shutdown that is followed by this.
+            // A reboot may also appear as a shutdown that is followed by one of these events.
             case DomainEventKind.Started or DomainEventKind.Resumed:
                 Begin(vm);
                 break;
@@ -72,13 +72,13 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
         if (told.Kind is DomainEventKind.Started or DomainEventKind.Stopped or DomainEventKind.Reset) _pressedByOthers.TryRemove(vm, out _);
     }
 
-    /// <summary>Done when libvirt has told the end of this life; perhaps never.</summary>
+    /// <summary>Why the present run ended. Completes when libvirt reports the exit, which may be never.</summary>
     internal Task<string?> WhyAsync(VmName vm) => Of(vm).Why.Task;
 
-    /// <summary>Whether the events allow that it was migrated. Done when libvirt has told the end; perhaps never.</summary>
+    /// <summary>Whether the guest may have been migrated. Completes when libvirt reports the exit, which may be never.</summary>
     internal Task<bool> MayHaveMovedAsync(VmName vm) => Of(vm).Moved.Task;
 
-    /// <summary>What a person or a tool has done to end it; null = nothing. Done when libvirt has told the end; perhaps never.</summary>
+    /// <summary>The operation that ended the run; null = none. Completes when libvirt reports the exit, which may be never.</summary>
     internal Task<OperationKind?> TaskAsync(VmName vm) => Of(vm).By.Task;
 
     private static OperationKind? TaskThatStopped(int detail) => detail switch

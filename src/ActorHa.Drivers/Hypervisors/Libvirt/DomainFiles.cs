@@ -46,7 +46,7 @@ internal sealed class DomainFiles(LibvirtOptions options, string driver)
         }
     }
 
-    /// <summary>None where this user may not look: such a libvirt is not this agent's, and its processes are listed anyway.</summary>
+    /// <summary>Lists no files if access is denied: that libvirt is not this agent's, and its processes are listed anyway.</summary>
     private static List<FileInfo> FilesIn(string folder, string pattern) => Directory.Exists(folder)
         ? [.. new DirectoryInfo(folder).EnumerateFiles(pattern, new EnumerationOptions { AttributesToSkip = 0 }).Where(file => file.Exists)]
         : [];

@@ -25,7 +25,7 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
     /// <summary>The VM's newest process here; null where there was none since its last start.</summary>
     internal FollowedDomain? Of(VmName vm) => _domains.GetValueOrDefault(vm);
 
-    /// <summary>Takes in what the cluster manages. What has left is followed to its end.</summary>
+    /// <summary>Updates the managed VMs. A VM that has left the cluster is followed until its process exits.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
         lock (_gate)
@@ -58,10 +58,10 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
         return domain.SyncRecordsAsync();
     }
 
-    /// <summary>A search has met this process: covers a change that the kernel did not announce.</summary>
+    /// <summary>Called with each scan, in case inotify has missed a change of the status file.</summary>
     internal void Poll(VmProcess process) => Follow(process)?.Poll();
 
-    /// <summary>libvirt has told something of a domain, or has replaced its status file.</summary>
+    /// <summary>Rereads a domain after an event from libvirt, or after its status file was replaced.</summary>
     internal void Changed(string name)
     {
         foreach (var (_, domain) in _domains)
@@ -82,12 +82,12 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
             }
             catch (LibvirtException) when (connection.IsAlive)
             {
-                // It has just ended, or a record was deleted while the list was read.
+                // The domain has just stopped, or a record was deleted while the list was read.
             }
         }
     }
 
-    /// <summary>A process has ended: libvirt's last word on it, and whether that is known to be the last.</summary>
+    /// <summary>Notes a process's exit. Returns its last known status, and whether that is certain to be the final one.</summary>
     internal (DomainStatus? Status, bool IsFinal) End(VmProcess process)
     {
         _unread.TryRemove(process.Vm, out _);
@@ -96,7 +96,7 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
         return (domain.Status, isFinal);
     }
 
-    /// <summary>What people must know of a VM that runs here; empty = nothing.</summary>
+    /// <summary>A problem with a VM that runs here, for the operator; empty if there is none.</summary>
     internal string TroubleOf(VmName vm)
     {
         if (_unread.TryGetValue(vm, out var unread) && IsOverdue(unread.Pid, unread.Since))
@@ -129,7 +129,7 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
             _starts.Remove(vm);
             var records = start?.Records ?? new RecordKeeper(FolderOf(vm), process.Epoch?.ToString() ?? $"pid {process.Pid}");
             var domain = new FollowedDomain(process, status, definition, records, parts);
-            // Before anybody can ask: a process whose disks were not compared yet would be reported as unchanged.
+            // Read before publishing the domain: a process whose disks were not compared yet would be reported as unchanged.
             domain.Read();
             return _domains[vm] = domain;
         }
@@ -137,7 +137,7 @@ internal sealed class DomainFollower(FollowingParts parts) : IDisposable
 
     private string FolderOf(VmName vm) => Path.Combine(parts.RuntimeDirectory, vm.Value);
 
-    /// <summary>From the first domain on: the folder does not exist before libvirt's daemon has run.</summary>
+    /// <summary>Begins to watch the status files. Called with the first domain, because libvirt's daemon creates the folder.</summary>
     private void Watch()
     {
         if (_watcher is not null || _isClosed) return;

@@ -6,8 +6,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Which VM a domain is. People may call it otherwise than the cluster calls its VM: its identity (UUID) tells. What carries the name of
-/// a VM counts as that VM too, since a copy that was defined anew has another identity; <see cref="NamesakeDomains"/> has the exception.
+/// Maps libvirt's domains to the cluster's VMs. A domain may have another name than its VM, and is then recognised by its UUID. A domain
+/// with a VM's name also counts as that VM, because a redefined copy has a new UUID. <see cref="NamesakeDomains"/> has the exception.
 /// </summary>
 internal sealed class DomainIds
 {
@@ -36,7 +36,7 @@ internal sealed class DomainIds
         return _lastNames[vm] = name;
     }
 
-    /// <summary>The last answer of <see cref="NameFor"/>, for who cannot ask libvirt.</summary>
+    /// <summary>The last result of <see cref="NameFor"/>, for callers that have no connection to libvirt.</summary>
     internal string LastName(VmName vm) => _lastNames.GetValueOrDefault(vm, vm.Value);
 
     /// <summary>The names under which an earlier agent may have started the VM.</summary>
@@ -52,7 +52,7 @@ internal sealed class DomainIds
         return domain is null;
     }
 
-    /// <summary>Takes in what the cluster manages. What has left may still run, and be stopped.</summary>
+    /// <summary>Updates the managed VMs. A removed VM stays known until it is released, because it may still have to be stopped.</summary>
     internal void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
         _released = [.. _released.Where(vm => !definitions.ContainsKey(vm))];
@@ -80,7 +80,7 @@ internal sealed class DomainIds
         return disks.IsEmpty || disks.Names.Any(disk => disk.Contains('{', StringComparison.Ordinal)) ? null : disks;
     }
 
-    /// <summary>A process of libvirt's, as its VM's.</summary>
+    /// <summary>Assigns one of libvirt's processes to its VM.</summary>
     internal VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
         var id = IdIn(arguments);

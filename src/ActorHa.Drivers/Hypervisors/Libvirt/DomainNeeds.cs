@@ -3,7 +3,9 @@ using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>What a domain's XML needs of a host. libvirt is asked only for its own objects: pools, networks, filters and secrets.</summary>
+/// <summary>
+/// Checks that this host has what a domain's XML needs. libvirt is asked only for its pools, networks, filters and secrets.
+/// </summary>
 /// <param name="needs">Collects what is missing.</param>
 /// <param name="libvirt">A connection, opened when it is first needed; null where the daemon is known not to answer.</param>
 internal sealed class DomainNeeds(HostNeeds needs, Func<LibvirtConnection?> libvirt)
@@ -15,7 +17,7 @@ internal sealed class DomainNeeds(HostNeeds needs, Func<LibvirtConnection?> libv
         where path is ['/', ..]
         select new HostFolder(path);
 
-    /// <summary>Looks for all of it.</summary>
+    /// <summary>Checks everything that the domain needs.</summary>
     /// <exception cref="IOException">libvirt does not answer.</exception>
     internal void Check(XElement domain)
     {

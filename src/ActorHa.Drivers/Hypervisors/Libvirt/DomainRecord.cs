@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <param name="Name">Its name.</param>
 /// <param name="Parent">The name of the one that it follows; null for a root.</param>
 /// <param name="IsCurrent">The domain's current snapshot.</param>
-/// <param name="Xml">As libvirt takes it back.</param>
+/// <param name="Xml">The XML with which libvirt can redefine the record.</param>
 internal sealed record DomainRecord(string Kind, string Name, string? Parent, bool IsCurrent, string Xml)
 {
     internal const string Snapshot = "snapshot", Checkpoint = "checkpoint";

@@ -10,7 +10,9 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
     /// <param name="connection">To this host's libvirt.</param>
     /// <param name="vm">The former VM.</param>
     /// <param name="taken">What this host knows of it, with the cluster's last definition.</param>
-    /// <param name="given">What the journal says. Null beside older members: it is then defined where it was before, or runs.</param>
+    /// <param name="given">
+    /// The journal's record of the release. Null beside older members: the domain is then defined where it was before, or runs.
+    /// </param>
     /// <exception cref="IOException">libvirt refuses, or does not answer.</exception>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal void Return(LibvirtConnection connection, VmName vm, TakenDefinition taken, GivenBackVm? given)
@@ -24,7 +26,7 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
         }
         else if (!isToKeep && given is not null && IsLeftOver(taken, new KeptDefinition(domain.Definition()))) Remove(domain);
         else if (taken.IsOut) Unmark(connection, vm, name, taken, new KeptDefinition(domain.Definition()));
-        // libvirt never forgot its own, which knows nothing of what the VM did on another host.
+        // libvirt's original definition was never removed, and lacks the changes of disks that were made on another host.
         else if (taken.Xml is null) Define(connection, vm, name, WithDisksOf(taken, vm, domain.Definition()));
         if (given is not { Autostart: true, Definition: not null } || given.Host != host) return;
         using var defined = connection.Find(name);
@@ -38,7 +40,10 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
         return connection.NameOf(uuid) ?? (former is not null && DomainIds.IsFree(connection, former) ? former : vm.Value);
     }
 
-    /// <summary>A person's own definition stays, and so does one with other images: it may be the only record of the newest.</summary>
+    /// <summary>
+    /// Whether a definition may be removed. A person's own stays, and so does one with other images: it may be the only record of the
+    /// newest.
+    /// </summary>
     private static bool IsLeftOver(TakenDefinition taken, KeptDefinition kept) =>
         !taken.IsOut || kept is { IsMarked: true, HasOtherImages: false };
 
@@ -54,7 +59,7 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
             ? taken.Xml!
             : DomainText.ForKeeping(taken.Xml ?? taken.Definition, vm, host, name);
 
-    /// <summary>What a person has changed in the definition that ActorHa kept stays.</summary>
+    /// <summary>Removes ActorHa's marks from the definition that it kept, and preserves a person's edits.</summary>
     private void Unmark(LibvirtConnection connection, VmName vm, string name, TakenDefinition taken, KeptDefinition kept)
     {
         if (!kept.IsMarked) return;
@@ -65,7 +70,7 @@ internal sealed class DomainReturner(LibvirtOptions options, MemberName host, Do
     private string WithDisksOf(TakenDefinition taken, VmName vm, string xml) =>
         DomainDisks.Follow(xml, DomainText.Read(taken.Definition, vm, host, Epoch.None), text => text);
 
-    /// <summary>With the disks and records of its last process here: the journal does not follow a VM that has left the cluster.</summary>
+    /// <summary>Defines the domain with the disks and records of its last process here. The journal no longer follows the VM.</summary>
     private void Define(LibvirtConnection connection, VmName vm, string name, string xml)
     {
         var last = follower.Of(vm) is { RanLast: true } followed ? followed : null;

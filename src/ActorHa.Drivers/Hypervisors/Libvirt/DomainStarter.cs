@@ -9,20 +9,20 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Starts it, and returns null when it runs. Otherwise the reason why it has to wait for a person.</summary>
-    /// <exception cref="IOException">It did not start.</exception>
+    /// <summary>Starts the domain. Returns null when it runs, or else the reason why a person has to act.</summary>
+    /// <exception cref="IOException">The domain did not start.</exception>
     internal string? Start(LibvirtConnection connection, StartOrder order, string name, string xml, CancellationToken mayGoOn)
     {
         using var permit = permits.Lay("libvirt", name, order.Epoch);
         using var found = connection.Find(name);
-        // That question waits while libvirt calls the hook for somebody else.
+        // The lookup may have blocked for long, while libvirt called the hook for somebody else's start.
         if (mayGoOn.IsCancellationRequested) throw new IOException("the start was cancelled");
         if (found is { IsActive: false, IsPersistent: true } domain)
         {
             var kept = new KeptDefinition(domain.Definition());
             if (domain.HasSavedMemory && order.RestoresMemory) return Restore(domain, order, name);
             if (WhyNotOnTheseDisks(order, name, kept) is { } why) return why;
-            // It would be restored by the next "virsh start", into disks that have changed since.
+            // The next "virsh start" would restore this memory onto disks that have changed since.
             if (domain.HasSavedMemory) domain.RemoveSavedMemory();
             if (!DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited)
                 domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
@@ -68,7 +68,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
         return null;
     }
 
-    /// <summary>The VM has no process, but libvirt may still be clearing away what it had for the last one.</summary>
+    /// <summary>Creates the domain, and retries while libvirt is still cleaning up after the VM's last process.</summary>
     private void Create(LibvirtConnection connection, string xml)
     {
         // libvirt's calls block, so a start has a thread of its own, which may sleep.
@@ -81,7 +81,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
             }
             catch (LibvirtException e) when (e.Code is LibvirtCalls.OperationInvalid or LibvirtCalls.OperationFailed)
             {
-                // "Already active", "already being removed". The codes mean other things as well, which do not pass.
+                // The codes stand for "already active" and "already being removed", but also for permanent errors.
                 if (Stopwatch.GetElapsedTime(since) >= options.Patience) throw;
             }
         }

@@ -33,7 +33,7 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
     /// <summary>libvirt has not let the guest run yet.</summary>
     internal bool IsStarting => (State, Reason) is ("paused", "starting up") or ("shutoff", _);
 
-    /// <summary>Why the guest does nothing though its process lives; null where it runs, starts or shuts down.</summary>
+    /// <summary>Why the guest is not executing although its process exists; null if it is running, starting or shutting down.</summary>
     internal GuestNews? Standstill => (State, Reason) switch
     {
         // A restart would cut the dump short.
@@ -51,7 +51,7 @@ internal sealed record DomainStatus(int Pid, string State, string Reason, string
     /// <summary>The file of a domain.</summary>
     internal static string FileOf(string directory, string domain) => Path.Combine(directory, $"{domain}.xml");
 
-    /// <summary>Reads it; null where there is none, or none that can be understood.</summary>
+    /// <summary>Reads a domain's status file; null if it is missing or cannot be parsed.</summary>
     internal static DomainStatus? Read(string directory, string domain)
     {
         try

@@ -8,8 +8,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// A domain's XML for libvirt, from a VM's definition. What libvirt would invent anew at each start (identity, network addresses) is made
-/// of the VM's name: the guest is the same on every host.
+/// Builds a domain's XML from a VM's definition. A missing UUID or MAC address is derived from the VM's name. libvirt would generate new
+/// ones at each start, and the guest must be the same on every host.
 /// </summary>
 internal static class DomainText
 {
@@ -18,7 +18,7 @@ internal static class DomainText
 
     private const string EpochEntry = OwnEntries + "epoch";
 
-    /// <summary>Stands where the epoch would: libvirt lets an entry of saved memory be replaced, but not added.</summary>
+    /// <summary>A placeholder for the epoch's entry: libvirt lets an entry of saved memory be replaced, but not added.</summary>
     private const string KeptEntry = OwnEntries + "kept";
 
     /// <summary>Names the VM of a domain that is called otherwise, so that any agent recognises its process.</summary>
@@ -28,12 +28,12 @@ internal static class DomainText
     internal static string Named(string xml, VmName vm, string name) =>
         name == vm.Value ? xml : WithEntry(Renamed(XElement.Parse(xml), name), VmEntry, vm.Value);
 
-    /// <summary>For a start: the process will carry the epoch as those of other hypervisors do.</summary>
+    /// <summary>The XML for a start. It puts the epoch into the process's arguments, as for plain QEMU.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal static string ForStart(string definition, VmName vm, MemberName host, Epoch epoch) =>
         WithEntry(KeepingTpm(Read(definition, vm, host, epoch)), EpochEntry, epoch.Number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>For libvirt to keep on the host where the VM belongs. It has no epoch.</summary>
+    /// <summary>The XML of the persistent definition on the VM's host. It has no epoch.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal static string ForOwner(string definition, VmName vm, MemberName host) =>
         WithEntry(KeepingTpm(Read(definition, vm, host, Epoch.None)), KeptEntry, "yes");
@@ -54,7 +54,7 @@ internal static class DomainText
     /// <summary>Whether a domain's XML has this UUID.</summary>
     internal static bool HasIdentity(string xml, string uuid) => LibvirtDomain.Read(xml, out _)?.Uuid == Guid.Parse(uuid);
 
-    /// <summary>libvirt writes it as <c>-fw_cfg name=NAME,string=VALUE</c>.</summary>
+    /// <summary>Adds a firmware entry, which libvirt passes to QEMU as <c>-fw_cfg name=NAME,string=VALUE</c>.</summary>
     private static string WithEntry(XElement domain, string name, string value)
     {
         var info = domain.Elements("sysinfo").FirstOrDefault(s => (string?)s.Attribute("type") == "fwcfg");
@@ -76,14 +76,14 @@ internal static class DomainText
         return domain;
     }
 
-    /// <summary>libvirt removes the TPM's store of a domain whose definition it does not keep, when that ends.</summary>
+    /// <summary>Makes the TPM's state persistent. Otherwise libvirt deletes it when a transient domain stops.</summary>
     private static XElement KeepingTpm(XElement domain)
     {
         foreach (var tpm in EmulatedTpms(domain)) tpm.SetAttributeValue("persistent_state", "yes");
         return domain;
     }
 
-    /// <summary>For libvirt to keep when the VM has left the cluster.</summary>
+    /// <summary>The XML that libvirt keeps after the VM has left the cluster.</summary>
     /// <exception cref="FormatException">The definition is no domain.</exception>
     internal static string ForKeeping(string definition, VmName vm, MemberName host, string? name = null) =>
         Renamed(Read(definition, vm, host, Epoch.None), name ?? vm.Value).ToString(SaveOptions.DisableFormatting);
@@ -112,7 +112,7 @@ internal static class DomainText
             throw new FormatException($"the definition is not a libvirt domain, but {why}");
         var domain = read.Element;
         Fill(domain, text => Filled(text, vm, host, epoch));
-        // Taken from a domain that ActorHa had started or defined.
+        // The definition may have been copied from a domain that ActorHa had started or defined.
         KeptDefinition.RemoveMark(WithoutEntries(domain, EpochEntry, KeptEntry, VmEntry));
         domain.SetElementValue("name", vm.Value);
         if (domain.Element("uuid") is null) domain.Add(new XElement("uuid", new Guid(Invented(vm, "uuid").AsSpan(0, 16))));

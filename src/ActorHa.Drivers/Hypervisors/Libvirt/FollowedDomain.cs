@@ -4,7 +4,9 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>One process of libvirt's: its disks, its records and whether its guest runs. That is kept after its end.</summary>
+/// <summary>
+/// Tracks one run of a domain: its disks, its snapshot records, and whether its guest is paused. The data outlasts the process.
+/// </summary>
 internal sealed class FollowedDomain
 {
     private readonly Lock _gate = new();
@@ -27,7 +29,7 @@ internal sealed class FollowedDomain
 
     internal int Pid => _process.Pid;
 
-    /// <summary>What libvirt calls it.</summary>
+    /// <summary>The domain's name in libvirt.</summary>
     internal string Name => _process.Id ?? _process.Vm.Value;
 
     internal RecordKeeper Records { get; }
@@ -40,15 +42,17 @@ internal sealed class FollowedDomain
 
     internal bool HasEnded => _hasEnded;
 
-    /// <summary>It is being migrated, or waits to be resumed after that. Questions to libvirt would lengthen the guest's pause.</summary>
+    /// <summary>
+    /// Whether the domain is being migrated, or waits to be resumed. Calls to libvirt would then lengthen the guest's pause.
+    /// </summary>
     internal bool IsInTransit =>
         _status.Job is DomainStatus.Sending or DomainStatus.Receiving
         || (_process.CameByMigration && _stamped == 0 && _status.State == "paused");
 
-    /// <summary>It still ran when its VM left the cluster: nobody has newer disks or records.</summary>
+    /// <summary>Whether the domain was running when its VM left the cluster, so that no host has newer disks or records.</summary>
     internal bool RanLast { get; set; }
 
-    /// <summary>Takes in the cluster's newest definition.</summary>
+    /// <summary>Compares the disks with the cluster's newest definition from now on.</summary>
     internal void Rebase(string definition)
     {
         lock (_gate)
@@ -58,7 +62,7 @@ internal sealed class FollowedDomain
     /// <summary>Reads the status file; false where it is no longer this process's.</summary>
     internal bool Read()
     {
-        // Under the lock: of two readers the one with the older file must not come last.
+        // Read under the lock, so that a concurrent reader cannot overwrite a newer status with an older one.
         lock (_gate)
         {
             _written = File.GetLastWriteTimeUtc(DomainStatus.FileOf(_parts.StatusDirectory, Name));
@@ -70,14 +74,14 @@ internal sealed class FollowedDomain
         }
     }
 
-    /// <summary>The same, where the file is new.</summary>
+    /// <summary>Reads the status file if it has changed.</summary>
     internal void Poll()
     {
         lock (_gate)
             if (File.GetLastWriteTimeUtc(DomainStatus.FileOf(_parts.StatusDirectory, Name)) != _written) Read();
     }
 
-    /// <summary>Its process has ended; whether libvirt's last word on it could still be read.</summary>
+    /// <summary>Notes the process's exit. Returns whether its final status file could still be read.</summary>
     internal bool End()
     {
         _hasEnded = true;
@@ -87,7 +91,7 @@ internal sealed class FollowedDomain
     /// <summary>Has the records restored and read, on a thread of its own: that needs libvirt's daemon.</summary>
     internal Task SyncRecordsAsync() => _hasEnded || _status.IsStarting ? Task.CompletedTask : _sync.Ask();
 
-    /// <summary>The same on a connection that is open.</summary>
+    /// <summary>Restores and reads the snapshot records over an open connection.</summary>
     /// <exception cref="IOException">libvirt does not answer.</exception>
     internal bool SyncRecords(LibvirtConnection connection)
     {
@@ -110,7 +114,7 @@ internal sealed class FollowedDomain
         }
         catch (IOException)
         {
-            // With the next look, which also reports a daemon that does not answer.
+            // The next periodic pass tries again, and also reports a daemon that does not answer.
             return false;
         }
     }
@@ -135,12 +139,12 @@ internal sealed class FollowedDomain
     }
 }
 
-/// <summary>What following a domain needs.</summary>
+/// <summary>The dependencies that <see cref="DomainFollower"/> shares with each <see cref="FollowedDomain"/>.</summary>
 /// <param name="Host">This host's name.</param>
 /// <param name="StatusDirectory">Where libvirt keeps its status files.</param>
 /// <param name="RuntimeDirectory">Where this host's VMs have their folders.</param>
 /// <param name="Line">This host's libvirt.</param>
-/// <param name="Tell">Hears what happens to a running VM; must not block.</param>
+/// <param name="Tell">Publishes a running VM's events; must not block.</param>
 internal sealed record FollowingParts(
     MemberName Host, string StatusDirectory, string RuntimeDirectory, LibvirtClient Line, Action<VmName, GuestNews> Tell)
 {

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// leaves <c>NAME.starting</c> before it asks, and the start counts as open until the daemon shows that it is over.
 /// </summary>
 /// <param name="folder">Where the hook leaves its markers.</param>
-/// <param name="options">What is known of libvirt.</param>
+/// <param name="options">The libvirt driver's settings.</param>
 /// <param name="line">This host's libvirt.</param>
 /// <param name="ids">Which VM a domain is.</param>
 internal sealed class GrantedStarts(string folder, LibvirtOptions options, LibvirtClient line, DomainIds ids)
@@ -19,7 +19,7 @@ internal sealed class GrantedStarts(string folder, LibvirtOptions options, Libvi
     /// <summary>The hook gives up before this. Later, its process id may be another program's.</summary>
     private static readonly TimeSpan LongestHook = TimeSpan.FromMinutes(1);
 
-    // Markers are not deleted: the hook may be replacing one at that moment.
+    // The markers of starts that have finished. Their files stay, because the hook may be replacing one at any moment.
     private readonly ConcurrentDictionary<string, Marker> _over = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SingleFlightWorker<bool>> _questions = new(StringComparer.Ordinal);
 

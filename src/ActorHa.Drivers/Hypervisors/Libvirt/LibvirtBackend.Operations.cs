@@ -6,10 +6,10 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// What people and tools do to domains. It is read from files and events, so a daemon that hangs delays no search.
+// This part reports the operations that people and tools run on domains. It uses files and events, so a hung daemon delays no scan.
 internal sealed partial class LibvirtBackend
 {
-    /// <summary>A search waits no longer for the daemon's word on a start.</summary>
+    /// <summary>How long a scan waits for the daemon to say whether a start has finished.</summary>
     private static readonly TimeSpan StartQuestion = TimeSpan.FromMilliseconds(200);
 
     private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
@@ -27,7 +27,7 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout)
     {
-        // First: a start that is over by now has left its status file.
+        // Check the pending starts first: one that has finished by now has written its status file.
         var starting = await _granted.OpenAsync(StartQuestion);
         return _keeper.Vms.Keys.ToDictionary(vm => vm, vm => ActivityOf(vm, starting.Contains(vm) || _starts.IsOpen(vm)));
     }
@@ -44,7 +44,10 @@ internal sealed partial class LibvirtBackend
         return new VmActivity { Task = task, IsBusy = isStarting || task is not null || status.Job.Length > 0 };
     }
 
-    /// <summary>Once the journal has the VM on another host, a later failover to this one must not hear of the old migration.</summary>
+    /// <summary>
+    /// Whether the VM was migrated away. That is forgotten once the journal has it elsewhere, so that a later failover to this host does
+    /// not see it.
+    /// </summary>
     private bool HasLeft(VmName vm)
     {
         var hasLeft = _migrated.HasLeft(vm);

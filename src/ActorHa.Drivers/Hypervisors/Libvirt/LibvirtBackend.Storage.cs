@@ -4,7 +4,7 @@ using ActorHa.Drivers.Storage;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// What the storage drivers need of a domain.
+// This part describes a domain's disks to the storage drivers.
 internal sealed partial class LibvirtBackend
 {
     /// <inheritdoc/>

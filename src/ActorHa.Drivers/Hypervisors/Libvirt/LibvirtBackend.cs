@@ -8,14 +8,14 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// VMs that libvirt makes from the cluster's definition. libvirt keeps a definition of its own only where the VM belongs, and only behind
-/// the hook.
+/// The backend for libvirt, which starts domains from the cluster's definitions. A persistent definition exists only on the VM's own host,
+/// and only if the hook guards it.
 /// </summary>
 internal sealed partial class LibvirtBackend : IHypervisorBackend
 {
     /// <summary>
-    /// The daemon may still hold an order of an agent that has died. It read that before it answered this one, and begins it, to be seen by
-    /// all, well within this time.
+    /// The daemon may still hold a start request of an agent that has died. It has read that request before its first answer to this agent,
+    /// and the start becomes visible well within this time.
     /// </summary>
     private static readonly TimeSpan Leftover = TimeSpan.FromSeconds(1);
 
@@ -44,7 +44,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     private IVmProcessMonitor _processes = null!;
     private DelegatedStart _starts = null!;
 
-    /// <param name="options">What it must know of libvirt.</param>
+    /// <param name="options">The libvirt driver's settings.</param>
     /// <param name="host">This host's name.</param>
     /// <param name="runtimeDirectory">Where this host's VMs have their folders.</param>
     internal LibvirtBackend(LibvirtOptions options, MemberName host, string runtimeDirectory)
@@ -79,7 +79,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, string> definitions)
     {
-        // One that has left may still run, and be stopped.
+        // No VM is removed here: one that has left the cluster may still be running, and have to be stopped.
         foreach (var vm in definitions.Keys) _ours[vm] = true;
         _ids.Know(definitions);
         _follower.Know(definitions);
@@ -117,7 +117,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
-        // libvirt's own line to QEMU, by the name that it gives to it in every process.
+        // libvirt gives its QEMU monitor this ID in every process.
         foreach (var argument in arguments)
             if (argument.StartsWith("socket,id=charmonitor,", StringComparison.Ordinal))
                 return _ids.Claim(process, arguments) with { Driver = Driver };
@@ -144,7 +144,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         string? blocked = null;
         string? Start(LibvirtConnection connection)
         {
-            // The opening may have hung for long. Whoever asked has gone, and this start would surprise everybody.
+            // Connecting may have hung for long. Do not start the VM if the caller has given up meanwhile.
             if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
             if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
             // A failure, and not a wait: another host can run the VM.
@@ -169,12 +169,12 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         {
             var name = vm.Process.Id ?? vm.Process.Vm.Value;
             if (await LibvirtClient.OnThread(() => Press(vm.Process.Vm, name, cancel)).WaitAsync(cancel) is { } known) return known;
-            // libvirt's daemon is away, perhaps for a moment: the guest has its grace to be asked in.
+            // libvirt's daemon may only be restarting. Keep trying during the grace period.
             await Task.Delay(Again, cancel);
         }
     }
 
-    /// <summary>Whether libvirt knows the VM; null where it could not be asked.</summary>
+    /// <summary>Presses the power button. Returns whether libvirt knows the domain; null if libvirt could not be reached.</summary>
     private bool? Press(VmName vm, string name, CancellationToken cancel)
     {
         try
@@ -183,7 +183,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
             {
                 using var domain = connection.Find(name);
                 if (domain is null) return false;
-                // Later it might be another life of the VM that is asked to end.
+                // After a cancellation, the press might reach a later run of the VM.
                 if (cancel.IsCancellationRequested) return true;
                 Wake(domain, name);
                 _ends.ExpectPress(vm);
@@ -217,7 +217,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public async Task<Departure> DepartureAsync(VmProcess process)
     {
-        // libvirt notes a migration there before it begins one, and removes the file only when it has dealt with the end.
+        // libvirt notes a migration in the status file before it begins, and removes the file only after it has handled the exit.
         var (status, isFinal) = _follower.End(process);
         if (_migration.HasSent(process))
         {
@@ -240,11 +240,11 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         // Saved memory and snapshots carry the epoch of their run, so a permit that was left behind would let them pass.
         foreach (var name in _ids.NamesOf(vm)) _permits.Revoke(Driver, name);
         if ((await _granted.OpenAsync(_options.Patience)).Contains(vm)) return "libvirt may still be starting it for somebody else";
-        // It may have begun after the stop had looked for the last time.
+        // A process may have appeared after the stop's last scan.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has made pid {late.Process.Pid} since";
         try
         {
-            // Stops are given again and again: one question of each VM at a time.
+            // Stops are retried, so allow only one call to libvirt for each VM at a time.
             return await _held.GetOrAdd(vm, _ => new SingleFlightWorker<string?>(() => WhyHeld(vm)))
                 .Ask().WaitAsync(_options.Patience * 2, cancel);
         }
@@ -279,7 +279,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     private string? WhyHeld(LibvirtConnection connection, VmName vm)
     {
         if (_line.Answers < Leftover) Thread.Sleep(Leftover - _line.Answers);
-        // What it had for a dead process it clears away within milliseconds.
+        // libvirt normally cleans up after a dead process within milliseconds.
         for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(Soon))
         {
             if (!IsActive(NameOf(vm)) && !IsActive(_ids.NameFor(connection, vm))) return null;
@@ -300,7 +300,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         if (_keeper.IsIdle) return [];
         try
         {
-            // Nobody waits for this, and libvirt's first look at a QEMU takes seconds.
+            // The timeout is long: no start waits for this call, and libvirt's first probe of a QEMU binary takes seconds.
             return await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
         }
         catch (TimeoutException)
@@ -336,7 +336,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         return needs.AreMet && obstacle is not null ? $"a libvirt that can start it ({obstacle})" : needs.ToString();
     }
 
-    /// <summary>On libvirt's own thread.</summary>
+    /// <summary>Handles a domain's event, on the thread of libvirt's event loop.</summary>
     private void Hear(DomainEvent told)
     {
         var vm = _ids.VmOf(told.Domain);

@@ -17,7 +17,7 @@ internal static unsafe partial class LibvirtCalls
     // virDomainXMLFlags
     internal const uint WithSecrets = 1, AsDefined = 2;
 
-    // virDomainUndefineFlagsValues. 4 and 32, one beside each, remove those files.
+    // virDomainUndefineFlagsValues. Take care: the neighbouring values 4 and 32 delete the NVRAM and the TPM's state.
     internal const uint KeepNvram = 8, KeepTpm = 64, SnapshotRecords = 2, CheckpointRecords = 16;
 
     // virConnectListAllDomainsFlags
@@ -107,7 +107,7 @@ internal static unsafe partial class LibvirtCalls
     internal static partial int virDomainSetAutostart(DomainHandle domain, int autostart);
 }
 
-/// <summary>A connection. Its release is a word to libvirt's daemon, which may hang: never leave one to the finalizer.</summary>
+/// <summary>A native connection. Closing it calls libvirt's daemon, which may hang, so never leave that to the finalizer.</summary>
 internal sealed class ConnectionHandle() : SafeHandleZeroOrMinusOneIsInvalid(true)
 {
     protected override bool ReleaseHandle() => LibvirtCalls.virConnectClose(handle) >= 0;

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// This host's libvirt: a connection for each question, and one that hears events, opened anew after its end. All of it may hang with
-/// libvirt's daemon: for threads of their own (<see cref="OnThread"/>).
+/// The client of this host's libvirt. It opens a connection for each request, and keeps one for events, which it reopens when it is lost.
+/// Requests block while the daemon hangs, so make them with <see cref="OnThread"/>.
 /// </summary>
 internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
 {
@@ -13,13 +13,13 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
     private long _answered;
     private volatile bool _closed;
 
-    /// <summary>Whether events of domains are told now.</summary>
+    /// <summary>Whether the connection for events is alive.</summary>
     internal bool Hears => Volatile.Read(ref _events)?.IsAlive == true;
 
-    /// <summary>For how long libvirt's daemon has answered this agent, or another one after it.</summary>
+    /// <summary>The time since this agent first connected to libvirt's daemon. A restart of the daemon does not reset it.</summary>
     internal TimeSpan Answers => Stopwatch.GetElapsedTime(Interlocked.Read(ref _answered));
 
-    /// <summary>Asks something.</summary>
+    /// <summary>Runs a request on a new connection.</summary>
     /// <exception cref="IOException">libvirt cannot be reached, or refuses; the message says why.</exception>
     internal T Ask<T>(Func<LibvirtConnection, T> ask)
     {
@@ -28,7 +28,7 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         return ask(connection);
     }
 
-    /// <summary>The same on the connection that is open already, for one short call that a paused guest waits for.</summary>
+    /// <summary>Runs a request on the connection that is already open. Meant for one short call that a paused guest waits for.</summary>
     /// <exception cref="IOException">libvirt cannot be reached, or refuses; the message says why.</exception>
     internal T AskAtOnce<T>(Func<LibvirtConnection, T> ask)
     {
@@ -42,16 +42,15 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         }
     }
 
-    /// <summary>Has something done on a thread of its own: whoever waits for the answer may stop waiting.</summary>
+    /// <summary>Runs blocking work on its own thread, so that the caller can stop waiting for it.</summary>
     internal static Task<T> OnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    /// <summary>Stops hearing.</summary>
+    /// <summary>Closes the connection for events.</summary>
     internal void Close()
     {
         _closed = true;
-        // On a thread of its own: the daemon is told, and may hang. Who is just opening one finds this line closed, and gives it up
-        // himself.
+        // Closing calls the daemon, which may hang, so it has its own thread. The lock makes it wait for a connection that is being opened.
         _ = OnThread(() =>
         {
             lock (_opening) GiveUp();
@@ -61,7 +60,7 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
 
     private void Listen()
     {
-        // Who comes while another opens it would hang by himself as well.
+        // Connecting under the lock does no harm: if the daemon hangs, other callers would hang anyway.
         lock (_opening)
         {
             if (_closed) throw new IOException("the agent is stopping");

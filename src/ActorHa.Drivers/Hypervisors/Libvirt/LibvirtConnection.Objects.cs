@@ -3,7 +3,7 @@ using static ActorHa.Drivers.Hypervisors.Libvirt.LibvirtCalls;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-// What libvirt has beside domains. Nothing is changed.
+// This part reads libvirt's storage pools, networks, filters and secrets.
 internal sealed partial class LibvirtConnection
 {
     // virSecretUsageType
@@ -39,7 +39,7 @@ internal sealed partial class LibvirtConnection
         uuid is null ? virSecretLookupByUsage(_handle, ForCeph, usage) : virSecretLookupByUUIDString(_handle, uuid),
         virSecretFree, null, Base64ValueOf);
 
-    /// <summary>Asks an object that was looked up. One that a working daemon cannot find, for any reason, a start would not find.</summary>
+    /// <summary>Queries and frees an object that was looked up. If a working daemon cannot find it, a start could not either.</summary>
     private T With<T>(nint found, Func<nint, int> free, T missing, Func<nint, T> ask)
     {
         if (found == 0)

@@ -3,9 +3,8 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// A connection to libvirt, for one thread: the daemon works on no more than five requests of one client at a time, and after a host's
-/// death more VMs than that start at once. Its calls wait for the daemon, and hang while that stands still; they end with an error when it
-/// dies.
+/// A connection to libvirt for one thread. Connections are not shared, because the daemon handles only five requests of a client at a time,
+/// and a failover starts more VMs than that. Calls block while the daemon hangs, and fail when it dies.
 /// </summary>
 internal sealed partial class LibvirtConnection : IDisposable
 {
@@ -14,7 +13,7 @@ internal sealed partial class LibvirtConnection : IDisposable
 
     private LibvirtConnection(ConnectionHandle handle) => _handle = handle;
 
-    /// <summary>Whether it can still be used; asks nobody.</summary>
+    /// <summary>Whether the connection is still usable. The daemon is not contacted.</summary>
     internal bool IsAlive
     {
         get
@@ -30,9 +29,9 @@ internal sealed partial class LibvirtConnection : IDisposable
         }
     }
 
-    /// <summary>Opens one.</summary>
+    /// <summary>Opens a connection.</summary>
     /// <param name="uri">As <c>virsh -c</c> takes it.</param>
-    /// <exception cref="IOException">It cannot be opened; the message says why.</exception>
+    /// <exception cref="IOException">The connection cannot be opened; the message says why.</exception>
     internal static LibvirtConnection Open(string uri)
     {
         try
@@ -51,7 +50,7 @@ internal sealed partial class LibvirtConnection : IDisposable
         throw error;
     }
 
-    /// <summary>From now on events of all domains are told, on libvirt's own thread: who hears them must not block.</summary>
+    /// <summary>Subscribes to the events of all domains. The handler runs on libvirt's thread, and must not block.</summary>
     internal void Hear(Action<DomainEvent> hear) => _hearing = LibvirtEvents.Hear(_handle, hear);
 
     /// <summary>Starts a domain that libvirt forgets when it ends. Returns when it runs.</summary>
@@ -61,7 +60,7 @@ internal sealed partial class LibvirtConnection : IDisposable
         if (domain.IsInvalid) throw LibvirtException.Last();
     }
 
-    /// <summary>Has a domain made up to the point where its process would begin: what this host lacks for it is said.</summary>
+    /// <summary>Lets libvirt build a domain's QEMU command line without starting it. Throws if this host lacks something for it.</summary>
     internal unsafe void Rehearse(string xml)
     {
         var arguments = LibvirtCalls.virConnectDomainXMLToNative(_handle, "qemu-argv", xml, 0);
@@ -69,7 +68,7 @@ internal sealed partial class LibvirtConnection : IDisposable
         NativeMemory.Free((void*)arguments);
     }
 
-    /// <summary>Has libvirt keep a definition; one that runs goes on.</summary>
+    /// <summary>Stores a persistent definition. A running domain is not affected.</summary>
     internal void Define(string xml)
     {
         using var domain = LibvirtCalls.virDomainDefineXML(_handle, xml);
@@ -115,7 +114,7 @@ internal sealed partial class LibvirtConnection : IDisposable
         return known;
     }
 
-    /// <summary>Takes leave of the daemon.</summary>
+    /// <summary>Closes the connection.</summary>
     public void Dispose()
     {
         _hearing?.Dispose();

@@ -5,13 +5,13 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <summary>Why a guest does not run, as far as that decides who may resume it.</summary>
 internal enum DomainPause
 {
-    /// <summary>It runs, is shut off, or is paused for a reason that resuming does not remove.</summary>
+    /// <summary>The guest is running, is shut off, or is paused for a reason that resuming does not remove.</summary>
     None,
 
     /// <summary><c>virsh suspend</c>, a revert to a paused snapshot, or a migration that was told to leave it paused.</summary>
     ByUser,
 
-    /// <summary>It is being migrated, or another host may have it.</summary>
+    /// <summary>The guest is being migrated, or another host may have it.</summary>
     ForMigration,
 
     /// <summary>A disk has failed, or is full.</summary>
@@ -59,7 +59,7 @@ internal sealed partial class LibvirtDomainRef
     /// <summary>Whether <c>virsh start</c> would restore memory from <c>virsh managedsave</c>.</summary>
     internal bool HasSavedMemory => Check(virDomainHasManagedSaveImage(handle, 0)) == 1;
 
-    /// <summary>Starts it from its definition, or from its saved memory. Returns when it runs.</summary>
+    /// <summary>Starts the domain from its definition or its saved memory, and returns when it runs.</summary>
     internal void Start() => Check(virDomainCreate(handle));
 
     internal void Resume() => Check(virDomainResume(handle));
@@ -80,8 +80,8 @@ internal sealed partial class LibvirtDomainRef
         Check(virDomainManagedSaveDefineXML(handle, change(Text(virDomainManagedSaveGetXMLDesc(handle, WithSecrets))), ResumesRunning));
 
     /// <summary>
-    /// Migrates it over the connection to the other daemon, and returns when that is over. On success the process here has ended, and the
-    /// guest is paused there.
+    /// Migrates the domain to another daemon, and blocks until the end. On success the local process has exited, and the guest is paused on
+    /// the target.
     /// </summary>
     internal void Migrate(string uri) =>
         Check(virDomainMigrateToURI3(handle, uri, 0, 0, Live | PeerToPeer | Tunnelled | StaysPaused | AutoConverge));

@@ -15,7 +15,7 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
     // VIR_DOMAIN_CHECKPOINT_XML_NO_DOMAIN
     private const uint WithoutDomain = 2;
 
-    /// <summary>It has a process, or is about to have one.</summary>
+    /// <summary>Whether the domain has a process, or is about to get one.</summary>
     internal bool IsActive
     {
         get
@@ -23,15 +23,15 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
             var answer = LibvirtCalls.virDomainIsActive(handle);
             if (answer >= 0) return answer == 1;
             var error = LibvirtException.Last();
-            // It has been forgotten since it was found.
+            // libvirt has removed the domain since the lookup.
             return error.Code == LibvirtCalls.NoSuchDomain ? false : throw error;
         }
     }
 
-    /// <summary>libvirt keeps its definition when it ends.</summary>
+    /// <summary>Whether libvirt keeps the domain's definition when it stops.</summary>
     internal bool IsPersistent => Check(LibvirtCalls.virDomainIsPersistent(handle)) == 1;
 
-    /// <summary>libvirt starts it with the host.</summary>
+    /// <summary>The domain's autostart flag.</summary>
     internal bool StartsWithHost
     {
         get
@@ -85,19 +85,16 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
     /// <summary>Presses its power button, by the guest's agent where that listens.</summary>
     internal void PressPowerButton() => Check(LibvirtCalls.virDomainShutdownFlags(handle, 0));
 
-    /// <summary>Kills it.</summary>
+    /// <summary>Kills the domain.</summary>
     internal void Destroy() => Check(LibvirtCalls.virDomainDestroyFlags(handle, 0));
 
-    /// <summary>
-    /// Has libvirt forget its definition, and nothing else: what the firmware and the TPM have stored stays. One that runs goes on, and is
-    /// forgotten when it ends.
-    /// </summary>
-    /// <param name="hasTpm">It has an emulated TPM, whose store a libvirt before 8.9 would remove: then nothing is done.</param>
+    /// <summary>Removes the domain's definition, but keeps its NVRAM and its TPM's state. A running domain becomes transient.</summary>
+    /// <param name="hasTpm">The domain has an emulated TPM. libvirt before 8.9 would delete its state, so the call fails there.</param>
     /// <param name="withRecords">Its snapshot and checkpoint records go too; otherwise libvirt refuses if it has any. Images stay.</param>
     internal void Undefine(bool hasTpm, bool withRecords = false)
     {
         var records = withRecords ? LibvirtCalls.SnapshotRecords | LibvirtCalls.CheckpointRecords : 0;
-        // An older libvirt, or one of its drivers, may not know the words. Without any it refuses where there is something to lose.
+        // An older libvirt, or one of its drivers, may not know these flags. Without flags it refuses if data would be lost.
         uint[] words = hasTpm
             ? [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm]
             : [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm, LibvirtCalls.KeepNvram, 0];

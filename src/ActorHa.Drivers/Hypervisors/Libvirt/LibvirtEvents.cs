@@ -4,9 +4,9 @@ using System.Runtime.InteropServices;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>Something that libvirt tells of a domain.</summary>
+/// <summary>An event that libvirt reports for a domain.</summary>
 /// <param name="Domain">Its name.</param>
-/// <param name="Kind">What.</param>
+/// <param name="Kind">The kind of event.</param>
 /// <param name="Detail">The number that says more: a virDomainEvent…DetailType, an action, or 1 for a reset by the guest.</param>
 /// <param name="Text">More in words; may be empty.</param>
 internal sealed record DomainEvent(string Domain, DomainEventKind Kind, int Detail, string Text = "");
@@ -31,8 +31,8 @@ internal enum DomainEventKind
 }
 
 /// <summary>
-/// libvirt's own event loop, one for the process and for ever, on a thread of its own. Hearers must not block: keep-alives go out from
-/// here.
+/// Runs libvirt's event loop on one thread for the lifetime of the process. Handlers must not block, because the loop also sends the
+/// keep-alive messages.
 /// </summary>
 internal static unsafe class LibvirtEvents
 {
@@ -52,8 +52,8 @@ internal static unsafe class LibvirtEvents
     /// <exception cref="DllNotFoundException">The library is not installed.</exception>
     internal static void Run() => _ = Loop.Value;
 
-    /// <summary>Has events of a connection told, until what is returned is disposed of.</summary>
-    /// <exception cref="LibvirtException">libvirt does not tell them.</exception>
+    /// <summary>Subscribes to a connection's events until the result is disposed of.</summary>
+    /// <exception cref="LibvirtException">libvirt refuses the subscription.</exception>
     internal static IDisposable Hear(ConnectionHandle connection, Action<DomainEvent> hearer)
     {
         var id = (nint)Interlocked.Increment(ref _last);
@@ -82,7 +82,7 @@ internal static unsafe class LibvirtEvents
             throw error;
         }
 
-        // libvirt has no event of its own for "virsh shutdown". A connection that may not hear QEMU's gets all others.
+        // libvirt has no event for "virsh shutdown", so QEMU's is used. If this subscription is refused, the others still work.
         delegate* unmanaged[Cdecl]<nint, nint, nint, long, uint, nint, nint, void> monitor = &OnMonitor;
         hearing.Monitor =
             LibvirtCalls.virConnectDomainQemuMonitorEventRegister(connection, 0, "^(POWERDOWN|RESET)$", (nint)monitor, id, 0, ByPattern);
@@ -91,7 +91,7 @@ internal static unsafe class LibvirtEvents
 
     private static bool Begin()
     {
-        // Else each error is printed.
+        // Without a handler, libvirt prints every error.
         LibvirtCalls.virSetErrorFunc(0, &OnError);
         if (LibvirtCalls.virEventRegisterDefaultImpl() != 0) throw LibvirtException.Last();
         // The loop sleeps for ever once its last connection went, and a new one from another thread need not wake it.
@@ -103,7 +103,7 @@ internal static unsafe class LibvirtEvents
     private static void Turn()
     {
         while (true)
-            // It waits by itself; one turn that fails is not repeated at full speed.
+            // The call blocks until there is an event. After a failure, pause to avoid a busy loop.
             if (LibvirtCalls.virEventRunDefaultImpl() != 0) Thread.Sleep(TickMilliseconds);
     }
 
@@ -117,7 +117,7 @@ internal static unsafe class LibvirtEvents
         }
         catch (Exception)
         {
-            // C is below us: what is thrown through it ends the whole program.
+            // The caller is native code, and an exception that reached it would end the agent.
         }
     }
 
@@ -167,7 +167,7 @@ internal static unsafe class LibvirtEvents
         public void Dispose()
         {
             Hearers.TryRemove(id, out _);
-            // Each holds the connection, also one that is lost.
+            // Each callback holds a reference to the connection, even to one that is lost.
             foreach (var callback in Callbacks) _ = LibvirtCalls.virConnectDomainEventDeregisterAny(connection, callback);
             if (Monitor >= 0) _ = LibvirtCalls.virConnectDomainQemuMonitorEventDeregister(connection, Monitor);
         }

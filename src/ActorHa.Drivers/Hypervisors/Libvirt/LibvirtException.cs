@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>What libvirt answered instead of doing it. Its codes are coarse: look at the state before you believe one.</summary>
+/// <summary>An error from libvirt. Its codes are coarse, so check the domain's state before relying on one.</summary>
 internal sealed class LibvirtException(int code, string message) : IOException($"libvirt: {message}")
 {
     internal int Code => code;
 
-    /// <summary>Of the call that this thread made last.</summary>
+    /// <summary>The error of this thread's last call to libvirt.</summary>
     internal static LibvirtException Last()
     {
         // struct _virError: code, domain, message.

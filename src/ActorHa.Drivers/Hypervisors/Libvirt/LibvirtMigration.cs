@@ -39,7 +39,7 @@ internal sealed class LibvirtMigration(
         _calls.TryGetValue(process.Vm, out var last) && last.Pid == process.Pid && last.Call is { IsFaulted: false, IsCanceled: false };
 
     /// <summary>See <see cref="IGuestOperations.IsInertAsync"/>.</summary>
-    /// <exception cref="IOException">It is not known.</exception>
+    /// <exception cref="IOException">libvirt's status does not show the answer yet.</exception>
     internal async Task<bool> IsInertAsync(WatchedVm vm) => StatusOf(vm) switch
     {
         null when vm.Process.CameByMigration => throw new IOException("libvirt has not written its status yet"),
@@ -143,7 +143,7 @@ internal sealed class LibvirtMigration(
         if (mayResume && !vm.Ended.IsCompleted) await WithAsync(vm, domain => ResumeIf(domain, DomainPause.ForMigration));
     }
 
-    /// <summary>What libvirt is doing to the domain that passes by itself; null = nothing.</summary>
+    /// <summary>The temporary job that libvirt is running on the domain; null = none.</summary>
     private static string? WhyBusy(DomainStatus status)
     {
         if (status.HasBlockJob) return "a block job is running on it";
@@ -151,8 +151,8 @@ internal sealed class LibvirtMigration(
     }
 
     /// <summary>
-    /// "Operation invalid" also stands for a block job, and for a network that is not active on the target. What libvirt refuses to migrate
-    /// at all, it names in these words (qemuMigrationSrcIsAllowed).
+    /// Whether a migration's error is permanent. "Operation invalid" also covers a block job and an inactive network on the target, so its
+    /// text is compared with libvirt's permanent refusals (qemuMigrationSrcIsAllowed).
     /// </summary>
     internal static bool IsLasting(LibvirtException refusal)
     {
@@ -175,7 +175,7 @@ internal sealed class LibvirtMigration(
     {
         try
         {
-            // Opened while the guest still runs.
+            // Connect while the guest is still running, to keep its pause short.
             using var target = LibvirtConnection.Open(options.UriVia(socket));
             if (!confirmed.GetAwaiter().GetResult()) return false;
             using var domain = target.Find(NameOf(vm.Process));
@@ -260,7 +260,7 @@ internal sealed class LibvirtMigration(
         }
         catch (LibvirtException)
         {
-            // It has just ended.
+            // The job has just ended.
             return false;
         }
     }

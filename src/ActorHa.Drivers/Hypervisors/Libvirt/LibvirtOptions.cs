@@ -1,9 +1,9 @@
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>What the libvirt driver must know of its host.</summary>
+/// <summary>The host's settings for the libvirt driver.</summary>
 public sealed record LibvirtOptions
 {
-    /// <summary>Where libvirt is asked: on this host, for the process table is this host's.</summary>
+    /// <summary>libvirt's connection URI. It must lead to this host, because VMs are found in this host's process table.</summary>
     public string Uri { get; init; } = "qemu:///system";
 
     /// <summary>
@@ -13,12 +13,12 @@ public sealed record LibvirtOptions
     public string? StateDirectory { get; init; }
 
     /// <summary>
-    /// Patience with one start; then it has failed, and no other begins before its call has ended. Each costs a second of a processor, and
-    /// all VMs of a dead host begin at once.
+    /// The timeout of one start. After it the start has failed, but no other begins until the call has returned. It is long because each
+    /// start takes a second of processor time, and all VMs of a dead host start at once.
     /// </summary>
     public TimeSpan StartPatience { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>Patience with a question: it takes milliseconds.</summary>
+    /// <summary>The timeout of a query, which normally takes milliseconds.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Where libvirt keeps a pid file and a status file for each QEMU process.</summary>

@@ -4,12 +4,12 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
 /// <summary>
-/// Whether this host's libvirt could start a VM, asked before it must. That also has it learn what its QEMU can do, which takes seconds the
-/// first time: they would be the first recovery's.
+/// Checks ahead of a failover whether this host's libvirt could start a VM. That also makes libvirt probe QEMU's capabilities, which would
+/// otherwise delay the first failover by seconds.
 /// </summary>
 internal sealed class LibvirtPreflight(MemberName host)
 {
-    /// <summary>After an upgrade of QEMU libvirt learns anew.</summary>
+    /// <summary>How often a passed check is repeated: libvirt has to probe QEMU again after an upgrade.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<VmName, (string Definition, long At)> _passed = [];

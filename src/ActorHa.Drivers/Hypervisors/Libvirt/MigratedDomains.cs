@@ -15,7 +15,7 @@ internal sealed class MigratedDomains(string logs, string notes)
     /// <summary>libvirt logs the reason of an end before it kills the process (qemuProcessStop).</summary>
     private const string End = ": shutting down, reason=", Start = ": starting up ";
 
-    /// <summary>After the reason, only QEMU's last words follow.</summary>
+    /// <summary>How many bytes of the log's end are read. Only QEMU's last messages follow the reason.</summary>
     private const int Tail = 8192;
 
     private readonly ConcurrentDictionary<VmName, string> _noted = new();
@@ -46,7 +46,7 @@ internal sealed class MigratedDomains(string logs, string notes)
     /// <summary>Whether a migration has ended the process that was noted.</summary>
     internal bool HasLeft(VmName vm) => File.Exists(NoteOf(vm)) && LogSaysMigrated(File.ReadAllText(NoteOf(vm)));
 
-    /// <summary>Whether the log's last word on the domain is that it was migrated.</summary>
+    /// <summary>Whether the log's last start or shutdown is a shutdown by migration.</summary>
     internal bool LogSaysMigrated(string name)
     {
         try

@@ -17,11 +17,11 @@ internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
     /// <summary>The process that was last found to be the VM's. It stays so when its disks or the VM's definition change.</summary>
     private readonly ConcurrentDictionary<VmName, int> _copies = new();
 
-    /// <summary>Why a VM cannot be started on a host that has such a domain.</summary>
+    /// <summary>Why a VM cannot start on a host where an unrelated domain has its name.</summary>
     internal static string Obstacle(VmName vm) =>
         $"another domain there is also named {vm}, with another UUID and other disks: rename it (virsh domrename)";
 
-    /// <summary>Whether a process with a VM's name is such a domain's.</summary>
+    /// <summary>Whether a process with a VM's name belongs to an unrelated domain.</summary>
     internal bool IsOther(VmProcess process)
     {
         var vm = process.Vm;
@@ -40,7 +40,7 @@ internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
         return !isCopy;
     }
 
-    /// <summary>Whether a domain with a VM's name is such a domain.</summary>
+    /// <summary>Whether a domain with a VM's name is unrelated to that VM.</summary>
     internal bool IsOther(VmName vm, LibvirtDomain? domain)
     {
         if (domain?.Name != vm.Value || domain.Uuid is not { } uuid || ids.DisksIfOtherUuid(vm, uuid) is not { } disks) return false;
@@ -49,7 +49,7 @@ internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
         return !VmDisks.Of(domain).Names.Concat(AllImages(element)).Any(disks.Has);
     }
 
-    /// <summary>Whether this host has such a domain, running or defined. It reads two small files at most.</summary>
+    /// <summary>Whether this host has an unrelated domain with the VM's name, running or defined. Reads two small files at most.</summary>
     internal bool Exists(VmName vm)
     {
         if (!ids.HasUuid(vm)) return false;
@@ -58,7 +58,9 @@ internal sealed class NamesakeDomains(LibvirtOptions options, DomainIds ids)
         return _copies.GetValueOrDefault(vm) != status.Pid && IsOther(vm, LibvirtDomain.Of(status.Domain));
     }
 
-    /// <summary>With backing images and shared disks: an overlay on the VM's disk is newer data of the VM.</summary>
+    /// <summary>
+    /// A domain's images, including backing images and shared disks: an overlay on the VM's disk is newer data of the VM.
+    /// </summary>
     private static IEnumerable<string> AllImages(XElement domain) =>
         domain.Elements("devices").Elements("disk").Where(disk => disk.Element("readonly") is null).Descendants("source")
             .Select(source => (string?)source.Attribute("file") ?? (string?)source.Attribute("dev")).OfType<string>();

@@ -40,13 +40,13 @@ internal sealed class RecordKeeper
     /// <summary>All records, restored or not, for the journal.</summary>
     internal string Known => _known;
 
-    /// <summary>What people must know; empty = nothing.</summary>
+    /// <summary>A problem with the records, for the operator; empty if there is none.</summary>
     internal string Trouble => _trouble;
 
     /// <summary>Restores what is missing, and reads what libvirt has. May hang with libvirt.</summary>
     /// <param name="domain">The process's domain.</param>
     /// <param name="isStillThere">Whether the process has lived until now: libvirt drops the records at its end.</param>
-    /// <exception cref="IOException">libvirt does not answer; what was known stands.</exception>
+    /// <exception cref="IOException">libvirt does not answer. The known records are kept.</exception>
     internal void Sync(LibvirtDomainRef domain, Func<bool> isStillThere)
     {
         lock (_syncing)

@@ -3,36 +3,34 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Libvirt;
 
-/// <summary>What libvirt on this host knew of a VM before the cluster managed it.</summary>
+/// <summary>A VM's original definition in this host's libvirt, saved while the cluster manages the VM.</summary>
 /// <param name="Definition">The cluster's newest definition.</param>
 /// <param name="Xml">libvirt's own, where it had one and the cluster's has not changed since.</param>
-/// <param name="WasDefined">Whether it had one.</param>
-/// <param name="IsOut">It has been taken out; false: that is under way.</param>
+/// <param name="WasDefined">Whether libvirt had its own definition.</param>
+/// <param name="IsOut">Whether libvirt's definition has been removed; false while the removal is under way.</param>
 internal sealed record TakenDefinition(string Definition, string? Xml, bool WasDefined, bool IsOut)
 {
     /// <summary>libvirt had a definition at the last look.</summary>
     public bool IsDefined { get; init; }
 
-    /// <summary>What libvirt called it; null = not noted.</summary>
+    /// <summary>The domain's original name; null if it was not recorded.</summary>
     public string? Name { get; init; }
 
     /// <summary>The snapshot and checkpoint records of the VM's last process here.</summary>
     public string Records { get; init; } = "";
 }
 
-/// <summary>
-/// Those definitions, one file for each VM on this host's disk: they outlive the agent and the boot. They may hold passwords.
-/// </summary>
+/// <summary>Stores each VM's <see cref="TakenDefinition"/> in a file that survives reboots. The files may contain passwords.</summary>
 internal sealed class TakenDefinitions(string directory)
 {
     private const string Extension = ".json";
 
-    /// <summary>The VMs that there is one of.</summary>
+    /// <summary>The VMs that have a stored definition.</summary>
     internal List<VmName> All() => !Directory.Exists(directory)
         ? []
         : [.. Directory.EnumerateFiles(directory, $"*{Extension}").Select(f => new VmName(Path.GetFileNameWithoutExtension(f)))];
 
-    /// <summary>What was taken of a VM; null = nothing yet.</summary>
+    /// <summary>The stored definition of a VM; null if there is none.</summary>
     internal TakenDefinition? Of(VmName vm)
     {
         try
@@ -45,7 +43,7 @@ internal sealed class TakenDefinitions(string directory)
         }
     }
 
-    /// <summary>Keeps it: whole, and on the disk, before libvirt forgets its own.</summary>
+    /// <summary>Stores a definition atomically and durably. Call this before libvirt's own is removed.</summary>
     internal void Keep(VmName vm, TakenDefinition taken)
     {
         const UnixFileMode own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -54,7 +52,7 @@ internal sealed class TakenDefinitions(string directory)
         AtomicFile.Write(FileOf(vm), JsonSerializer.Serialize(taken), durable: true, own);
     }
 
-    /// <summary>libvirt has it again.</summary>
+    /// <summary>Deletes the stored definition, after libvirt has got it back.</summary>
     internal void Forget(VmName vm) => File.Delete(FileOf(vm));
 
     /// <summary>Whether it started with this host when it was last taken out. That outlasts <see cref="Forget"/>.</summary>

@@ -11,7 +11,7 @@ internal static class DirectResume
     /// <summary>If an answer takes longer, the hand-over in the journal goes ahead.</summary>
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Source. Returns whether it has given the guest up.</summary>
+    /// <summary>The source's side. Returns whether the source has given the guest up.</summary>
     /// <param name="line">The connection to the target.</param>
     /// <param name="giveUp">Makes sure that the guest never runs here again; false = it may have run since the copy.</param>
     internal static async Task<bool> AskAsync(Task<Stream> line, Func<bool> giveUp)
@@ -21,10 +21,10 @@ internal static class DirectResume
         return true;
     }
 
-    /// <summary>Target.</summary>
+    /// <summary>The target's side: confirms that the copy is complete, and resumes the guest on request.</summary>
     /// <param name="line">The connection from the source.</param>
     /// <param name="isComplete">Waits a while for the whole guest.</param>
-    /// <param name="resume">Lets it run.</param>
+    /// <param name="resume">Resumes the guest.</param>
     /// <param name="cancel">The migration is over.</param>
     internal static async Task ServeAsync(Stream line, Func<Task<bool>> isComplete, Func<Task> resume, CancellationToken cancel)
     {

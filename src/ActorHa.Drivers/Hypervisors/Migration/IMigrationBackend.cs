@@ -19,7 +19,7 @@ internal interface IMigrationBackend
     Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order);
 
     /// <summary>Target: prepares for the guest. The text of a success is the Unix socket that the tunnel leads to.</summary>
-    /// <param name="vm">Which.</param>
+    /// <param name="vm">The VM.</param>
     /// <param name="order">The step.</param>
     /// <param name="machine">See <see cref="MigrationCheck.Machine"/>.</param>
     /// <param name="cancel">A stop of the VM voids it.</param>
@@ -31,8 +31,8 @@ internal interface IMigrationBackend
     /// <param name="vm">Its process.</param>
     /// <param name="order">The step.</param>
     /// <param name="socket">The Unix socket at which the tunnel begins; empty without one.</param>
-    /// <param name="progress">Told how many percent are copied.</param>
-    /// <param name="abort">Aborts it.</param>
+    /// <param name="progress">Receives the percentage that has been copied.</param>
+    /// <param name="abort">Aborts the copy.</param>
     Task<MigrationAnswer> SendAsync(WatchedVm vm, MigrationOrder order, string socket, Action<int> progress, CancellationToken abort);
 
     /// <summary>Source: lets a copy complete that waits at the switch-over.</summary>
@@ -52,7 +52,7 @@ internal interface IMigrationBackend
     Task AbortAsync(WatchedVm vm, bool mayResume);
 }
 
-/// <summary>What the source's hypervisor says before a migration.</summary>
+/// <summary>The result of the source's check before a migration.</summary>
 /// <param name="Obstacle">Why the VM cannot be migrated live, as a clause such as "it uses a host device"; null = it can.</param>
 internal sealed record MigrationCheck(string? Obstacle)
 {

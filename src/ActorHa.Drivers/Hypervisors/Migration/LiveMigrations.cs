@@ -27,12 +27,12 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     /// <summary>See <see cref="Ports.IMigratesVms.Progress"/>.</summary>
     internal IReadOnlyDictionary<VmName, int> Progress => _progress;
 
-    /// <summary>What the VM's storage has against the source's check or the target's start; null = nothing.</summary>
+    /// <summary>Prepares the storage for the source's check or the target's start. Returns the refusal, or null.</summary>
     internal Func<VmName, MigrationOrder, CancellationToken, Task<MigrationAnswer?>> PrepareAsync { get; init; } =
         (_, _, _) => Task.FromResult<MigrationAnswer?>(null);
 
     /// <summary>Begins one step, and returns at once. It must be called in the order of the steps; they may then overlap.</summary>
-    /// <param name="vm">Which.</param>
+    /// <param name="vm">The VM.</param>
     /// <param name="order">The step.</param>
     /// <param name="backend">The VM's hypervisor; null if this version does not know it.</param>
     /// <param name="queue">The VM's starts and stops. Receiving counts as a start.</param>
@@ -127,7 +127,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         try
         {
             var answer = await backend.SendAsync(process, order, socket, percent => _progress[vm] = percent, session.Aborted);
-            // A move worked without these ports before it was live. A hypervisor that refuses does not wait for the connection.
+            // With these ports blocked, an offline move still works. A hypervisor's own refusal keeps its reason, because it does not wait
+            // for the connection.
             return answer.Outcome == MigrationOutcome.Failed && session.Tunnel?.Failure is { } unreachable
                 ? Impossible(unreachable)
                 : answer;
@@ -184,7 +185,7 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         }
         catch (Exception e) when (e is IOException or TimeoutException)
         {
-            // It would stay paused for ever. Its end is noticed, and it is started anew.
+            // The guest would stay paused for ever. After the kill, the cluster notices the exit and restarts the VM.
             process.Kill();
             throw;
         }
@@ -222,14 +223,14 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
             foreach (var session in _sessions.Values) session.CloseTunnel();
     }
 
-    /// <param name="Fingerprint">Of the source's end of the tunnel; empty without one.</param>
-    /// <param name="Processor">The source's, if the target must have the same; else empty.</param>
+    /// <param name="Fingerprint">The fingerprint of the source's tunnel certificate; empty without a tunnel.</param>
+    /// <param name="Processor">The source's processor, if the target must have the same; otherwise empty.</param>
     /// <param name="Machine">See <see cref="MigrationCheck.Machine"/>.</param>
     private sealed record Offer(string Fingerprint, string Processor, string Machine);
 
     /// <param name="Address">Where the target listens; empty = at all its addresses.</param>
     /// <param name="Port">Its TCP port.</param>
-    /// <param name="Fingerprint">Of the target's end of the tunnel.</param>
-    /// <param name="ResumesDirectly">It serves <see cref="DirectResume"/>, which members before 0.4.0 do not.</param>
+    /// <param name="Fingerprint">The fingerprint of the target's tunnel certificate.</param>
+    /// <param name="ResumesDirectly">Whether the target supports <see cref="DirectResume"/>. Members before 0.4.0 do not.</param>
     private sealed record Endpoint(string Address, int Port, string Fingerprint, bool ResumesDirectly);
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ActorHa.Drivers.Hypervisors.Migration;
 
-/// <summary>What the steps of one migration share on this host.</summary>
+/// <summary>The state that the steps of one migration share on this host.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer; CloseTunnel ends the rest.")]
 internal sealed class MigrationSession
 {

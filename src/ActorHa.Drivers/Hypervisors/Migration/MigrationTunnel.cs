@@ -16,7 +16,7 @@ internal sealed class MigrationTunnel : IDisposable
     /// <summary>The range that libvirt uses for migrations, which firewalls know.</summary>
     internal const int FirstPort = 49152, LastPort = 49215;
 
-    /// <summary>Connections that have not proven themselves yet, and those that carry the stream.</summary>
+    /// <summary>The limit for all connections, whether they are authenticated yet or not.</summary>
     private const int MostConnections = 16;
 
     private const int BufferSize = 64 * 1024;
@@ -40,7 +40,7 @@ internal sealed class MigrationTunnel : IDisposable
         _certificate = new CertificateRequest("CN=actorha-migration", key, HashAlgorithmName.SHA256).CreateSelfSigned(now, now.AddDays(1));
     }
 
-    /// <summary>What the other end must be told.</summary>
+    /// <summary>The fingerprint of this end's certificate, which the other end pins.</summary>
     internal string Fingerprint => _certificate.GetCertHashString(HashAlgorithmName.SHA256);
 
     /// <summary>The other end was never reached; null = it was, or nothing has tried. libvirt opens several connections.</summary>
@@ -203,7 +203,7 @@ internal sealed class MigrationTunnel : IDisposable
         }
     }
 
-    /// <summary>Each direction passes its own end on, so that what is still on its way in the other arrives.</summary>
+    /// <summary>Relays both directions. Each is closed separately, so that data in transit in the other still arrives.</summary>
     private async Task RelayAsync(SslStream tls, Socket network, NetworkStream local)
     {
         network.NoDelay = true;

@@ -5,21 +5,21 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// What a QEMU process says of itself by its arguments, whoever has started it. What an adopting agent must know of our own
-/// (VM, epoch, QMP socket) stands there: no file of ours has to be believed.
+/// Parses the arguments of any QEMU process. For ActorHa's own processes they contain the VM, the epoch and the QMP socket, so a restarted
+/// agent can adopt them without relying on a file.
 /// </summary>
 internal static class Arguments
 {
-    /// <summary>The argument by which a process carries its epoch: <c>-fw_cfg</c>, and this with the number behind it.</summary>
+    /// <summary>The prefix of the <c>-fw_cfg</c> value that carries a process's epoch.</summary>
     internal const string EpochMark = "name=opt/actorha/epoch,string=";
 
-    /// <summary>What each process that we execute ourselves is called: this, and the VM's name.</summary>
+    /// <summary>The prefix of the process name of each VM that ActorHa executes itself. The VM's name follows.</summary>
     internal const string NameMark = "ah-";
 
     /// <summary>
-    /// Reads a process's arguments; null where they are no VM's. Ours are known by their mark, under whatever program
-    /// (systemd-run just before it executes QEMU counts already); foreign ones by QEMU's program name and a
-    /// <c>-name</c>. A QEMU without a name (a capability probe of libvirt) is no VM of anybody.
+    /// Parses a process's arguments; null if it is no VM. ActorHa's processes are recognised by their epoch, whatever the program, so
+    /// systemd-run counts before it executes QEMU. Others need QEMU's program name and a <c>-name</c>. A QEMU without a name, such as
+    /// libvirt's capability probe, is no VM.
     /// </summary>
     internal static VmProcess? Read(int pid, IReadOnlyList<string> arguments)
     {

@@ -42,7 +42,9 @@ internal static class FileOwner
         return Encoding.UTF8.GetString(buffer, 0, Array.IndexOf(buffer, (byte)0));
     }
 
-    /// <summary>What tells a file from any other, also from its copy on a cloned disk; null if its file system does not say.</summary>
+    /// <summary>
+    /// An ID that distinguishes a file from any other, even from its copy on a cloned disk; null if the file system has none.
+    /// </summary>
     internal static string? Identify(string path)
     {
         if (Statx(CurrentDirectory, path, 0, BasicFields | BirthField, out var status) != 0 || (status.Fields & BirthField) == 0)

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
-/// <summary>Lists a folder without a look at its files. The framework looks behind each link, and at each file of a FUSE mount.</summary>
+/// <summary>
+/// Lists a directory without examining its entries. .NET's own listing examines each link's target, and each file on FUSE.
+/// </summary>
 internal static class Folder
 {
     /// <summary>The entries whose names do not begin with a dot; null if the folder cannot be read.</summary>
@@ -11,7 +13,7 @@ internal static class Folder
         var directory = Native.OpenDirectory(path);
         if (directory == 0) return null;
         List<(string, long)> entries = [];
-        // struct dirent of 64-bit Linux: the inode's number stands first, and the name at 19.
+        // In struct dirent of 64-bit Linux, the inode number is at offset 0 and the name at 19.
         while (Native.ReadDirectory(directory) is not 0 and var entry)
             if (Marshal.PtrToStringUTF8(entry + 19) is [not '.', ..] name) entries.Add((name, Marshal.ReadInt64(entry)));
         var isWhole = Marshal.GetLastPInvokeError() == 0;

@@ -14,7 +14,7 @@ internal static class HostProcesses
     /// <summary>For each process of the last listing, whether it is left out; null = it was new then.</summary>
     private static volatile Dictionary<(string, long), bool?> _known = [];
 
-    /// <exception cref="IOException">They cannot be listed: nothing is known.</exception>
+    /// <exception cref="IOException">The processes cannot be listed.</exception>
     internal static List<int> List()
     {
         var (before, pids) = (_known, new List<int>());

@@ -1,8 +1,8 @@
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// The calls that the kernel may hold for as long as a process or a disk is stuck. Only a program is executed while
-/// an order waits without a patience. Tests put their own in their place.
+/// The system calls that can block for as long as a process or a disk is stuck. An order waits for all of them with a timeout, except for
+/// executing a program. Tests replace them.
 /// </summary>
 internal sealed record KernelCalls
 {
@@ -19,11 +19,11 @@ internal sealed record KernelCalls
     internal Func<string, IReadOnlyList<string>, string, int> Spawn { get; init; } = Processes.Spawn.Start;
 
     /// <summary>
-    /// Patience with a search. It takes milliseconds; a host under load is given seconds, and yet the answer to a start
-    /// or stop comes before the next search by the clock.
+    /// The timeout of a scan, which normally takes milliseconds. It allows for a loaded host, but still lets a start or stop answer before
+    /// the next periodic scan.
     /// </summary>
     internal TimeSpan SearchPatience { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>Patience with a list of open files: a kill waits for it.</summary>
+    /// <summary>How long a kill waits for the list of the process's open files.</summary>
     internal TimeSpan ListPatience { get; init; } = TimeSpan.FromSeconds(1);
 }

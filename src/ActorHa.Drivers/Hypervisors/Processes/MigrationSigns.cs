@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Whether a QEMU process may have handed its guest to another one, by what its QMP line showed. QEMU sends MIGRATION events only on
-/// request, but it always stops the guest before a migration completes: a guest that ran until its process ended has not moved.
+/// Infers from QMP events whether a QEMU process may have migrated its guest. QEMU sends MIGRATION events only on request, but it always
+/// pauses the guest before a migration completes. So a guest that ran until its process exited has not moved.
 /// </summary>
 internal sealed class MigrationSigns
 {
@@ -22,7 +22,7 @@ internal sealed class MigrationSigns
     /// <summary>How many RESUME events have been heard.</summary>
     internal int Resumes => _resumes;
 
-    /// <summary>True unless the line rules a migration out.</summary>
+    /// <summary>True unless the QMP events rule a migration out.</summary>
     internal bool MayHaveMoved
     {
         get
@@ -51,19 +51,19 @@ internal sealed class MigrationSigns
         lock (_gate) _isOwn = isUnderWay;
     }
 
-    /// <summary>The line was opened before the guest's first instruction: no event is missing.</summary>
+    /// <summary>Notes that QMP was connected before the guest's first instruction, so no event is missing.</summary>
     internal void HearFromStart()
     {
         lock (_gate) _isKnown = true;
     }
 
-    /// <summary>The line has ended while the process lives.</summary>
+    /// <summary>Notes that the QMP connection was lost while the process was still running.</summary>
     internal void LoseLine()
     {
         lock (_gate) _isLost = true;
     }
 
-    /// <summary>Takes in the answer to <c>query-status</c>, which stands in for the events from before the line was opened.</summary>
+    /// <summary>Applies the answer to <c>query-status</c>, which replaces the events from before QMP was connected.</summary>
     /// <param name="status">The answer.</param>
     /// <param name="resumes"><see cref="Resumes"/> when the question was sent.</param>
     internal void HearStatus(string? status, int resumes)
@@ -78,7 +78,7 @@ internal sealed class MigrationSigns
         }
     }
 
-    /// <summary>Takes in an event.</summary>
+    /// <summary>Applies a QMP event.</summary>
     internal void HearEvent(string name, JsonElement data)
     {
         lock (_gate)

@@ -3,10 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
-/// <summary>A Linux file descriptor that names one process for good: it never comes to mean another one.</summary>
+/// <summary>A Linux pidfd: a file descriptor for one process. Unlike a pid, it never comes to refer to another process.</summary>
 internal sealed class PidFd() : SafeHandleZeroOrMinusOneIsInvalid(true)
 {
-    /// <summary>Opens it; null where the process does not exist (any more).</summary>
+    /// <summary>Opens a process's pidfd; null if that fails, as when the process no longer exists.</summary>
     internal static PidFd? Open(int pid)
     {
         var fd = Native.Syscall(Native.PidfdOpen, pid, 0, 0, 0);

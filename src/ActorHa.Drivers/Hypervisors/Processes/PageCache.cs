@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Brings what a dead process left in this host's page cache to the storage. A survivor that reads the image from shared
-/// storage must see all of it; a release before that would hand over an older disk.
+/// Flushes what a dead process has left in this host's page cache. If the VM were released before that, the next host would read outdated
+/// data from the shared storage.
 /// </summary>
 internal static class PageCache
 {

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Notices the ends of processes, ours and adopted ones, as the kernel tells them: one thread sleeps in poll(2) over their
-/// pidfds. A pidfd turns readable when the last thread has left, thus after the process's files and locks are given up.
+/// Reports the exits of started and adopted processes. One thread waits in poll(2) on their pidfds. A pidfd becomes readable when the last
+/// thread has exited, and so after the process's files and locks are released.
 /// </summary>
 internal sealed class ProcessExitMonitor : IDisposable
 {
@@ -20,18 +20,17 @@ internal sealed class ProcessExitMonitor : IDisposable
     }
 
     /// <summary>
-    /// Calls <paramref name="ended"/> once, on this watch's thread, when the process has ended: with how it ended
-    /// ("exit code 1", "signal 9") where <paramref name="reap"/> says that we spawned it, else with null. It must not block.
+    /// Calls <paramref name="ended"/> once, on the monitor's thread, when the process has exited. The callback must not block. It gets the
+    /// exit status if <paramref name="reap"/> says that the agent spawned the process, and otherwise null.
     /// </summary>
     /// <remarks>
-    /// Only what <see cref="Spawn"/> made is reaped: the framework ends the whole program when a child of its own process
-    /// class is taken from under it.
+    /// Reap only children of <see cref="Spawn"/>. .NET ends the whole program if other code reaps a child of its <c>Process</c> class.
     /// </remarks>
     internal void Add(PidFd fd, bool reap, Action<string?> ended)
     {
         lock (_watched)
         {
-            // After the end nobody watches, and the number of our wake-up call may be another file's.
+            // After disposal no thread polls, and the number of the wake-up descriptor may belong to another file.
             if (_stop) return;
             _watched[(int)fd.DangerousGetHandle()] = (fd, reap, ended);
             Wake();

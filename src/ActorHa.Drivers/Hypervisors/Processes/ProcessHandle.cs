@@ -1,7 +1,7 @@
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>A guest that is one process.</summary>
-/// <param name="fd">That process.</param>
+/// <param name="fd">The process's pidfd.</param>
 /// <param name="isChild">The agent has spawned it, and must reap it.</param>
 internal sealed class ProcessHandle(PidFd fd, bool isChild) : IGuestHandle
 {

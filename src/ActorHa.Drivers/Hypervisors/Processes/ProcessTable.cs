@@ -9,13 +9,13 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// <summary>The VM processes of this process namespace, read from <c>/proc</c> (proc(5)).</summary>
 /// <param name="read">Reads a small file; null where it is not there.</param>
 /// <param name="runtimeDirectory">Where the VMs that we execute ourselves have their pid files.</param>
-/// <param name="backend">Who may claim a process; none: all count as strangers'.</param>
+/// <param name="backend">The backends that may claim a process. An unclaimed process belongs to no driver.</param>
 internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backend)
     : IGuestRuntime
 {
     private const int NoEntry = 2, NoProcess = 3, NoAccess = 13;
 
-    /// <summary>The kernel keeps so many letters of a process's name.</summary>
+    /// <summary>The kernel truncates a process's name to this length.</summary>
     private const int NameLength = 15;
 
     private const ulong KernelThread = 0x00200000;
@@ -27,15 +27,18 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         _qemus.Values.OrderBy(qemu => qemu.Pid)
             .Select(qemu => new ScannedGuest(qemu.Pid, qemu.Claimed, qemu.Named?.Vm.Value, qemu.Disks, qemu.MemoryMb));
 
-    /// <summary>The process that is being looked at. Its arguments lie in its memory: where that is locked by a stuck thread, the look hangs.</summary>
+    /// <summary>
+    /// The pid that the scan is reading, for error messages. The read hangs if a stuck thread has locked that process's memory.
+    /// </summary>
     internal int At => _at;
 
-    /// <summary>All VM processes now. Plain system calls: some hundred processes in 2 ms, since a start waits for it.</summary>
+    /// <summary>Finds all VM processes. A start waits for this, so it uses plain system calls: some hundred processes take 2 ms.</summary>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
     public List<VmProcess> Scan() => Scan(_ => true);
 
     /// <summary>
-    /// The same, without a word from processes that are known, or no VM by their program and name: these the kernel tells at once.
+    /// Scans without reading the arguments of known processes, or of those whose program and name show that they are no VM. Reading the
+    /// program and the name never blocks.
     /// </summary>
     /// <param name="isKnown">Whether a process is known already: it is left out.</param>
     /// <exception cref="IOException">The table could not be read (out of descriptors): nothing is known.</exception>
@@ -45,7 +48,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     public IGuestHandle? Open(VmProcess process)
     {
         if (PidFd.Open(process.Pid) is not { } fd) return null;
-        // The number may have passed to another process since the scan; what the descriptor names cannot change any more.
+        // Check again, because the pid may have been reused since the scan. From now on the descriptor identifies the process.
         if (Look(process.Pid) is { } again && (again.Is(process.Vm) || process.Is(again.Vm))) return new ProcessHandle(fd, isChild: false);
         fd.Dispose();
         return null;
@@ -65,7 +68,9 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         return found;
     }
 
-    /// <summary>Whoever hides the program counts as a VM, and so does systemd-run, which is about to become one.</summary>
+    /// <summary>
+    /// Whether a process may be a VM. That includes one whose program is hidden, and systemd-run, which is about to become one.
+    /// </summary>
     private bool MayBeVm(int pid)
     {
         if (new FileInfo($"/proc/{pid}/exe").LinkTarget is not { } program) return true;
@@ -87,7 +92,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
             if (LookWithoutArguments(pid, out var isBeingExecuted) is { } vm) return HostProcesses.IsInContainer(pid) ? null : vm;
             if (!isBeingExecuted) break;
             if (tries == 1000) throw new IOException($"process {pid} is being executed and shows no arguments");
-            // On the search's own thread, which nobody else waits on: an execution takes microseconds, and the kernel tells nobody of its end.
+            // An exec takes microseconds, and the kernel has no event for its end. Sleeping is fine on the scan's own thread.
             Thread.Sleep(1);
         }
 
@@ -96,18 +101,19 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     }
 
     /// <summary>
-    /// No arguments: a thread of the kernel, a process that has given up all and waits to be reaped, or one whose main
-    /// thread is dead while another is stuck in the storage and may still write. The last is a VM for as long as a
-    /// thread of it is left. Or it is executed at this moment: what it will be is known in an instant.
+    /// Examines a process that shows no arguments. There are four cases:
+    /// 1. A kernel thread is no VM.
+    /// 2. A zombie that only waits to be reaped is no VM.
+    /// 3. If the main thread is dead, another may be stuck in storage and still write. The VM exists while any thread is left.
+    /// 4. A process in the middle of an exec will show its arguments in a moment.
     /// </summary>
     private VmProcess? LookWithoutArguments(int pid, out bool isBeingExecuted)
     {
         isBeingExecuted = false;
         if (read($"/proc/{pid}/stat") is not { Length: > 0 } line) return null;
         var stat = Encoding.UTF8.GetString(line);
-        // The name stands in brackets and may hold anything; behind it: state (3rd), flags (9th), threads (20th),
-        // size of the memory (23rd), start of its code (26th; 1 where addresses are hidden from us), end of the environment
-        // in it (51st; the last that an execution sets).
+        // The name is in parentheses and may contain anything. The fields used after it are: state (3rd), flags (9th), threads (20th),
+        // memory size (23rd), start of the code (26th; 1 if addresses are hidden), and end of the environment (51st; an exec sets it last).
         var end = stat.LastIndexOf(')');
         var fields = stat[(end + 2)..].Split(' ');
         if ((ulong.Parse(fields[6]) & KernelThread) != 0) return null;
@@ -127,7 +133,9 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         return ByName(pid, stat[(stat.IndexOf('(') + 1)..end]);
     }
 
-    /// <summary>Known by the name that its arguments gave it (<see cref="CommandLine.Build"/>), and by its pid file where the kernel cut that name.</summary>
+    /// <summary>
+    /// Recognises a VM by its process name (see <see cref="CommandLine.Build"/>), and by its pid file if that name is truncated.
+    /// </summary>
     private VmProcess? ByName(int pid, string name)
     {
         if (Arguments.IsQemu(name) || name.StartsWith("qemu-system", StringComparison.Ordinal)) return ByPidFile(pid);
@@ -143,7 +151,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         return vm;
     }
 
-    /// <summary>QEMU under its own name: other hypervisors know it by a pid file.</summary>
+    /// <summary>Recognises a QEMU that has kept its default process name by its hypervisor's pid file.</summary>
     private VmProcess? ByPidFile(int pid)
     {
         foreach (var one in backend)
@@ -151,7 +159,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         return null;
     }
 
-    /// <summary>The VMs that have run in this boot and whose name begins so.</summary>
+    /// <summary>The VMs that have run in this boot and match a process's truncated name.</summary>
     internal IEnumerable<VmName> NamesLike(VmProcess process) => Directory.Exists(runtimeDirectory)
         ? Directory.EnumerateDirectories(runtimeDirectory).Select(d => new VmName(Path.GetFileName(d))).Where(process.Is)
         : [];
@@ -186,7 +194,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     internal static byte[]? ReadFile(string path)
     {
         var fd = Native.Open(path, Native.OReadOnly | Native.OCloseOnExec, 0);
-        // A process that cannot be looked at is not a process that is not there.
+        // Any other error must throw: a process that cannot be read may still exist.
         if (fd < 0) return Marshal.GetLastPInvokeError() is NoEntry or NoProcess or NoAccess ? null : throw Failure(path);
         var buffer = ArrayPool<byte>.Shared.Rent(128 * 1024);
         try
@@ -221,7 +229,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Gone meanwhile: the arguments must do.
+            // The process has exited meanwhile. The images in its arguments are still flushed.
         }
 
         return files;

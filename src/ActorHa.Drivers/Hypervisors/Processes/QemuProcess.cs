@@ -27,13 +27,13 @@ internal sealed class QemuProcess
     /// <summary>The program and its arguments.</summary>
     internal IReadOnlyList<string> Words { get; }
 
-    /// <summary>What its arguments say; null where they give it no name.</summary>
+    /// <summary>The VM according to the arguments; null if they have no name.</summary>
     internal VmProcess? Named { get; }
 
-    /// <summary>What it takes on this host according to its arguments, MiB; 0 = they do not say.</summary>
+    /// <summary>The host memory that the process needs according to its arguments, in MiB; 0 if they do not say.</summary>
     internal long MemoryMb { get; }
 
-    /// <summary>What its hypervisor made of it at the last look.</summary>
+    /// <summary>The process as its backend identified it in the last scan.</summary>
     internal VmProcess? Claimed
     {
         get => _claimed;

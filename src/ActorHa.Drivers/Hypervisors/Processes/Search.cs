@@ -1,21 +1,23 @@
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Searches the process table, also where a process does not answer: its arguments lie in its memory, and while a stuck thread has that
-/// locked, whoever reads them hangs (as <c>ps</c> does). A hung program that is no VM must not keep VMs from being started here.
+/// Scans the process table, with a fallback for processes that hang. Reading a process's arguments blocks while a stuck thread has locked
+/// its memory (<c>ps</c> hangs too). A hung program that is no VM must not keep VMs from starting on this host.
 /// </summary>
 /// <param name="all">Looks at every process.</param>
-/// <param name="likely">Looks only at those that may be looked for, by what the kernel tells without asking them.</param>
-/// <param name="patience">With both together; the first has a quarter, so that a hung program does not make a host unwell.</param>
+/// <param name="likely">The fallback: reads only likely candidates, which it chooses by data that never blocks.</param>
+/// <param name="patience">
+/// For both scans together. The full scan gets a quarter, so that a hung program does not make the host unhealthy.
+/// </param>
 internal sealed class Search<T>(Func<List<T>> all, Func<List<T>> likely, TimeSpan patience)
 {
     private readonly SingleFlightWorker<List<T>> _all = new(all), _likely = new(likely);
     private volatile Task _held = Task.CompletedTask;
 
-    /// <exception cref="TimeoutException">One that may be looked for does not answer: nothing is known.</exception>
+    /// <exception cref="TimeoutException">A likely candidate hangs too, so the result is unknown.</exception>
     internal async Task<List<T>> AskAsync(CancellationToken cancel)
     {
-        // One that is held ends as soon as the process answers, and then all are looked at again.
+        // Skip the full scan while an earlier one hangs. That one ends as soon as the stuck process can be read.
         if (_held.IsCompleted)
         {
             var search = _all.Ask();

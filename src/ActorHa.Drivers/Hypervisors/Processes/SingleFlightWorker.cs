@@ -1,8 +1,8 @@
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Work that may be stuck in the kernel for ever: on a thread of its own, one at a time. Who asks gets a run that begins
-/// after the question; while one is stuck all later ones wait for the same next run, and no further thread is lost.
+/// Runs work that may block in the kernel for ever, one run at a time, each on its own thread. A caller always gets a run that begins after
+/// its request. While a run is stuck, all later callers share the next one, so no further threads are lost.
 /// </summary>
 internal sealed class SingleFlightWorker<T>(Func<T> work)
 {
@@ -21,13 +21,13 @@ internal sealed class SingleFlightWorker<T>(Func<T> work)
 
     private async Task<T> AfterAsync(Task before)
     {
-        // Never at once: Ask() still holds the gate, and has to note this run first.
+        // Do not continue synchronously: the caller still holds the lock, and has to store this task first.
         await Task.Yield();
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task<T> mine;
         lock (_gate)
         {
-            // First: where no thread can be had now, the next who asks tries again.
+            // Clear this first, so that the next caller tries again if no thread can be created now.
             _next = null;
             mine = _atWork = Begin();
         }

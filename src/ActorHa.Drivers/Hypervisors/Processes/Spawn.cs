@@ -4,12 +4,12 @@ using System.Runtime.InteropServices;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// Starts a program that outlives us: its own session, no pipe to us, no signal state of the .NET runtime, ordinary
-/// scheduling and memory priority whatever this agent has. No shell and no helper in between: the pid returned is the program's.
+/// Starts a program that outlives the agent. It gets its own session, no pipes, default signal handling, and normal scheduling and OOM
+/// priority. There is no shell or wrapper, so the returned pid is the program's.
 /// </summary>
 /// <remarks>
-/// The framework's own process class inherits our output, knows no session and blocks on a lock shared with every other
-/// child; posix_spawn (vfork inside) takes a millisecond. Descriptors of ours are all close-on-exec.
+/// .NET's <c>Process</c> class passes on the agent's output, cannot create a session, and takes a lock that all children share. posix_spawn
+/// (which uses vfork) takes a millisecond. All of the agent's descriptors are close-on-exec.
 /// </remarks>
 internal static class Spawn
 {
@@ -22,8 +22,8 @@ internal static class Spawn
     internal static int Start(string program, IReadOnlyList<string> arguments, string logFile) => Start(program, arguments, logFile, []);
 
     /// <param name="program">Its path.</param>
-    /// <param name="arguments">What follows it.</param>
-    /// <param name="logFile">Takes what it writes.</param>
+    /// <param name="arguments">The program's arguments.</param>
+    /// <param name="logFile">The file for its standard output and error.</param>
     /// <param name="surroundings">Variables of its environment, <c>NAME=value</c>, beside those that every program gets.</param>
     /// <exception cref="Win32Exception">The program could not be executed; its code is errno.</exception>
     internal static int Start(string program, IReadOnlyList<string> arguments, string logFile, IReadOnlyList<string> surroundings)
@@ -62,7 +62,9 @@ internal static class Spawn
         }
     }
 
-    /// <summary>An agent with a raised priority must not hand it to its guests. Best effort: it is no matter of safety.</summary>
+    /// <summary>
+    /// Keeps guests from inheriting the agent's raised priority. Failures are ignored, because safety does not depend on it.
+    /// </summary>
     private static void Ordinary(int pid)
     {
         _ = Native.SetPriority(0, pid, 0);
@@ -77,8 +79,8 @@ internal static class Spawn
 
     private static List<string> Surroundings()
     {
-        // Only what a program needs to find its way: our own variables hold passwords of fence devices, and a service manager's
-        // words (NOTIFY_SOCKET and its kin) are for us alone.
+        // Pass on only basic variables. The others may hold passwords of fence devices, or are meant for the agent alone (systemd's
+        // NOTIFY_SOCKET).
         var list = new List<string>();
         foreach (System.Collections.DictionaryEntry e in Environment.GetEnvironmentVariables())
             if (e.Key is string k && (k is "PATH" or "HOME" or "LANG" or "TZ" or "TMPDIR" or "LD_LIBRARY_PATH" || k.StartsWith("LC_", StringComparison.Ordinal) || k.StartsWith("QEMU_", StringComparison.Ordinal)))

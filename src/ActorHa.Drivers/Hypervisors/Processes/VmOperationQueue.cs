@@ -3,14 +3,13 @@ using System.Diagnostics.CodeAnalysis;
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
 /// <summary>
-/// The queue that all orders for one VM pass, one at a time. A stop voids every start asked before it, also the one whose
-/// turn it is: after the stop's answer no earlier order can take effect any more. A kill does not wait out the grace of a stop
-/// before it: that stop kills.
+/// Runs the starts and stops of one VM, one at a time. A stop cancels every earlier start, including the running one, so no earlier order
+/// can take effect after the stop's answer. A kill ends the grace period of any earlier stop.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Lives as long as the driver; a semaphore without a wait handle holds nothing.")]
 internal sealed class VmOperationQueue
 {
-    /// <summary>The follower of a process accounts for its end within two seconds, unless it has failed.</summary>
+    /// <summary>How long a stop waits to learn whether an exit was a migration. That normally takes two seconds at most.</summary>
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _learning = new();
@@ -30,13 +29,13 @@ internal sealed class VmOperationQueue
     /// <summary>Images of its last process here: they are flushed at a stop even when that process ended by itself.</summary>
     internal IReadOnlyCollection<string> Images { get; private set; } = [];
 
-    /// <summary>A new process, and its images.</summary>
+    /// <summary>Replaces the known images with those of a new process.</summary>
     internal void Begin(IReadOnlyCollection<string> images)
     {
         lock (_learning) Images = images;
     }
 
-    /// <summary>Further images.</summary>
+    /// <summary>Adds images that the next stop must flush.</summary>
     internal void Learn(IEnumerable<string> images)
     {
         lock (_learning) Images = new HashSet<string>([.. Images, .. images]);
@@ -48,12 +47,12 @@ internal sealed class VmOperationQueue
         lock (_learning)
         {
             var highest = _ends.Where(end => end.IsCompletedSuccessfully).OrderBy(end => end.Result).TakeLast(1);
-            // The open ones first: one that completes in between is then kept twice, and not lost.
+            // Collect the pending tasks first: one that completes in between is then kept twice instead of being lost.
             _ends = [.. _ends.Where(end => !end.IsCompleted), .. highest, departure];
         }
     }
 
-    /// <summary>A start begins: whoever ordered it has dealt with the earlier ends.</summary>
+    /// <summary>Forgets earlier exits when a start begins. The cluster has dealt with them before it ordered the start.</summary>
     internal void ForgetEnds()
     {
         lock (_learning) _ends = [];
@@ -67,10 +66,13 @@ internal sealed class VmOperationQueue
         return all.IsCompletedSuccessfully ? all.Result.DefaultIfEmpty().Max() : Departure.Possible;
     }
 
-    /// <summary>Flushes all images, beginning after this call. A flush may be stuck for ever, and stops are given again each second.</summary>
+    /// <summary>
+    /// Flushes all images in a run that begins after this call. Runs are shared, because a flush may hang and stops are retried each
+    /// second.
+    /// </summary>
     internal Task<string?> FlushAsync() => _flush.Ask();
 
-    /// <summary>Learns the files that a process holds open, on a thread of its own; where one is at it already, that one.</summary>
+    /// <summary>Adds a process's open files to the images, on a separate thread. A listing that is still running is reused.</summary>
     internal Task ListAsync(int pid, Func<int, List<string>> list)
     {
         if (!_listings.TryGetValue(pid, out var listing) || listing.IsCompleted)
@@ -86,7 +88,7 @@ internal sealed class VmOperationQueue
         return [.. _listings.Keys];
     }
 
-    /// <summary>Carries out a start in its turn; <paramref name="voided"/> instead where a stop was given after it.</summary>
+    /// <summary>Queues a start. If a stop is requested before it runs, returns the result of <paramref name="voided"/> instead.</summary>
     internal async Task<T> StartAsync<T>(Func<CancellationToken, Task<T>> start, Func<T> voided, CancellationToken cancel)
     {
         var number = Interlocked.Increment(ref _asked);
@@ -94,7 +96,7 @@ internal sealed class VmOperationQueue
         try
         {
             using var mayGoOn = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            // Full fences on both sides: either the stop sees this start and calls it off, or this start sees the stop.
+            // Both sides use full memory barriers: either the stop sees this start and cancels it, or this start sees the stop.
             Interlocked.Exchange(ref _starting, mayGoOn);
             try
             {
@@ -111,13 +113,16 @@ internal sealed class VmOperationQueue
         }
     }
 
-    /// <summary>Calls off the start at work, voids those in line, and carries out a stop.</summary>
-    /// <param name="kill">It has no grace: nor has a stop that is at work or in line before it, from now on.</param>
-    /// <param name="stop">Its token ends the grace.</param>
+    /// <summary>Cancels the running start and all queued ones, and then runs a stop.</summary>
+    /// <param name="kill">Whether this stop has no grace period. It then also ends the grace period of all earlier stops.</param>
+    /// <param name="stop">Stops the VM. Its token is cancelled to end the grace period.</param>
     /// <param name="cancel">Ends the waiting for the turn.</param>
     internal async Task<T> StopAsync<T>(bool kill, Func<CancellationToken, Task<T>> stop, CancellationToken cancel)
     {
-        // Of two stops at one instant the one that read first may write last: a start that was void already would count again.
+        // The lock prevents this race:
+        // 1. Stop A reads the number of the newest start.
+        // 2. Another start is queued, and stop B cancels it by writing its number.
+        // 3. Stop A writes the older number, and the cancelled start is valid again.
         lock (_voiding) Interlocked.Exchange(ref _voidUpTo, Interlocked.Read(ref _asked));
         CallOff(ref _starting);
         if (kill) Interlocked.Increment(ref _kills);
@@ -128,7 +133,7 @@ internal sealed class VmOperationQueue
             try
             {
                 using var grace = new CancellationTokenSource();
-                // Full fences on both sides: either the kill sees this stop and hurries it, or this stop sees the kill.
+                // Both sides use full memory barriers: either the kill sees this stop and ends its grace, or this stop sees the kill.
                 Interlocked.Exchange(ref _waiting, grace);
                 if (Volatile.Read(ref _kills) > 0) await grace.CancelAsync();
                 try
@@ -159,7 +164,7 @@ internal sealed class VmOperationQueue
         }
         catch (ObjectDisposedException)
         {
-            // It has just given its answer.
+            // The operation has just finished.
         }
     }
 }

@@ -7,7 +7,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Processes;
 
-/// <summary>One VM process that is monitored, started or adopted: what it says (QMP) and how it ends (pidfd).</summary>
+/// <summary>Monitors one started or adopted VM process: its events by QMP, and its exit by a pidfd.</summary>
 internal sealed class WatchedVm : IDisposable
 {
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMinutes(1);
@@ -34,10 +34,10 @@ internal sealed class WatchedVm : IDisposable
     private volatile int _resumed;
     private volatile bool _ordered;
 
-    /// <param name="process">What it is.</param>
-    /// <param name="handle">Names it for good.</param>
-    /// <param name="backend">Whose hypervisor made it; null where nobody claims it.</param>
-    /// <param name="tell">Hears what happens to it.</param>
+    /// <param name="process">The process.</param>
+    /// <param name="handle">Kills the process and reports its exit.</param>
+    /// <param name="backend">The backend whose hypervisor created the process; null if none claims it.</param>
+    /// <param name="tell">Publishes the process's events.</param>
     internal WatchedVm(VmProcess process, IGuestHandle handle, IHypervisorBackend? backend, Func<VmNotice, Task> tell)
     {
         Process = process;
@@ -52,16 +52,16 @@ internal sealed class WatchedVm : IDisposable
 
     internal VmProcess Process { get; private set; }
 
-    /// <summary>Its hypervisor has learned since whose it is.</summary>
+    /// <summary>Updates the process if its backend has since assigned it to another VM.</summary>
     internal void Recognise(VmProcess process)
     {
         if (process.Driver is not null && process.Vm != Process.Vm) Process = process;
     }
 
-    /// <summary>Done when the process has ended and its files are given up; how it ended, where that could be learnt.</summary>
+    /// <summary>Completes when the process has exited and its files are closed, with the exit status if that is known.</summary>
     internal Task<string?> Ended => _ended.Task;
 
-    /// <summary>Done soon after the end: whether the VM was migrated.</summary>
+    /// <summary>Completes soon after the exit, with whether the VM was migrated.</summary>
     internal Task<Departure> Departed => _moved.Task;
 
     /// <summary>See <see cref="MigrationSigns.WasMigrated"/>.</summary>
@@ -70,24 +70,24 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>See <see cref="MigrationSigns.NoteOwn"/>.</summary>
     internal void NoteOwnMigration(bool isUnderWay) => _signs.NoteOwn(isUnderWay);
 
-    /// <summary>Whether its QMP line shows a guest that runs: not paused, and not being migrated.</summary>
+    /// <summary>Whether QMP shows a running guest, which is neither paused nor being migrated.</summary>
     internal bool IsKnownToRun => !_signs.MayHaveMoved;
 
-    /// <summary>Hears the name of each event on its QMP line, on that line's thread.</summary>
+    /// <summary>Raised with the name of each QMP event, on the thread that reads the connection.</summary>
     internal event Action<string>? Heard;
 
-    /// <summary>Done with QEMU's first answer to a command, or with null when it ended without one.</summary>
+    /// <summary>Completes with the QMP connection when QEMU has answered its first command, or with null if it never does.</summary>
     internal Task<Qmp?> Greeted => _greeted.Task;
 
-    /// <summary>The start of this process has been answered: the end of a started one is news, that of a failed one is not.</summary>
+    /// <summary>Notes the result of the start. The process's exit is reported only if the start has succeeded.</summary>
     internal void Answer(bool started) => _answered.TrySetResult(started);
 
-    /// <summary>From here on the end is our own doing and no notice.</summary>
+    /// <summary>Marks the coming exit as intended, so that it is not reported.</summary>
     internal void Order() => _ordered = true;
 
     internal bool Kill() => Handle.Kill();
 
-    /// <summary>Told by the watch of ends, on its thread.</summary>
+    /// <summary>Called on the exit monitor's thread when the process has exited.</summary>
     internal void End(string? how)
     {
         _ended.TrySetResult(how);
@@ -95,10 +95,9 @@ internal sealed class WatchedVm : IDisposable
     }
 
     /// <summary>
-    /// Follows the process to its end and tells what happened. A process that was just executed has no socket yet:
-    /// <paramref name="young"/> tries again every 2 ms for as long as it lives (its start's patience bounds that). One that
-    /// was found is as a rule older, but may have been executed just before the last agent died: each second. Where
-    /// another client talks to it we wait in line.
+    /// Follows the process until it exits, and reports its events. A process that was just executed (<paramref name="young"/>) has no QMP
+    /// socket yet, so connecting is retried every 2 ms, bounded by the start's timeout. For an adopted process it is retried every second:
+    /// that may have been executed just before the last agent died. If another client is using the socket, the connection waits.
     /// </summary>
     internal async Task FollowAsync(bool young)
     {
@@ -106,8 +105,8 @@ internal sealed class WatchedVm : IDisposable
         if (!young) _greeted.TrySetResult(null);
         var how = await Ended;
         _greeted.TrySetResult(null);
-        // What QEMU said last is in the socket still: it explains the end. The line ends with the process, unless a child of
-        // QEMU's holds it.
+        // QEMU's last events explain the exit, and may still be in the socket. The connection closes with the process, unless a child of
+        // QEMU has inherited it.
         await Task.WhenAny(_listening, Task.Delay(LastWords));
         var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
         var task = Process.QmpSocket is null && Backend is not null
@@ -115,7 +114,7 @@ internal sealed class WatchedVm : IDisposable
             : null;
         var moved = await AskWhetherMovedAsync(young);
         _moved.TrySetResult(moved);
-        // The end of a start that failed is that start's answer and no news.
+        // The exit after a failed start is reported in that start's answer, and an intended exit is not reported.
         if ((young && !await _answered.Task) || _ordered) return;
         if (reason is not null) _shutdown = await reason;
         var (kind, why) = _shutdown switch
@@ -141,7 +140,7 @@ internal sealed class WatchedVm : IDisposable
         return Backend is null ? Departure.Possible : await AskAsync(() => Backend.DepartureAsync(Process), Departure.Possible);
     }
 
-    /// <summary>Its hypervisor may have been told by QEMU; it may also be the one that hangs or fails.</summary>
+    /// <summary>Asks the backend about the exit. Returns the fallback value if the hypervisor hangs or fails.</summary>
     private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown, TimeSpan? timeout = null)
     {
         var answer = Task.Run(ask);
@@ -166,7 +165,7 @@ internal sealed class WatchedVm : IDisposable
             }
             catch (Exception e) when (e is SocketException or IOException)
             {
-                // Nobody listens yet, or nobody who greets.
+                // QEMU is not listening yet, or has closed the connection before its greeting.
             }
             catch (OperationCanceledException)
             {
@@ -184,20 +183,20 @@ internal sealed class WatchedVm : IDisposable
         try
         {
             await Greeted.WaitAsync(_over.Token);
-            // What was said while nobody listened (an adopted VM) is lost; what became of it is not.
+            // An adopted VM's earlier events are lost, so query the state that they have led to.
             await AskStateAsync(qmp);
         }
         catch (OperationCanceledException)
         {
-            // It ended while we asked.
+            // The process has exited during the query.
         }
 
         await listening;
-        // A line that ends long before its process has not told everything.
+        // If the connection closes long before the process exits, events may be missing.
         if (await Task.WhenAny(Ended, Task.Delay(LastWords)) != Ended) _signs.LoseLine();
     }
 
-    /// <summary>What became of the guest. QEMU stops it for many reasons, of which some are told by nothing but the stop.</summary>
+    /// <summary>Queries and reports the guest's run state. For some causes of a pause, QEMU sends only a plain STOP event.</summary>
     private async Task AskStateAsync(Qmp qmp)
     {
         var (before, resumes) = (_resumed, _signs.Resumes);
@@ -237,11 +236,13 @@ internal sealed class WatchedVm : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // It ended while we asked.
+            // The process has exited during the query.
         }
     }
 
-    /// <summary>Told once, until the guest goes on. What was learnt before it went on is past: nobody would take it back.</summary>
+    /// <summary>
+    /// Reports a paused guest, once until it resumes. A state from before the last resume is dropped: nothing would clear it.
+    /// </summary>
     private void Stand(VmNoticeKind kind, string why, int resumed, bool isIoError = false)
     {
         lock (_ioErrors)
@@ -264,7 +265,7 @@ internal sealed class WatchedVm : IDisposable
         var disk = Of("node-name") is { Length: > 0 } node ? node : Of("device") is { Length: > 0 } device ? device : "a disk";
         lock (_ioErrors)
         {
-            // One request in trouble is seldom alone: each disk is told once a minute.
+            // I/O errors come in bursts, so each disk is reported at most once a minute.
             if (_ioErrors.TryGetValue(disk, out var told) && Stopwatch.GetElapsedTime(told) < AgainAfter) return;
             _ioErrors[disk] = Stopwatch.GetTimestamp();
         }
@@ -318,7 +319,7 @@ internal sealed class WatchedVm : IDisposable
 
     private void Tell(GuestNews news) => _ = _tell(news.About(Process));
 
-    /// <summary>Lets go of the process, which goes on: gives up the QMP line, so that the next agent is answered.</summary>
+    /// <summary>Stops monitoring, and closes the QMP connection so that the next agent can use it. The process keeps running.</summary>
     public void Dispose()
     {
         _over.Cancel();

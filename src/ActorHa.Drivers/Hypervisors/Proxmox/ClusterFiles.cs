@@ -5,8 +5,9 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// Proxmox's cluster file system, the same on all nodes. A VM belongs to the node in whose directory its configuration stands. Reading
-/// always answers; a write may stand still for seconds, and without Proxmox's quorum it is refused: only threads that may wait come here.
+/// Accesses Proxmox's cluster file system (<c>/etc/pve</c>), which all nodes share. A VM belongs to the node whose directory has its
+/// configuration. Reads always answer. A write may block for seconds, and is refused without Proxmox's quorum, so call this class only from
+/// threads that may block.
 /// </summary>
 /// <param name="root">Where it is mounted.</param>
 /// <param name="self">This host's node.</param>
@@ -19,11 +20,11 @@ internal sealed class ClusterFiles(string root, MemberName self)
     internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
 
     /// <summary>Which node has which VM, by the VM's number.</summary>
-    /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
+    /// <exception cref="IOException">The cluster file system cannot be read.</exception>
     internal IReadOnlyDictionary<string, MemberName> Nodes() => Listed().ToDictionary(vm => vm.Key, vm => vm.Value.Node);
 
-    /// <summary>The same with the version of each configuration, which changes whenever that is written.</summary>
-    /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
+    /// <summary>Each guest's node and the version of its configuration, which changes with every write.</summary>
+    /// <exception cref="IOException">The cluster file system cannot be read.</exception>
     internal IReadOnlyDictionary<string, (MemberName Node, string Version)> Listed()
     {
         try
@@ -49,17 +50,17 @@ internal sealed class ClusterFiles(string root, MemberName self)
     }
 
     /// <summary>
-    /// Changes when pve-cluster restarts, which then counts versions anew, so that an old one may come again. Proxmox clears its own cache
-    /// by it (<c>cfs_update</c> in PVE/Cluster.pm). Read it before the versions.
+    /// The start time of pve-cluster. After a restart, version numbers begin again and may repeat, so Proxmox clears its own cache by this
+    /// value (<c>cfs_update</c> in PVE/Cluster.pm). Read it before the versions.
     /// </summary>
     internal string? StartTime() =>
         Text(".version").Split(',').FirstOrDefault(item => item.Contains("starttime", StringComparison.Ordinal));
 
-    /// <summary>A VM's configuration, wherever it stands; null where there is none.</summary>
-    /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
+    /// <summary>A VM's configuration on whichever node has it; null if there is none.</summary>
+    /// <exception cref="IOException">The cluster file system cannot be read.</exception>
     internal VmFile? Find(string id) => Listed().TryGetValue(id, out var guest) ? Find(id, guest.Node) : null;
 
-    /// <summary>The same, where its node was just read.</summary>
+    /// <summary>Reads a VM's configuration, beginning with the node on which it was just listed.</summary>
     internal VmFile? Find(string id, MemberName node)
     {
         for (var tries = 1; ; tries++)
@@ -70,23 +71,25 @@ internal sealed class ClusterFiles(string root, MemberName self)
             }
             catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
-                // It has moved since.
+                // The configuration has moved since it was listed.
                 if (tries == 3) throw new IOException($"the configuration of VM {id} keeps moving between nodes", e);
                 if (!Nodes().TryGetValue(id, out node)) return null;
             }
         }
     }
 
-    /// <summary>Moves a configuration from another node's directory into ours. Of two who do that one wins.</summary>
+    /// <summary>
+    /// Moves a configuration from another node's directory into this node's. If two nodes try at once, only one succeeds.
+    /// </summary>
     /// <exception cref="UnauthorizedAccessException">Proxmox has no quorum here.</exception>
-    /// <exception cref="IOException">Its nodes are just finding each other, or it stands elsewhere meanwhile.</exception>
+    /// <exception cref="IOException">Proxmox's membership is changing, or the file has moved meanwhile.</exception>
     internal void Bring(string id, MemberName from) => File.Move(PathOf(from, id), PathOf(self, id), overwrite: true);
 
     /// <summary>
-    /// Whether Proxmox has its quorum here, as its own programs see it: by the owner's right to write. They start nothing without. A write
-    /// may still fail some seconds after it is back.
+    /// Whether Proxmox has quorum here. Like Proxmox's programs, which start nothing without it, this checks the owner's write permission.
+    /// Writes may still fail for some seconds after quorum has returned.
     /// </summary>
-    /// <exception cref="IOException">It cannot be read: nothing is known.</exception>
+    /// <exception cref="IOException">The cluster file system cannot be read.</exception>
     internal bool HasQuorum => OperatingSystem.IsWindows() || File.GetUnixFileMode(Own).HasFlag(UnixFileMode.UserWrite);
 
     /// <summary>Whether this host has Proxmox VE at all.</summary>
@@ -95,10 +98,10 @@ internal sealed class ClusterFiles(string root, MemberName self)
     /// <summary>Whether Proxmox knows this host by its name.</summary>
     internal bool KnowsUs => Directory.Exists(Own);
 
-    /// <summary>What Proxmox calls a member.</summary>
+    /// <summary>A member's node name in Proxmox.</summary>
     internal string NodeOf(MemberName member) => _names.NodeOf(member);
 
-    /// <summary>The member that a node is.</summary>
+    /// <summary>The member name of a Proxmox node.</summary>
     internal MemberName MemberOf(string node) => _names.MemberOf(node);
 
     private string Own => FolderOf(self);
@@ -121,12 +124,12 @@ internal sealed class ClusterFiles(string root, MemberName self)
     internal CorosyncFile Corosync() => new(Text("corosync.conf"));
 
     /// <summary>All nodes of Proxmox's cluster: those that are configured, and those that the running corosync knows.</summary>
-    /// <exception cref="IOException">They cannot be read: nothing is known.</exception>
+    /// <exception cref="IOException">The lists of nodes cannot be read.</exception>
     internal List<MemberName> ClusterNodes() =>
         [.. Corosync().Nodes.Select(node => node.Name).Concat(Members().Select(m => m.Name)).Select(MemberOf).Distinct().Order()];
 
     /// <summary>Whether a node is in the running corosync's membership. A dead one stays there for some seconds.</summary>
-    /// <exception cref="IOException">That is not known.</exception>
+    /// <exception cref="IOException">The membership cannot be read.</exception>
     internal bool IsOnline(MemberName node) => Members() is [_, ..] members
         ? members.Contains((NodeOf(node), true))
         : throw new IOException($"{root}/.members lists no nodes");
@@ -159,7 +162,7 @@ internal sealed class ClusterFiles(string root, MemberName self)
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // It has just been removed.
+            // The file has just been removed.
         }
 
         // While pve-cluster restarts every file is missing. That throws here, and is not taken for an empty file.

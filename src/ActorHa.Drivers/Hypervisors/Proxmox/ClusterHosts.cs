@@ -3,17 +3,17 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>What the cluster has proven of its hosts: without a proof another node may live, however silent Proxmox finds it.</summary>
+/// <summary>Which hosts ActorHa has proven off. Without that proof a node may be running, even if Proxmox sees it as offline.</summary>
 internal sealed class ClusterHosts(MemberName self)
 {
     private volatile ImmutableDictionary<MemberName, bool> _over = ImmutableDictionary<MemberName, bool>.Empty;
 
     internal void Know(IReadOnlyDictionary<MemberName, bool> hosts) => _over = hosts.ToImmutableDictionary();
 
-    /// <summary>Whether it is a host of the cluster: else nobody can prove anything of it.</summary>
+    /// <summary>Whether a node is one of ActorHa's hosts. Other nodes can never be proven off.</summary>
     internal bool Has(MemberName node) => node == self || _over.ContainsKey(node);
 
-    /// <summary>Its life is proven over.</summary>
+    /// <summary>Whether the node's last boot is proven to have ended.</summary>
     internal bool IsOver(MemberName node) => _over.GetValueOrDefault(node);
 
     /// <summary>The other hosts that are not proven off.</summary>

@@ -11,7 +11,7 @@ internal sealed class Drive(VmSetting setting)
     /// <summary>The volume and its options.</summary>
     internal ProxmoxValue Value => setting.Value;
 
-    /// <summary>The same for a drive and for a pending change of it that makes no difference to who may write what.</summary>
+    /// <summary>A key that is equal for a drive and its pending change, unless the change affects who may write to which volume.</summary>
     internal (string, string, bool, bool) Identity => (setting.Key, Volume, IsWritable, Value.Is("shared"));
 
     /// <summary>A volume id (<c>STORAGE:NAME</c>), an absolute path, <c>cdrom</c> for the host's own drive, or <c>none</c>.</summary>

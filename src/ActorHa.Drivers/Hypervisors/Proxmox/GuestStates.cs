@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// used as Proxmox's own status daemon uses it: connect, ask, disconnect.
 /// </summary>
 /// <param name="runtimeDirectory">Where the monitors' sockets are.</param>
-/// <param name="processes">Told of each change.</param>
+/// <param name="processes">Receives each change of a guest's state.</param>
 internal sealed class GuestStates(string runtimeDirectory, IVmProcessMonitor processes)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -46,7 +46,7 @@ internal sealed class GuestStates(string runtimeDirectory, IVmProcessMonitor pro
         _ => null,
     };
 
-    /// <summary>Null where the monitor is busy or gone: what was last known stands.</summary>
+    /// <summary>The guest's run state. Null if the monitor is busy or gone; the last known state then still applies.</summary>
     internal async Task<string?> StatusAsync(string id) =>
         await AskAsync(id, "query-status") is { } state && state.TryGetProperty("status", out var status) ? status.GetString() : null;
 

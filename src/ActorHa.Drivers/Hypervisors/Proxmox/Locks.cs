@@ -4,13 +4,13 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// Locks in a VM's configuration: somebody works on it there, or did until its node died. Those that mean no half-made VM are taken away
-/// once nobody can be at work any more; Proxmox's own HA removes the same ones after a fence.
+/// Handles the <c>lock</c> in a VM's configuration, which means that a task is working on the VM, or was until its node died. A lock is
+/// removed once no task can hold it, unless it may mean an incomplete VM. Proxmox's own HA removes the same locks after a fence.
 /// </summary>
-/// <param name="worker">What works on a VM on this host; null where nothing does.</param>
+/// <param name="worker">Finds the task that is working on a VM on this host; null if there is none.</param>
 /// <param name="unlock"><c>qm unlock</c>; null, or what is wrong.</param>
 /// <param name="timeout">How long a start waits for <c>qm cleanup</c>.</param>
-/// <param name="say">Hears of each that was removed.</param>
+/// <param name="say">Logs each lock that is removed.</param>
 internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> say)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -28,7 +28,9 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
     internal static bool SaysLocked(string error) =>
         error.Contains(" is locked (", StringComparison.Ordinal) || error.Contains("can't lock file", StringComparison.Ordinal);
 
-    /// <summary>A lock on a living node. That of a hibernated VM has no worker and never ends by itself, so it is a failure.</summary>
+    /// <summary>
+    /// The refusal for a lock on a running node. A hibernated VM's lock never ends by itself, so that is a failure and no wait.
+    /// </summary>
     internal static StartRefusal HeldElsewhere(string id, VmFile file, MemberName node) =>
         new($"Proxmox has locked VM {id} ({file.Lock}), and a task on {node} may be working on it. "
             + $"If none is: {file.Kind.Program} unlock {id}")
@@ -51,7 +53,7 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
         return null;
     }
 
-    /// <summary>Removes the lock from a configuration that stands here; null, or why it stays.</summary>
+    /// <summary>Removes the lock from a configuration on this node. Returns null, or why the lock stays.</summary>
     /// <param name="id">The VM's number.</param>
     /// <param name="file">Its configuration.</param>
     /// <param name="holder">The node that set the lock: this one, or one that is proven off.</param>

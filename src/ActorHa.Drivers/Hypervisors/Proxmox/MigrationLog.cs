@@ -4,7 +4,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>What <c>qm migrate</c> has printed so far.</summary>
+/// <summary>Parses the output of <c>qm migrate</c>, which may still be running.</summary>
 internal sealed partial class MigrationLog(string text)
 {
     /// <summary>Whether the target's process was started, and the copy began.</summary>
@@ -13,7 +13,7 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>Proxmox refuses to migrate this VM live, or to this node, for a reason that a boot there would avoid.</summary>
     internal bool HasLastingObstacle => LastingObstacle().IsMatch(text);
 
-    /// <summary>It has changed nothing, because a replication job is running, or has run within the same second.</summary>
+    /// <summary>The migration has changed nothing, because a replication job is running or has run within the same second.</summary>
     internal bool HasMetReplication => Replication().IsMatch(text);
 
     /// <summary>How much is copied; null before the first report. Pages that are sent again count again, so it stops at 99.</summary>
@@ -30,7 +30,7 @@ internal sealed partial class MigrationLog(string text)
     /// <summary>The hook's reason, or else the first error; null without one. The last lines only say that there were problems.</summary>
     internal string? Error => Find(Refusal()) ?? Find(FirstError());
 
-    /// <summary>Reads it; empty if there is none yet.</summary>
+    /// <summary>Reads a log file; empty if there is none yet.</summary>
     internal static MigrationLog Read(string file)
     {
         try

@@ -4,7 +4,9 @@ using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>What in a VM's configuration rules out a live migration. Proxmox finds the rest by itself, before it copies anything.</summary>
+/// <summary>
+/// Finds the settings of a VM that rule out a live migration. Proxmox finds other obstacles itself, before it copies anything.
+/// </summary>
 internal static class MigrationObstacles
 {
     /// <summary>Storage types whose clients keep their caches coherent, or do not use the host's page cache.</summary>

@@ -4,20 +4,20 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// A VM with <c>onboot: 1</c> is started by its node at boot, whoever runs it by then. It is 0 while the VM is in the cluster, and given
-/// back when it leaves. The note of it lies where all hosts read it: the VM may leave from another one. Its second line
-/// is the VM's identity, because a later VM may have the same ID.
+/// Sets <c>onboot</c> to 0 while a VM is managed, and restores it when the VM leaves. Otherwise its node would start the VM at boot, even
+/// if it ran elsewhere. The original setting is noted in a file that all hosts share, because the VM may leave from another host. The
+/// file's second line is the VM's identity, because a later VM may get the same ID.
 /// </summary>
 /// <param name="files">Where the notes lie.</param>
 /// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
 /// <param name="set"><c>qm set ID --onboot</c>; null, or what is wrong.</param>
-/// <param name="say">Hears of each change.</param>
+/// <param name="say">Logs each change.</param>
 internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> say)
 {
     /// <summary>The VMs whose onboot a person has set while they were managed.</summary>
     internal UndoneChanges Undone { get; } = new();
 
-    /// <summary>Of a VM in the cluster whose configuration stands here; null, or what a person must do.</summary>
+    /// <summary>Clears <c>onboot</c> of a managed VM on this node. Returns null, or a problem for the operator.</summary>
     internal string? Take(string id, VmName vm, VmFile file)
     {
         if (numbers.IsManaged(id) != true) return null;
@@ -29,7 +29,7 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
             return null;
         }
 
-        // First: what is noted and not taken is taken the next time.
+        // Write the note first: if clearing onboot is interrupted, the next pass repeats it.
         Directory.CreateDirectory(files.Notes);
         File.WriteAllText(note, text);
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
@@ -43,7 +43,7 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
     internal IEnumerable<string> Taken =>
         Directory.Exists(files.Notes) ? Directory.GetFiles(files.Notes).Select(f => Path.GetFileName(f)) : [];
 
-    /// <summary>To VMs that have left the cluster, by the host where their configuration stands.</summary>
+    /// <summary>Restores <c>onboot</c> of this node's VMs that have left the cluster.</summary>
     internal void GiveBack(Func<string, bool> standsHere)
     {
         if (!Directory.Exists(files.Notes)) return;

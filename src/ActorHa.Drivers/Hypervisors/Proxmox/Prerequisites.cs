@@ -6,8 +6,8 @@ using ActorHa.Drivers.Storage.Folders;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// What a VM would lack at its next start on this host, pending changes included. It reads small files and asks whether paths exist.
-/// Volumes on block storage (LVM, Ceph RBD, iSCSI, DRBD) are not looked for here: only their own tools can list them.
+/// Finds what a VM would lack at its next start on this host, including its pending changes. It reads small files and checks paths. Volumes
+/// on block storage (LVM, Ceph RBD, iSCSI, DRBD) are not checked here, because only their own tools can list them.
 /// </summary>
 /// <param name="files">Proxmox VE's configuration.</param>
 /// <param name="self">This host.</param>

@@ -6,18 +6,16 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>Knows the processes that Proxmox makes: <c>kvm -id 101 -name mail,debug-threads=on … -daemonize</c>.</summary>
+/// <summary>Recognises Proxmox's VM processes: <c>kvm -id 101 -name mail,debug-threads=on … -daemonize</c>.</summary>
 internal sealed class ProcessClaimer(VmNumbers numbers)
 {
-    /// <summary>
-    /// Stands in the environment of a start of ours, and so in that of the VM's process. A start by anybody else has none.
-    /// </summary>
+    /// <summary>The environment variable with the epoch. Only ActorHa's own starts set it, and the VM's process inherits it.</summary>
     internal const string EpochVariable = "ACTORHA_EPOCH";
 
-    /// <summary>Marks each of our calls of <c>qm</c>. Beside the epoch, it is the VM's name.</summary>
+    /// <summary>The environment variable that marks ActorHa's calls of <c>qm</c>. For a start, its value is the VM's name.</summary>
     internal const string VmVariable = "ACTORHA_VM";
 
-    /// <summary>Whose it is; null where it is none of Proxmox's.</summary>
+    /// <summary>Assigns a process to its VM; null if Proxmox did not create it.</summary>
     internal VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
         if (NumberOf(arguments) is not { } id) return null;
@@ -26,8 +24,8 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
         var nobodys = process with { IsNobodys = true };
         if (arguments.Contains("-daemonize") && IsOnItsWay(process.Pid)) return nobodys with { IsLauncher = true };
         var ours = OurOwn(process.Pid);
-        // The number says which disks those are, whatever the VM is called now. One that an agent before us started, and that was taken
-        // out since, tells its name itself.
+        // The ID comes first, because it determines the disks, whatever the VM is called now. The name in the environment serves for a VM
+        // that an earlier agent started, and that has left the cluster since.
         if ((numbers.VmOf(id, process.Pid) ?? ours?.Vm) is not { } vm) return nobodys;
         numbers.Learn(id, vm, process.Pid);
         return process with { Vm = vm, Epoch = ours?.Epoch, QmpSocket = null };
@@ -48,8 +46,8 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     }
 
     /// <summary>
-    /// QEMU makes the VM in a child of its child, and waits until that runs; both look the same meanwhile. The VM's own process is the one
-    /// whose session has lost its first process: it never comes back to a terminal.
+    /// Whether a process only launches the VM. With <c>-daemonize</c>, QEMU runs the VM in a grandchild and waits for it, and all have the
+    /// same arguments meanwhile. The VM's own process is the one whose session leader has exited.
     /// </summary>
     private static bool IsOnItsWay(int pid)
     {
@@ -59,7 +57,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
         return session > 0 && Stat(session) is [not ("Z" or "X"), ..];
     }
 
-    /// <summary>State, parent, group, session, …: what stands behind a process's name, which may hold anything.</summary>
+    /// <summary>The fields of <c>/proc/PID/stat</c> after the process's name: state, parent, group, session and so on.</summary>
     internal static string[]? Stat(int pid)
     {
         if (ProcessTable.ReadFile($"/proc/{pid}/stat") is not { Length: > 0 } line) return null;
@@ -69,7 +67,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
 
     private static (VmName? Vm, Epoch Epoch)? OurOwn(int pid)
     {
-        // Not ours to look into, or gone: then it is not ours.
+        // A process that is gone, or whose environment may not be read, does not count as ActorHa's.
         if (ProcessTable.ReadFile($"/proc/{pid}/environ") is not { } bytes) return null;
         var surroundings = Encoding.UTF8.GetString(bytes).Split('\0');
         if (!long.TryParse(Value(EpochVariable), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)) return null;

@@ -17,7 +17,9 @@ internal abstract partial class ProxmoxBackend
     public VmName? VmOf(HostGuest guest) =>
         _numbers.Managed.TryGetValue(guest.Id, out var vm) && !_numbers.IsOther(guest.Id, guest.Identity) ? vm : null;
 
-    /// <summary>What ActorHa has started is the VM, even if that start has applied a pending change of its UUID.</summary>
+    /// <summary>
+    /// A process that ActorHa has started is always the VM's, even if that start has applied a pending change of its UUID.
+    /// </summary>
     public bool IsOtherGuest(VmProcess process) => process is { Epoch: null, Id: { } id } && _numbers.IsOther(id, process.Identity);
 
     public bool IsOtherGuest(VmName vm, HookCall hook) =>
@@ -32,7 +34,7 @@ internal abstract partial class ProxmoxBackend
         return new ReplicatedVm(definition, file, _files).WhyNotMigrate(_self);
     }
 
-    /// <summary>Every reading tells which guest has the number now.</summary>
+    /// <summary>Reads a configuration, and records which guest has the ID now.</summary>
     private VmFile? Read(string id)
     {
         var file = _files.Find(id);

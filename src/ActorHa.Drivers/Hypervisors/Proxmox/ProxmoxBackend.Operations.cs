@@ -5,7 +5,7 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-// What people and tools do to VMs through Proxmox.
+// This part reports the operations that people and tools run through Proxmox.
 internal abstract partial class ProxmoxBackend
 {
     /// <summary>For a task that nobody saw.</summary>
@@ -17,7 +17,7 @@ internal abstract partial class ProxmoxBackend
     public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout)
     {
         var managed = _numbers.Managed;
-        // First: qm cleanup removes the request before it starts the VM, and is listed by then.
+        // Read the requests before the tasks: qm cleanup removes a request before it starts the VM, and is listed as a task by then.
         var reboots = managed.Keys.Where(HasRebootRequest).ToHashSet();
         var work = await WorkAsync(CancellationToken.None);
         var all = await Task.WhenAll(managed.Select(async vm =>
@@ -34,7 +34,7 @@ internal abstract partial class ProxmoxBackend
         var tasks = OperationsOf(id, workers);
         var activity = new VmActivity
         {
-            // The others wait for the lock of the one that began first, and usually fail. A UPID's fourth field is that time.
+            // Report the oldest task; the others wait for its lock, and usually fail. A UPID's fourth field is the start time.
             Task = tasks.MinBy(task => task.Id.Split(':')[3].PadLeft(9, '0'), StringComparer.Ordinal),
             IsBusy = IsRebootDue(id, hasRebootRequest && workers.Count == 0) || workers.Count > 0,
             EndedBy = StoppedBy(id, work),
@@ -48,7 +48,7 @@ internal abstract partial class ProxmoxBackend
     /// <summary>Whether Proxmox is to start the guest again by itself.</summary>
     protected abstract bool HasRebootRequest(string id);
 
-    /// <summary>Withdraws that request.</summary>
+    /// <summary>Withdraws Proxmox's pending request to start the guest again.</summary>
     protected abstract void CancelReboot(string id);
 
     public RequestStart Identify(VmName vm, HookCall hook)
@@ -91,7 +91,9 @@ internal abstract partial class ProxmoxBackend
         return !chain.Links.Any(link => link.CallOn(id)?.Contains("--migratedfrom") == true);
     }
 
-    /// <summary>A request that no <c>qm cleanup</c> comes for must not keep the VM from being restarted.</summary>
+    /// <summary>
+    /// Whether a reboot request still counts. It expires if no <c>qm cleanup</c> handles it, so that ActorHa can restart the VM.
+    /// </summary>
     private bool IsRebootDue(string id, bool isUnattended)
     {
         if (!isUnattended) _rebootSince.TryRemove(id, out _);

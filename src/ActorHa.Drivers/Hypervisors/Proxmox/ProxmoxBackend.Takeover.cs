@@ -41,7 +41,7 @@ internal abstract partial class ProxmoxBackend
 
         if (vm.File.HasSavedMemory)
         {
-            // It may be newer than these disks. The marker also tells the next agent.
+            // The saved memory may be newer than these disks. The marker tells the next agent so, too.
             _memory.Mark(id);
             _memory.Outdate(id);
         }

@@ -13,8 +13,8 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// What Proxmox VE's VMs and containers share. They are known by their IDs, and their configurations stay with Proxmox. Its own program,
-/// <c>qm</c> or <c>pct</c>, starts them and asks them to shut down. None of that is needed to find and kill them.
+/// The base class of the backends for Proxmox VE's VMs and containers. Guests are known by their IDs, and their configurations stay with
+/// Proxmox. <c>qm</c> or <c>pct</c> starts them and asks them to shut down. Finding and killing them needs none of that.
 /// </summary>
 internal abstract partial class ProxmoxBackend : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     private const string Hook = "proxmox";
     protected static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A VM that was found so lately runs: searches come every few seconds.</summary>
+    /// <summary>How long a VM counts as running here after a scan has found it. Scans come every few seconds.</summary>
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
 
     protected readonly ProxmoxOptions _options;
@@ -121,7 +121,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
         if (_ways.WhyOther(id, _files.Find(id)) is { } other) return other;
         using var permit = _permits.Lay(Hook, id, order.Epoch);
-        // A start that is called off while it hangs is refused by the hook, should it ever go on.
+        // Revoke the permit on cancellation, so that the hook refuses a hung start if that ever continues.
         using var revoked = mayGoOn.Register(permit.Dispose);
         CancelReboot(id);
         AwaitCleanupAsync(id, CancellationToken.None).GetAwaiter().GetResult();
@@ -154,7 +154,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         _relocator.Forget(id);
         if (await _starts.WhyOpenAsync(vm, _options.Patience) is { } open) return open;
         var file = IsOthers(id) ? null : await TryReadAsync(id, cancel);
-        // People have started it for themselves since it was taken out of the cluster, or another guest has its number.
+        // The guest is not ours to stop: a person has started it since it left the cluster, or another guest has its ID.
         if ((IsOthers(id) || _numbers.IsOther(id)) && await _processes.FindAsync(vm, cancel) is null)
         {
             _numbers.Settled(id);
@@ -163,7 +163,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
         if (file?.Node == _self) await AwaitCleanupAsync(id, cancel);
         if (await WhyBusyAsync(id, file, cancel) is { } busy) return busy;
-        // The last act of a start may have been the VM's process.
+        // A start may have created the VM's process just before it finished.
         if (await _processes.FindAsync(vm, cancel) is { } late) return $"an earlier start has just taken effect: pid {late.Process.Pid}";
         if (_relocator.IsMoving(id)) return "its configuration is just being moved here";
         if (await WhyLeftAsync(id, file, cancel) is { } left) return left;
@@ -179,7 +179,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     protected abstract bool RunsByOurStart(string id);
 
-    /// <summary>What is still there of a guest whose main process has ended; null = nothing.</summary>
+    /// <summary>Describes the remains of a guest whose main process has exited; null if there are none.</summary>
     /// <param name="id">Its ID.</param>
     /// <param name="file">Its configuration; null if that cannot be read.</param>
     /// <param name="cancel">Ends the waiting.</param>
@@ -188,7 +188,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// <summary>Waits briefly for what Proxmox does after a guest's end.</summary>
     protected abstract Task AwaitCleanupAsync(string id, CancellationToken cancel);
 
-    /// <summary>What a person must know about a guest's processes on this host; null = nothing.</summary>
+    /// <summary>A problem with a guest's processes on this host, for the operator; null if there is none.</summary>
     protected virtual string? TroubleOf(string id) => null;
 
     protected async Task<List<PveTask>> WorkAsync(CancellationToken cancel)
@@ -212,8 +212,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     }
 
     /// <summary>
-    /// Whatever Proxmox is doing with the VM, for whomever: a rollback, a reboot or a backup may start it again, and a late press of the
-    /// power button would end its next run.
+    /// Waits for all of Proxmox's tasks on the VM, and names one that remains. A rollback, a reboot or a backup may start the VM again, and
+    /// a late shutdown request would end its next run.
     /// </summary>
     private async Task<string?> WhyBusyAsync(string id, VmFile? file, CancellationToken cancel)
     {
@@ -236,10 +236,10 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     private bool IsOthers(string id) => IsRunning(id) && PidOf(id) is { } pid && _numbers.VmOf(id, pid) is null;
 
-    /// <summary>On a thread of its own: the cluster's file system may hang.</summary>
+    /// <summary>Reads a configuration on a separate thread, because the cluster file system may hang.</summary>
     protected Task<VmFile?> ReadAsync(string id) => _readers.GetOrAdd(id, _ => new SingleFlightWorker<VmFile?>(() => Read(id))).Ask();
 
-    /// <summary>A stop must finish without the cluster's file system, too.</summary>
+    /// <summary>Reads a configuration, or returns null: a stop must also finish without the cluster file system.</summary>
     protected Task<VmFile?> TryReadAsync(string id, CancellationToken cancel) => TryReadAsync(id, _options.Patience / 4, cancel);
 
     protected async Task<VmFile?> TryReadAsync(string id, TimeSpan timeout, CancellationToken cancel)
@@ -272,7 +272,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     }
 
     /// <summary>
-    /// Only a start of ours says whose a VM is: one that Proxmox moves has two processes, and its configuration follows by itself.
+    /// Notes that a VM runs here, but only if ActorHa started it. A VM that Proxmox migrates has two processes, and Proxmox moves its
+    /// configuration.
     /// </summary>
     public virtual void KeepHouse(VmProcess process)
     {
@@ -280,7 +281,9 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         if (process.Epoch is not null) _here[id] = Stopwatch.GetTimestamp();
     }
 
-    /// <summary>Whether a VM of ours runs here now: of one that went elsewhere since the configuration must not be fetched back.</summary>
+    /// <summary>
+    /// Whether a VM that ActorHa started still runs here. If it has moved away, its configuration must not be fetched back.
+    /// </summary>
     private bool RunsHere(string id) => _here.TryGetValue(id, out var seen) && Stopwatch.GetElapsedTime(seen) < Lately && IsRunning(id);
 
     /// <summary>Starts that lack quorum ask at the same time, and share one call.</summary>
@@ -293,7 +296,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         }
     });
 
-    /// <summary>A short call about one VM. While one hangs it is not waited for again: others' VMs are next.</summary>
+    /// <summary>Runs a short command for one VM. Fails at once while an earlier one hangs, so that other VMs are not delayed.</summary>
     private string? Call(string command, string id, params string[] words)
     {
         if (_calls.TryGetValue(id, out var last) && !last.IsCompleted)
@@ -319,7 +322,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     private static string? Wait(Task<ProgramEnd> call) => call.GetAwaiter().GetResult() is { Done: false } end ? end.Said : null;
 
-    /// <summary>Nothing further is begun. What Proxmox is at it carries through.</summary>
+    /// <summary>Stops the background work. Proxmox's running programs continue.</summary>
     public virtual ValueTask DisposeAsync()
     {
         _relocator.Dispose();

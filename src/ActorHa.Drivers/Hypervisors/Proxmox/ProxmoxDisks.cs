@@ -24,7 +24,9 @@ internal static class ProxmoxDisks
         return string.Join("; ", reasons.Select(drives => Explain(id, [.. drives], storages, files)).Concat(file.Ties(storages)));
     }
 
-    /// <summary>What to read to find out whether this node reaches the VM's disks; a volume's own name where nothing can be read.</summary>
+    /// <summary>
+    /// The paths to read to test whether this node reaches the VM's disks. A volume without a path is listed by its name.
+    /// </summary>
     internal static IEnumerable<string> Paths(VmFile file, IReadOnlyDictionary<string, ProxmoxStorage> storages, string root)
     {
         foreach (var drive in file.AllDrives.Where(d => d.IsWritable && !d.IsFolder))

@@ -2,7 +2,7 @@ using ActorHa.Configuration.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>What the Proxmox VE driver must know of its host. The host's name is that of its Proxmox node, in small letters.</summary>
+/// <summary>The host's settings for the Proxmox VE driver. The host's name is its Proxmox node name in lowercase.</summary>
 public sealed record ProxmoxOptions
 {
     /// <summary>Where Proxmox's cluster file system is mounted.</summary>
@@ -15,15 +15,15 @@ public sealed record ProxmoxOptions
     public string Pvecm { get; init; } = "pvecm";
 
     /// <summary>
-    /// Patience with a start, all its steps together; then it has failed, and no other begins before it has ended. Proxmox itself gives a
-    /// guest a second for each GiB of its memory.
+    /// The timeout of a start with all its steps. After it the start has failed, but no other begins until it has ended. Proxmox itself
+    /// allows a guest one second for each GiB of memory.
     /// </summary>
     public TimeSpan StartPatience { get; init; } = TimeSpan.FromMinutes(3);
 
-    /// <summary>Patience with writes to <see cref="Directory"/>: after a node's death they stand still for some eight seconds.</summary>
+    /// <summary>The timeout of writes to <see cref="Directory"/>, which block for about eight seconds after a node's death.</summary>
     public TimeSpan WritePatience { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Patience with any other call. Proxmox waits for ten seconds itself where another is at work on the VM.</summary>
+    /// <summary>The timeout of any other call. Proxmox itself waits ten seconds if another task is working on the VM.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Within this time the firewall has loaded the rules of a VM that came to its node: it looks every 10 s.</summary>

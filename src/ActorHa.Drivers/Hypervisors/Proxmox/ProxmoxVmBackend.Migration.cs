@@ -111,7 +111,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
             if (Stopwatch.GetElapsedTime(began) > _options.Patience) throw new IOException("Proxmox's migration task does not end");
         }
 
-        // The rest is what a task that was killed has left undone. With the configuration here, the target was never resumed.
+        // Finish the cleanup that a killed task has left undone. If the configuration is still here, the target was never resumed.
         if (!mayResume || await ReadAsync(id) is not { IsMigrating: true } file || file.Node != _self) return;
         await _guests.AskAsync(id, "migrate_cancel");
         while (await StatusAsync(id) == "finish-migrate") await Task.Delay(LookAgain);

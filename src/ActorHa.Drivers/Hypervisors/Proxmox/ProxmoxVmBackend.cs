@@ -54,8 +54,8 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     }
 
     /// <summary>
-    /// Proxmox refuses while another works on the VM, also while it shuts the guest down itself with its host: the button is pressed again
-    /// until the guest has ended or its grace is over.
+    /// Asks the guest to shut down, and retries until it has exited or its grace period is over. Proxmox refuses while another task is
+    /// working on the VM, including its own shutdown of the guest with the host.
     /// </summary>
     public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
     {
@@ -86,7 +86,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     }
 
     /// <summary>
-    /// Proxmox clears up after each VM, and is told how it ended: that call is seen for as long as it takes, the best part of a second.
+    /// Reads the exit's cause from the arguments of <c>qm cleanup</c>, which Proxmox runs for almost a second after each exit.
     /// </summary>
     public async Task<string?> WhyEndedAsync(VmProcess process)
     {
@@ -188,7 +188,10 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         return _hibernations.GetValueOrDefault(id) ?? new HypervisorTask(OperationKind.Hibernate, UnknownUser, "");
     }
 
-    /// <summary>It waits longer than any grace period. The cluster has waited for the holder of a lock, or was told not to.</summary>
+    /// <summary>
+    /// Runs <c>qm shutdown</c> with a timeout above any grace period. Locks are skipped: the cluster has waited for their holder, or was
+    /// told not to.
+    /// </summary>
     private Task<ProgramEnd> ShutDownAsync(string id) => CallAsync("shutdown", id, "--skiplock", "--timeout", "7200");
 
     /// <summary>Processes of its control group: the TPM's, and those of shared folders.</summary>
@@ -200,7 +203,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
         }
         catch (IOException)
         {
-            // There is none any more.
+            // The control group no longer exists.
             return [];
         }
     }

@@ -5,26 +5,26 @@ using ActorHa.Drivers.Hypervisors.Qemu;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>How a program of Proxmox's has ended.</summary>
-/// <param name="Done">With success. What became of the VM must be seen: some report it and only pass the order on.</param>
+/// <param name="Done">Whether it exited with code 0. Check the VM anyway: some commands succeed after only forwarding the request.</param>
 /// <param name="Said">Its last lines.</param>
 internal sealed record ProgramEnd(bool Done, string Said);
 
 /// <summary>
-/// Runs Proxmox's own programs. They outlive us, as the VMs do: half an order is worse than one that nobody waits for any more.
+/// Runs Proxmox's programs. They outlive the agent, because an interrupted command is worse than one that nobody waits for.
 /// </summary>
-/// <param name="folder">Takes what they write, one file for each kind of call.</param>
+/// <param name="folder">The folder for their output, with one file for each kind of call.</param>
 internal sealed class PveProgram(string folder) : IDisposable
 {
     private readonly Lazy<ProcessExitMonitor> _ends = new(() => new ProcessExitMonitor());
     private readonly ConcurrentDictionary<TaskCompletionSource<string?>, byte> _running = new();
 
-    /// <summary>Runs one to its end, however long that takes.</summary>
+    /// <summary>Runs a program until it exits, without a timeout.</summary>
     /// <param name="program">Its name, or its path.</param>
-    /// <param name="call">What is called, for the name of its file.</param>
+    /// <param name="call">A name for the call, which becomes the name of its output file.</param>
     /// <param name="words">Its arguments.</param>
     /// <param name="surroundings">Further variables of its environment.</param>
-    /// <exception cref="IOException">It is not installed, or could not be watched.</exception>
-    /// <exception cref="System.ComponentModel.Win32Exception">It could not be executed.</exception>
+    /// <exception cref="IOException">The program is not installed, or could not be watched.</exception>
+    /// <exception cref="System.ComponentModel.Win32Exception">The program could not be executed.</exception>
     internal async Task<ProgramEnd> RunAsync(string program, string call, IReadOnlyList<string> words, IReadOnlyList<string> surroundings)
     {
         var path = Programs.OnPath(program) ?? throw new IOException($"{program} is not installed: this is not a Proxmox VE host");
@@ -47,7 +47,7 @@ internal sealed class PveProgram(string folder) : IDisposable
     /// <summary>The file with the output of the latest call of this name.</summary>
     internal string LogOf(string call) => Path.Combine(folder, call);
 
-    /// <summary>Nobody waits any more; the programs go on.</summary>
+    /// <summary>Cancels the waiting. The programs keep running.</summary>
     public void Dispose()
     {
         if (_ends.IsValueCreated) _ends.Value.Dispose();

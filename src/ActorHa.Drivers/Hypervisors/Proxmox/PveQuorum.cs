@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// host of ours and proven off: two parts of a cluster that both have quorum would both write to <c>/etc/pve</c>.
 /// </summary>
 /// <param name="files">Where quorum and nodes are read.</param>
-/// <param name="hosts">What is proven of our hosts.</param>
+/// <param name="hosts">Knows which hosts are proven off.</param>
 /// <param name="self">This host.</param>
 /// <param name="timeout">How long quorum may take to return.</param>
 /// <param name="pvecm">Runs <c>pvecm</c> with these arguments; null, or its error.</param>
@@ -34,7 +34,7 @@ internal sealed class PveQuorum(
         return !others.TrueForAll(hosts.IsOver) && !IsCorosyncDown();
     }
 
-    /// <summary>What this host lacks to start any VM; null where it has quorum or may take it.</summary>
+    /// <summary>Names what Proxmox lacks here to start any VM; null if it has quorum or may take it.</summary>
     internal string? Lack()
     {
         if (HasQuorum()) return null;

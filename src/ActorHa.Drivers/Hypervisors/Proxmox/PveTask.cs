@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <c>qm</c> and <c>pct</c> count too, before they have created their task and while <c>qm</c> cleans up after a VM.
 /// </summary>
 /// <param name="Pid">The process.</param>
-/// <param name="Words">What it says.</param>
+/// <param name="Words">The process's arguments, or its title.</param>
 internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
 {
     /// <summary>Tasks that only show a console. They last as long as somebody watches.</summary>
@@ -23,11 +23,13 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
         "exec", "enter", "console",
     ];
 
-    /// <summary>All of it, now.</summary>
+    /// <summary>Lists all running tasks.</summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
     internal static List<PveTask> Now() => Now(_ => true, ProcessTable.ReadFile);
 
-    /// <summary>The same, without a word from processes that are none of Proxmox's programs, all of which are written in Perl.</summary>
+    /// <summary>
+    /// Lists the tasks without reading the arguments of other processes than Perl's. All of Proxmox's programs are in Perl.
+    /// </summary>
     /// <exception cref="IOException">The process table could not be read: nothing is known.</exception>
     internal static List<PveTask> OfPerl(Func<string, byte[]?> read) =>
         Now(pid => new FileInfo($"/proc/{pid}/exe").LinkTarget?.Contains("perl", StringComparison.Ordinal) != false, read);
@@ -63,9 +65,7 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
     internal bool IsMigrationOf(string id) =>
         (Upid?.Kind, Upid?.Vm) == (OperationKind.Migration, id) || CallOn(id) is ["migrate" or "remote-migrate", ..];
 
-    /// <summary>
-    /// Proxmox's word on how this VM's process has ended: whether its guest shut down; null where this is about something else.
-    /// </summary>
+    /// <summary>Whether the guest shut itself down, according to <c>qm cleanup</c>; null if this is another task.</summary>
     internal bool? GuestShutDown(string id) => CallOn(id) is ["cleanup", _, _, var guest, ..] ? guest == "1" : null;
 
     /// <summary>The task's id; null for a call of <c>qm</c>.</summary>
@@ -96,6 +96,6 @@ internal sealed record PveTask(int Pid, IReadOnlyList<string> Words)
         return null;
     }
 
-    /// <summary>For people.</summary>
+    /// <summary>Describes the task for messages.</summary>
     public override string ToString() => $"{PlainText.Short(string.Join(' ', Words), 120)} (pid {Pid})";
 }

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// </summary>
 /// <param name="files">Where the markers are.</param>
 /// <param name="discard"><c>qm set ID --delete vmstate</c>; null, or its error.</param>
-/// <param name="say">Hears of each memory that is discarded.</param>
+/// <param name="say">Logs each time that saved memory is discarded.</param>
 internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> discard, Action<string> say)
 {
     private readonly ConcurrentDictionary<string, bool> _outdated = new();
@@ -17,7 +17,7 @@ internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> disc
     /// <summary>Whether the VM has saved memory, and nothing has tried to restore it yet.</summary>
     internal bool IsUntouched(string id, VmFile file) => file.IsHibernated && !File.Exists(PathOf(id));
 
-    /// <summary>The guest may run from now on.</summary>
+    /// <summary>Writes the marker that says that the guest may have run since its memory was saved.</summary>
     internal void Mark(string id)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(PathOf(id))!);

@@ -22,7 +22,7 @@ internal sealed class StopNotes(string directory, string taskLogs)
         var chain = new TaskChain([.. Encoding.UTF8.GetString(note).Split('\n').Select(title => new PveTask(0, [title]))]);
         if (chain.Links[0].Upid is not { } stopper) return null;
         if (IsAlive(stopper, work) || !(isRunning() || HasFailed(stopper))) return chain.OperationOn(id);
-        // Unless the hook has just replaced it.
+        // Delete the outdated note, unless the hook has just replaced it.
         if (ProcessTable.ReadFile(PathOf(id)).AsSpan().SequenceEqual(note)) Clear(id);
         return null;
     }

@@ -14,7 +14,7 @@ internal sealed record TaskChain(IReadOnlyList<PveTask> Links)
 {
     private const int MostAncestors = 32;
 
-    /// <summary>Reads it from the process table; null if the process has ended meanwhile, and its ancestors may have too.</summary>
+    /// <summary>Reads a process's chain; null if the process has exited meanwhile, because its ancestors may have too.</summary>
     internal static TaskChain? Of(int pid)
     {
         var links = new List<PveTask>();

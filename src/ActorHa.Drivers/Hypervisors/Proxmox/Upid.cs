@@ -4,10 +4,10 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>Proxmox's id of a task: <c>UPID:NODE:PID:PSTART:TIME:TYPE:VM:USER:</c>.</summary>
-/// <param name="Text">All of it.</param>
-/// <param name="Type">What it does, such as <c>qmstart</c>.</param>
+/// <param name="Text">The whole UPID.</param>
+/// <param name="Type">The kind of task, such as <c>qmstart</c>.</param>
 /// <param name="Vm">The VM's number; empty for a task that has none or several.</param>
-/// <param name="User">Who began it, or the name of an API token.</param>
+/// <param name="User">The user or API token that began the task.</param>
 internal sealed record Upid(string Text, string Type, string Vm, string User)
 {
     private const string TitlePrefix = "task ";
@@ -21,7 +21,7 @@ internal sealed record Upid(string Text, string Type, string Vm, string User)
     internal int Pid =>
         int.TryParse(Text.Split(':')[2], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
-    /// <summary>What it means to the cluster; null for a task that leaves the VM's process alone and is over within moments.</summary>
+    /// <summary>The task's kind of operation; null for a brief task that leaves the VM's process alone.</summary>
     internal OperationKind? Kind => Type switch
     {
         "qmstart" or "vzstart" => OperationKind.Start,
@@ -42,6 +42,6 @@ internal sealed record Upid(string Text, string Type, string Vm, string User)
     /// <summary>Its log, in the directory named by the last digit of its start time.</summary>
     internal string LogIn(string directory) => Path.Combine(directory, new string([.. Text.Split(':')[4].TakeLast(1)]), Text);
 
-    /// <summary>As the journal records it.</summary>
+    /// <summary>Converts the task to the form that the journal records.</summary>
     internal HypervisorTask As(OperationKind kind) => new(kind, User, Text);
 }

@@ -14,8 +14,8 @@ internal sealed class VmConfigRelocator : IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// A write that stands still may hold its folder against who opens another file there for the first time: no move begins before the
-    /// starts that read from there have been over for so long.
+    /// How long a move waits after the last start that read from another node's directory. A blocked write may lock that directory against
+    /// anybody who opens another file there for the first time.
     /// </summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
@@ -31,11 +31,11 @@ internal sealed class VmConfigRelocator : IDisposable
     private long _read = Stopwatch.GetTimestamp();
     private int _reading;
 
-    /// <param name="files">Where they stand.</param>
+    /// <param name="files">The cluster file system.</param>
     /// <param name="quorum">Needed for each write.</param>
     /// <param name="self">This host.</param>
-    /// <param name="patience">With one that cannot be written.</param>
-    /// <param name="say">Hears what was done.</param>
+    /// <param name="patience">How long a move that fails is retried.</param>
+    /// <param name="say">Logs each move.</param>
     internal VmConfigRelocator(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan patience, Action<string> say)
     {
         (_files, _quorum, _self, _patience, _say) = (files, quorum, self, patience, say);
@@ -45,13 +45,13 @@ internal sealed class VmConfigRelocator : IDisposable
     /// <summary>Why a VM's configuration could not be brought here yet; null where nothing is known against it.</summary>
     internal string? Trouble(string id) => _wanted.GetValueOrDefault(id)?.Trouble;
 
-    /// <summary>Whether one is being moved at this moment: the file system cannot be stopped in it.</summary>
+    /// <summary>Whether the VM's configuration is being moved now. Such a move cannot be interrupted.</summary>
     internal bool IsMoving(string id) => _moving == id;
 
     /// <summary>Whether it is still to be fetched from that node, which was proven off while the VM ran here.</summary>
     internal bool IsAsked(string id, MemberName from) => _wanted.GetValueOrDefault(id)?.From == from;
 
-    /// <summary>The VM runs here: its configuration follows as soon as it can. Returns at once; asked again, it is tried again.</summary>
+    /// <summary>Requests a background move for a VM that runs here, and returns at once. Each further request retries the move.</summary>
     /// <param name="id">The VM's number.</param>
     /// <param name="from">A node that is proven off. The file is taken from no other.</param>
     internal void Ask(string id, MemberName from)
@@ -63,7 +63,7 @@ internal sealed class VmConfigRelocator : IDisposable
     /// <summary>The VM does not run here any more: its configuration stays where it is.</summary>
     internal void Forget(string id) => _wanted.TryRemove(id, out _);
 
-    /// <summary>While something is started from another node's folder nothing is moved out of it.</summary>
+    /// <summary>Runs a start that reads from another node's directory, and holds back the background moves meanwhile.</summary>
     internal T WhileReading<T>(Func<T> start)
     {
         Interlocked.Increment(ref _reading);
@@ -78,11 +78,11 @@ internal sealed class VmConfigRelocator : IDisposable
         }
     }
 
-    /// <summary>Brings one, and waits for it.</summary>
+    /// <summary>Moves a VM's configuration to this node, and blocks until that is done.</summary>
     /// <param name="id">The VM's number.</param>
     /// <param name="whyNot">Asked before each attempt: the file may have moved or been locked since the last one.</param>
     /// <param name="cancel">Ends the waiting.</param>
-    /// <returns>Null when it stands here, else why not.</returns>
+    /// <returns>Null when the configuration is on this node; otherwise the reason.</returns>
     internal StartRefusal? Bring(string id, Func<VmFile, StartRefusal?> whyNot, CancellationToken cancel)
     {
         for (var began = Stopwatch.GetTimestamp(); !cancel.IsCancellationRequested; cancel.WaitHandle.WaitOne(Pause))
@@ -115,7 +115,7 @@ internal sealed class VmConfigRelocator : IDisposable
         }
         catch (IOException e)
         {
-            // Its nodes are just finding each other; or somebody else was quicker, as the next look shows.
+            // Proxmox's membership is changing, or another node has moved the file first. The next attempt shows which.
             return e.Message;
         }
         finally
@@ -152,7 +152,7 @@ internal sealed class VmConfigRelocator : IDisposable
 
     private bool IsBeingRead => Volatile.Read(ref _reading) > 0 || Stopwatch.GetElapsedTime(Volatile.Read(ref _read)) < Quiet;
 
-    /// <summary>Nothing further is begun.</summary>
+    /// <summary>Stops the background moves.</summary>
     public void Dispose() => _closing.Cancel();
 
     private sealed record Request(MemberName From, string? Trouble);

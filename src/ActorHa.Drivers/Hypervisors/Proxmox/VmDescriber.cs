@@ -4,8 +4,8 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// Looks at the configurations that Proxmox has of the cluster's VMs, and sets right what is ours to set right: where they stand, and that
-/// no node starts them by itself.
+/// Describes the managed VMs from their Proxmox configurations. It also corrects what ActorHa is responsible for: which node has each
+/// configuration, the tag, and that no node starts a VM at boot.
 /// </summary>
 internal sealed class VmDescriber
 {
@@ -28,7 +28,7 @@ internal sealed class VmDescriber
     private readonly SingleFlightWorker<List<string>> _taken;
     private volatile bool _hadQuorum, _wasCurrent;
 
-    /// <summary>Guests with nothing to set right, and all that their descriptions were made of. Each file costs a call of FUSE.</summary>
+    /// <summary>Cached descriptions of guests that need no correction, with their inputs. Reading a file costs a FUSE call.</summary>
     private readonly Dictionary<string, (object Inputs, VmDescription Description, VmFile File)> _settled = [];
     private object? _surroundings;
 
@@ -56,7 +56,7 @@ internal sealed class VmDescriber
     /// <summary>Whether the process under a number is one that ActorHa has started.</summary>
     internal required Func<string, bool> RunsByOurStart { get; init; }
 
-    /// <summary>What is wrong with a guest's processes on this host; null = nothing.</summary>
+    /// <summary>Describes a problem with a guest's processes on this host; null if there is none.</summary>
     internal required Func<string, string?> TroubleOf { get; init; }
 
     /// <summary>Keeps the tag of managed VMs.</summary>
@@ -65,13 +65,13 @@ internal sealed class VmDescriber
     /// <summary>Whether the last look found the cluster's files up to date, and there still is quorum.</summary>
     internal bool AreFilesCurrent => _wasCurrent && _files.HasQuorum;
 
-    /// <summary>Looks, on a thread of its own: what it reads and sets may stand still.</summary>
-    /// <exception cref="TimeoutException">It does at this moment.</exception>
+    /// <summary>Describes and corrects the VMs on a separate thread, because the file system may block.</summary>
+    /// <exception cref="TimeoutException">The file system is blocked.</exception>
     /// <exception cref="IOException">Nothing can be read.</exception>
     internal Task<IReadOnlyList<VmDescription>> AskAsync(TimeSpan patience, CancellationToken cancel) =>
         _look.Ask().WaitAsync(patience, cancel);
 
-    /// <summary>The same, but it sets nothing right.</summary>
+    /// <summary>Describes the VMs without changing anything.</summary>
     internal Task<IReadOnlyList<VmDescription>> InspectAsync(TimeSpan patience, CancellationToken cancel) =>
         _inspection.Ask().WaitAsync(patience, cancel);
 
@@ -108,7 +108,9 @@ internal sealed class VmDescriber
     /// <summary>A guest that ActorHa has started is not given up while it runs.</summary>
     private bool IsOther(string id, VmFile file) => _numbers.IsOther(id, file) && !RunsByOurStart(id);
 
-    /// <summary>Of a VM that has no configuration, or whose number another guest has. Nothing of that guest is the VM's.</summary>
+    /// <summary>
+    /// Describes a VM that has no configuration, or whose ID another guest has. That guest's disks and memory are not reported.
+    /// </summary>
     private static VmDescription Absent(string id, VmName vm, VmFile? other, bool isCurrent) =>
         new(vm, 0, null, other is null ? $"Proxmox has no configuration of VM {id}" : "")
         {
@@ -138,7 +140,7 @@ internal sealed class VmDescriber
         var isCurrent = IsCurrent();
         var (started, listed) = (_files.StartTime(), _files.Listed());
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
-        // The managed VMs are another object after each entry of the journal.
+        // The dictionary of managed VMs is a new instance after each journal entry, so each entry clears the cache.
         var surroundings =
             (managed, isCurrent, started, _files.Text("storage.cfg"), _files.Text("replication.cfg"), _files.Text("ha/resources.cfg"));
         if (!surroundings.Equals(_surroundings)) _settled.Clear();

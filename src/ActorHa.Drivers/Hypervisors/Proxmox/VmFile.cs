@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <summary>A numbered setting of a VM, such as <c>net0</c>.</summary>
 /// <param name="Key">Its key.</param>
 /// <param name="Value">Its value.</param>
-/// <param name="IsPending">It takes effect at the next start.</param>
+/// <param name="IsPending">Whether the setting takes effect only at the next start.</param>
 internal sealed record VmSetting(string Key, ProxmoxValue Value, bool IsPending)
 {
     /// <summary>Its name in messages.</summary>
@@ -25,9 +25,9 @@ internal sealed class VmFile
     private readonly Dictionary<string, string> _next = [];
     private readonly List<ProxmoxVmLine> _lines = [];
 
-    /// <summary>Reads it.</summary>
-    /// <param name="node">In whose directory it stands: that node has the VM.</param>
-    /// <param name="text">What stands in it.</param>
+    /// <summary>Parses a configuration.</summary>
+    /// <param name="node">The node whose directory has the file, and which so owns the VM.</param>
+    /// <param name="text">The file's content.</param>
     internal VmFile(MemberName node, string text)
     {
         Node = node;
@@ -40,7 +40,7 @@ internal sealed class VmFile
         }
     }
 
-    /// <summary>In whose directory it stands.</summary>
+    /// <summary>The node whose directory has the file.</summary>
     internal MemberName Node { get; }
 
     internal ProxmoxKind Kind { get; init; } = ProxmoxKind.Vm;
@@ -49,20 +49,20 @@ internal sealed class VmFile
     internal IEnumerable<string> Ties(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
         _lines.Select(line => ContainerTies.Of(line, storages.Values)).OfType<string>().Distinct();
 
-    /// <summary>The settings that Proxmox hands to LXC as they are. Their keys can repeat.</summary>
+    /// <summary>The settings that Proxmox passes to LXC unchanged. Their keys can repeat.</summary>
     internal IEnumerable<ProxmoxVmLine> RawSettings => _lines.Where(line => line.Key?.StartsWith("lxc.", StringComparison.Ordinal) == true);
 
     /// <summary>The paths of the host that those settings mount.</summary>
     internal IEnumerable<LxcMountEntry> MountEntries => _lines.Select(LxcMountEntry.Of).OfType<LxcMountEntry>();
 
-    /// <summary>Those of them that are folders of a shared storage, and that the container writes to.</summary>
+    /// <summary>The raw mounts that are folders of a shared storage, and that the container writes to.</summary>
     internal IEnumerable<string> SharedEntries(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
         MountEntries.Where(entry => entry.IsWritableFolder && entry.IsShared(storages.Values)).Select(entry => entry.Source);
 
     /// <summary>The folders of the host, or of a storage, that a container writes to.</summary>
     internal IEnumerable<Drive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));
 
-    /// <summary>Who works on it, or did when its node died; null = nobody.</summary>
+    /// <summary>The kind of task that has locked the VM, perhaps on a node that has died since; null = no lock.</summary>
     internal string? Lock => _now.GetValueOrDefault("lock");
 
     /// <summary>See <see cref="ProxmoxIdentity"/>.</summary>
@@ -84,32 +84,31 @@ internal sealed class VmFile
     /// <summary>The drives that its next start opens.</summary>
     internal IEnumerable<Drive> NextDrives => Next(Drive.Kinds).Select(s => new Drive(s));
 
-    /// <summary>It is there to be copied, and never runs.</summary>
+    /// <summary>Whether the VM is a template, which is only cloned and never runs.</summary>
     internal bool IsTemplate => _now.GetValueOrDefault("template") == "1";
 
     /// <summary>Its node starts it at boot.</summary>
     internal bool StartsAtBoot => _now.GetValueOrDefault("onboot") == "1";
 
-    /// <summary>Its tags.</summary>
     internal string[] Tags => ProxmoxValue.List(_now.GetValueOrDefault("tags", ""));
 
     /// <summary>Changes wait for its next start.</summary>
     private bool HasPending { get; }
 
     /// <summary>
-    /// Whether it may be started from another node's directory as it stands there. What a start would write into it first (pending changes,
-    /// a saved state, a lock) has to wait until it is ours; a network cable that somebody has pulled would be plugged in.
+    /// Whether the VM may start while its configuration is still in another node's directory. It may not if the start has to write to the
+    /// file (pending changes, saved memory, a lock), or if it would reconnect a network card with <c>link_down</c>.
     /// </summary>
     internal bool MayStartInPlace =>
         DriverCapabilities.Of(Kind.Driver).StartsInPlace && !HasPending && Lock is null && !HasSavedMemory && !_now.Any(IsPulledCable);
 
     /// <summary>
-    /// What it takes on a host, MiB, with what its process needs on top: all of its memory, for a balloon gives some back only while it
-    /// can. Where a change waits for the next start, the larger.
+    /// The memory that the guest needs on a host, in MiB, including its process's overhead. Ballooning is ignored, because it is not
+    /// reliable. With a pending change, the larger value counts.
     /// </summary>
     internal long MemoryMb => Kind.HostMemoryMb(Math.Max(Memory(_now) ?? DefaultMemoryMb, Memory(_next) ?? 0));
 
-    /// <summary>Proxmox compares tags without regard to letter case, unless it is told otherwise.</summary>
+    /// <summary>Whether the VM has a tag. Case is ignored, as Proxmox does by default.</summary>
     internal bool HasTag(string tag) => Tags.Contains(tag, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The numbered settings of these kinds that its running process has.</summary>

@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// What a VM's network needs beyond its tap device. A start with <c>--migratedfrom</c> adds no static MAC entry to a bridge that does not
-/// learn, and the firewall makes rules only for configurations in its own node's directory.
+/// Handles a VM's network needs beyond its tap device. A start with <c>--migratedfrom</c> adds no static MAC entry to a bridge without MAC
+/// learning, and the firewall has rules only for configurations in its own node's directory.
 /// </summary>
 internal sealed class VmNetwork(ClusterFiles files, ProxmoxOptions options)
 {

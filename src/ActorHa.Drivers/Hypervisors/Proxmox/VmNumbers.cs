@@ -4,8 +4,8 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
 /// <summary>
-/// Which number is which VM. One that people take out of the cluster counts for as long as the process lives that it has then: that is
-/// still to be stopped. What they start under that number afterwards is theirs.
+/// Maps Proxmox's VM IDs to the cluster's VMs. A VM that leaves the cluster stays mapped for the process that it has then, which must still
+/// be stopped. Any later process with that ID is unmanaged.
 /// </summary>
 /// <param name="runs">The process of a number on this host; null where there is none.</param>
 internal sealed class VmNumbers(Func<string, int?> runs)
@@ -53,7 +53,7 @@ internal sealed class VmNumbers(Func<string, int?> runs)
         }
     }
 
-    /// <summary>Takes in a configuration that was just read, and returns whether it is that of another guest than the VM.</summary>
+    /// <summary>Records the identity in a configuration that was just read, and returns whether it differs from the VM's.</summary>
     internal bool IsOther(string id, VmFile? file)
     {
         lock (_gate)
@@ -89,7 +89,7 @@ internal sealed class VmNumbers(Func<string, int?> runs)
         lock (_gate) return _isCurrent ? _managed.ContainsKey(id) : null;
     }
 
-    /// <summary>Whose process that is; null where it is none of the cluster's VMs.</summary>
+    /// <summary>The VM that a process belongs to; null if it is none of the cluster's.</summary>
     internal VmName? VmOf(string id, int pid)
     {
         lock (_gate)
@@ -99,7 +99,7 @@ internal sealed class VmNumbers(Func<string, int?> runs)
         }
     }
 
-    /// <summary>A process says whose it is: it was taken out while no agent looked.</summary>
+    /// <summary>Remembers the process of a VM that has left the cluster while no agent was running.</summary>
     internal void Learn(string id, VmName vm, int pid)
     {
         lock (_gate)
@@ -113,7 +113,7 @@ internal sealed class VmNumbers(Func<string, int?> runs)
             return [.. _managed.Where(n => n.Value == vm).Select(n => n.Key), .. _leaving.Where(n => n.Value.Vm == vm).Select(n => n.Key)];
     }
 
-    /// <summary>It does not run here, and nothing of ours can start it.</summary>
+    /// <summary>Forgets a leaving VM once it has no process here, and no start of ActorHa's is pending.</summary>
     internal void Settled(string id)
     {
         lock (_gate) _leaving.Remove(id);

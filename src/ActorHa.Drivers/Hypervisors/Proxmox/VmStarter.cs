@@ -3,7 +3,7 @@ using ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox;
 
-/// <summary>One start.</summary>
+/// <summary>The parameters of one start of a Proxmox guest.</summary>
 /// <param name="Id">The VM's number.</param>
 /// <param name="ClearHosts">See <see cref="Ports.StartOrder.ClearHosts"/>.</param>
 /// <param name="Run"><c>qm start ID</c> with these arguments; null, or its error.</param>
@@ -15,9 +15,8 @@ internal sealed record StartRequest(string Id, IReadOnlySet<MemberName>? ClearHo
 }
 
 /// <summary>
-/// Starts a VM wherever its configuration stands. From the folder of a node that is proven off it is started at once, as Proxmox's own
-/// moves do it, and the configuration follows (<see cref="VmConfigRelocator"/>). Everywhere else, and where that way fails, the
-/// configuration comes first.
+/// Starts a VM, whichever node has its configuration. If that node is proven off, the VM starts at once from its directory, as in Proxmox's
+/// own migrations, and <see cref="VmConfigRelocator"/> moves the file later. Otherwise, or if that fails, the file is moved first.
 /// </summary>
 /// <remarks>Blocks: <see cref="DelegatedStart"/> gives it a thread.</remarks>
 internal sealed class VmStarter(
@@ -58,7 +57,7 @@ internal sealed class VmStarter(
         ? new StartRefusal($"Proxmox's VM {id} is now another guest: it has another {files.Kind.KnownBy}") { IsBlocked = true }
         : null;
 
-    /// <summary>What only a person can change; null where nothing is against a start.</summary>
+    /// <summary>An obstacle to the start that only an operator can remove; null if there is none.</summary>
     internal string? WhyNever(string id, VmFile file)
     {
         if (files.IsUnderOwnHa(id)) return $"Proxmox's own HA manages VM {id}, too: ha-manager remove {file.Kind.ResourceOf(id)}";
@@ -86,8 +85,8 @@ internal sealed class VmStarter(
     }
 
     /// <summary>
-    /// The file does not say which node is the other end of a migration, and only the source runs its task. So any living host may be at
-    /// it until that host has searched.
+    /// Refuses the start while a migration may be running. The file does not name the migration's other node, and only the source has its
+    /// task. So any running host may be involved until it has scanned for the VM.
     /// </summary>
     private StartRefusal? WhyMigrationMayLive(StartRequest start, VmFile file)
     {
@@ -120,7 +119,7 @@ internal sealed class VmStarter(
         if (from != self) network.Fetched(id);
         if (files.Find(id) is not { } file || file.Node != self)
             return new StartRefusal($"the configuration of VM {id} has just left {self}") { MayHaveMoved = true };
-        // The start may have waited for the task that has created it.
+        // Check the identity again: the start may have waited for a task that created another guest under this ID.
         if (WhyOther(id, file) is { } other) return other;
         // qm start itself removes the lock of a hibernated VM.
         if (file is { Lock: { } held, IsHibernated: false } && Unlock(start, file, held, from) is { } locked) return locked;
@@ -135,7 +134,7 @@ internal sealed class VmStarter(
 
     private StartRefusal? Unlock(StartRequest start, VmFile file, string held, MemberName from)
     {
-        // It had no lock a moment before it was moved, so a worker on that node has just begun.
+        // The file had no lock just before it was moved, so a task on that node has just begun.
         if (from != self && !hosts.IsOver(from))
             return new StartRefusal($"{from} locked VM {start.Id} ({held}) while its configuration was moved") { MayHaveMoved = true };
         return WhyMigrationMayLive(start, file) ?? locks.Remove(start.Id, file, from);

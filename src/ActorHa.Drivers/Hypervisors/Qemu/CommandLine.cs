@@ -5,7 +5,9 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
-/// <summary>A VM's arguments, from its definition. What an adopting agent must know stands in them: see <see cref="Arguments"/>.</summary>
+/// <summary>
+/// Builds QEMU's arguments from a VM's definition. They include what a later agent needs to adopt it: see <see cref="Arguments"/>.
+/// </summary>
 internal static class CommandLine
 {
     private const string HostMark = "name=opt/actorha/host,string=";
@@ -48,7 +50,7 @@ internal static class CommandLine
         .Replace("{run}", plan.Directory, StringComparison.Ordinal);
 }
 
-/// <summary>One start: names and places. <see cref="Directory"/> is the VM's own runtime directory, <c>{run}</c>.</summary>
+/// <summary>The names and paths for one start. <see cref="Directory"/> is the VM's runtime directory, <c>{run}</c>.</summary>
 internal sealed record StartPlan(VmName Vm, Epoch Epoch, MemberName Host, string Directory)
 {
     internal string QmpSocket => Path.Combine(Directory, "qmp.sock");

@@ -16,7 +16,7 @@ internal static class GuestAgent
     /// </summary>
     /// <param name="path">The socket; null = the VM has none.</param>
     /// <param name="timeout">For the whole exchange.</param>
-    /// <param name="cancel">Ends it sooner.</param>
+    /// <param name="cancel">Cancels the ping.</param>
     internal static async Task<ProbeAnswer> PingAsync(string? path, TimeSpan timeout, CancellationToken cancel)
     {
         if (path is null) return new(ProbeOutcome.Unknown, "the VM has no channel org.qemu.guest_agent.0");

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
-/// <summary>Lines of a stream, none longer than a bound: who talks without an end is not listened to.</summary>
+/// <summary>Reads lines of limited length from a stream, so that a peer cannot exhaust the agent's memory.</summary>
 internal sealed class LineReader(Stream stream, int mostBytes) : IDisposable
 {
     private readonly byte[] _read = new byte[4096];

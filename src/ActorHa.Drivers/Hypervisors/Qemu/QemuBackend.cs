@@ -37,7 +37,7 @@ internal sealed class QemuBackend : IHypervisorBackend
 
     /// <inheritdoc/>
     public VmProcess? Claim(VmProcess process, IReadOnlyList<string> arguments) =>
-        // Others may carry our epoch; a line of ours to talk on is what we alone give.
+        // Other backends' processes carry an epoch too, but only this backend's also have a QMP socket for ActorHa.
         process is { Epoch: not null, QmpSocket: not null } ? process with { Driver = Driver } : null;
 
     /// <inheritdoc/>
@@ -57,8 +57,8 @@ internal sealed class QemuBackend : IHypervisorBackend
         string program = _binary;
         if (_systemdRun is not null)
         {
-            // Each start has a name of its own: systemd refuses one whose scope it has not seen empty yet, which takes as long as
-            // it is busy, or as a child of the last process lives.
+            // Each start needs a new scope name. systemd refuses the old one until it has seen that scope empty, which is delayed while
+            // systemd is busy or a child of the last process is running.
             var scope = $"--unit=actorha-vm-{order.Vm}-{Environment.TickCount64}.scope";
             arguments.InsertRange(0, ["--scope", "--quiet", "--collect", scope, "--", _binary]);
             program = _systemdRun;
@@ -83,7 +83,7 @@ internal sealed class QemuBackend : IHypervisorBackend
                 $"executed after {executed.TotalMilliseconds:0.0} ms, "
                 + $"QMP answered after {Stopwatch.GetElapsedTime(asked).TotalMilliseconds:0.0} ms");
 
-        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, patience); // the line has ended, so does the process
+        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, patience); // QMP has closed, so QEMU is exiting.
         if (vm.Ended.IsCompleted) return No(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
         var why = mayGoOn.IsCancellationRequested
             ? "the start was cancelled"
@@ -95,7 +95,7 @@ internal sealed class QemuBackend : IHypervisorBackend
     public async Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel)
     {
         if (await vm.Greeted.WaitAsync(cancel) is not { } qmp) return false;
-        // A paused guest cannot shut down, and would be killed after its grace period. Not so one that has been migrated away.
+        // Resume a paused guest, which could not shut down and would be killed. A guest that was migrated away stays paused.
         if (!vm.IsKnownToRun && await QemuMigration.StatusAsync(qmp, cancel) == "paused")
             await qmp.AskAsync("cont", cancel);
         await qmp.AskAsync("system_powerdown", cancel);
@@ -138,7 +138,7 @@ internal sealed class QemuBackend : IHypervisorBackend
 
     private StartPlan PlanOf(VmName vm, Epoch epoch) => new(vm, epoch, _options.Host, Path.Combine(_options.RuntimeDirectory, vm.Value));
 
-    /// <summary>Clears what an earlier life left behind (no process of this VM is there) and cuts the log.</summary>
+    /// <summary>Removes the files of the VM's previous run, and begins a new log. The VM has no process at this point.</summary>
     private static void Prepare(StartPlan plan)
     {
         Directory.CreateDirectory(plan.Directory);

@@ -79,7 +79,7 @@ internal sealed class QemuMigration(
         }
 
         var qmp = await LineAsync(watched(vm) ?? throw new IOException("its process on the target has ended"));
-        // Without the image locks until it runs: a source that goes on takes them back.
+        // The target takes the image locks only when its guest runs, because a source that resumes takes them back.
         await EnableAsync(qmp, "late-block-activate");
         await qmp.ExecuteAsync("migrate-incoming", new { Uri = $"unix:{socket}" });
         return new(MigrationOutcome.Done, socket);

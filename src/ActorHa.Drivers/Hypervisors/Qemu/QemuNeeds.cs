@@ -4,7 +4,7 @@ using ActorHa.Drivers.Storage.Folders;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
-/// <summary>What QEMU's arguments need of a host.</summary>
+/// <summary>Checks that this host has what a VM's QEMU arguments need.</summary>
 /// <param name="needs">Collects what is missing.</param>
 /// <param name="ownDirectory">The VM's runtime directory, which each start creates.</param>
 internal sealed class QemuNeeds(HostNeeds needs, string ownDirectory)
@@ -17,7 +17,7 @@ internal sealed class QemuNeeds(HostNeeds needs, string ownDirectory)
         where path is ['/', ..]
         select new HostFolder(path);
 
-    /// <summary>Looks for all of it.</summary>
+    /// <summary>Checks everything that the arguments need.</summary>
     internal void Check(IReadOnlyList<string> arguments)
     {
         for (var i = 0; i < arguments.Count; i++)

@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
-/// <summary>What the QEMU driver must know of its host. All of it is a member's own matter, not the cluster's.</summary>
+/// <summary>The host's settings for the QEMU driver. They are local to the member, and not part of the cluster's configuration.</summary>
 public sealed record QemuOptions
 {
     /// <summary>This host's name: fills <c>{host}</c> and marks the processes.</summary>
@@ -23,9 +23,9 @@ public sealed record QemuOptions
     /// </summary>
     public bool? UseScopes { get; init; }
 
-    /// <summary>Patience with a started process until its first QMP answer; then it is killed and the start has failed.</summary>
+    /// <summary>How long a new process may take for its first QMP answer. After that it is killed, and the start has failed.</summary>
     public TimeSpan StartPatience { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A VM's log (QEMU's own output) is cut to nothing when it is found longer than this, bytes.</summary>
+    /// <summary>The size in bytes above which a VM's log (QEMU's own output) is emptied.</summary>
     public long LogLimit { get; init; } = 1 << 20;
 }

@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
 /// <summary>
-/// One conversation with one QEMU (QEMU Machine Protocol: JSON lines, a greeting first, events between the replies).
-/// QEMU serves one client at a time; further ones wait unanswered until the first has gone.
+/// A connection to one QEMU by the QEMU Machine Protocol: JSON lines, with a greeting first and events between the replies. QEMU serves one
+/// client at a time; others get no answer until it disconnects.
 /// </summary>
 internal sealed class Qmp : IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class Qmp : IDisposable
         _reader = new LineReader(new NetworkStream(socket, ownsSocket: true), MostLine);
     }
 
-    /// <summary>Connects and waits for the greeting; throws where nobody listens or the line ends before it.</summary>
+    /// <summary>Connects and waits for the greeting. Throws if nothing listens, or the connection closes first.</summary>
     internal static async Task<Qmp> ConnectAsync(string path, CancellationToken cancel)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -52,7 +52,7 @@ internal sealed class Qmp : IDisposable
         }
     }
 
-    /// <summary>Hands each event (its name, its data) to <paramref name="heard"/> until the line ends. Never throws for the line's end.</summary>
+    /// <summary>Passes each event's name and data to <paramref name="heard"/>. Returns normally when the connection closes.</summary>
     internal async Task ListenAsync(Action<string, JsonElement> heard)
     {
         try
@@ -61,7 +61,7 @@ internal sealed class Qmp : IDisposable
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException or JsonException or SocketException)
         {
-            // A dead QEMU resets the line; its end is told by its pidfd.
+            // A QEMU that dies resets the connection. Its pidfd reports the exit.
         }
         finally
         {
@@ -80,12 +80,12 @@ internal sealed class Qmp : IDisposable
             waiting.TrySetResult(root.Clone());
     }
 
-    /// <summary>Gives a command without arguments; its return value, or null where it was refused or the line has ended.</summary>
+    /// <summary>Sends a command without arguments. Returns its result, or null if it was refused or the connection has closed.</summary>
     internal async Task<JsonElement?> AskAsync(string command, CancellationToken cancel) =>
         await ReplyAsync(command, null, cancel) is { } reply && reply.TryGetProperty("return", out var value) ? value : null;
 
-    /// <summary>Gives a command with these arguments, which are serialized as JSON; its return value.</summary>
-    /// <exception cref="IOException">It was refused, in QEMU's words, or the line has ended.</exception>
+    /// <summary>Sends a command with arguments, which are serialized as JSON, and returns its result.</summary>
+    /// <exception cref="IOException">QEMU has refused the command, or the connection has closed.</exception>
     internal async Task<JsonElement> ExecuteAsync(string command, object? arguments = null)
     {
         var reply = await ReplyAsync(command, arguments, CancellationToken.None) ?? throw new IOException("its process has ended");

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
-/// <summary>What QEMU writes to its standard output and error: the reason of a failed start stands there. Bounded.</summary>
+/// <summary>Manages the size-limited log of QEMU's standard output and error, which has the reason for a failed start.</summary>
 internal static class VmLog
 {
     private const int MostRead = 4096;
@@ -16,8 +16,8 @@ internal static class VmLog
     private static readonly ConcurrentDictionary<string, SafeFileHandle> InMemory = new();
 
     /// <summary>
-    /// Puts the last process's log aside, as the only old one. Where nothing can be written the new one is kept in memory: a full disk is
-    /// why most starts on it fail, and the reason must not be lost with it.
+    /// Begins a new log, and keeps only the previous one. If the disk is full, the new log is kept in memory: the start is then likely to
+    /// fail, and its reason must not be lost.
     /// </summary>
     internal static void Begin(string log)
     {
@@ -32,7 +32,7 @@ internal static class VmLog
         var memory = Native.MemoryFile("qemu.log", Native.MemoryCloseOnExec);
         if (memory.IsInvalid) return;
         InMemory[log] = memory;
-        // A link has no need of room.
+        // A symbolic link needs no free blocks.
         File.CreateSymbolicLink(log, $"/proc/{Environment.ProcessId}/fd/{memory.DangerousGetHandle()}");
     }
 
@@ -65,7 +65,7 @@ internal static class VmLog
         }
     }
 
-    /// <summary>The last three lines, to answer a failed start; of a long line its beginning, where that is not too far back.</summary>
+    /// <summary>The log's last three lines, each shortened, for the answer to a failed start.</summary>
     internal static string LastLines(string log)
     {
         try

@@ -16,8 +16,7 @@ public sealed class EtcdCallException(int status, string message, Exception? inn
     public int Status { get; } = status;
 
     /// <summary>
-    /// The member read the request and refused it for what it is: too large, malformed, no space. Asking another soon
-    /// gives the same answer.
+    /// Whether etcd has rejected the request itself: too large, malformed, or no space. Another member would answer the same.
     /// </summary>
     public bool Refused => Status is InvalidArgument or ResourceExhausted;
 

@@ -7,14 +7,14 @@ using Grpc.Net.Client;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// One HTTP/2 connection to one etcd member, and gRPC calls over it. Made at the first call, made anew when it broke.
-/// Every call has its own patience; no call waits for another, so a frozen member stalls nobody.
+/// Makes gRPC calls to one etcd member over one HTTP/2 connection, which is opened on demand. Each call has its own timeout and waits for
+/// no other, so a frozen member blocks nothing else.
 /// </summary>
 internal sealed class EtcdChannel : IDisposable
 {
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
-    /// <summary>Longest answer taken, in bytes: a wrong length must not eat the agent's memory.</summary>
+    /// <summary>The size limit of a response in bytes, so that a wrong length cannot exhaust the agent's memory.</summary>
     private const int LongestMessage = (EtcdTxns.FirstPage + 1) * Core.JournalCodec.MostBytes;
 
     private Socket? _socket;
@@ -44,7 +44,7 @@ internal sealed class EtcdChannel : IDisposable
             DisposeHttpClient = true,
             MaxReceiveMessageSize = LongestMessage,
             MaxSendMessageSize = null,
-            // What is repeated, and where, is ours to decide: an append must stay the identical one.
+            // EtcdHedgedCall decides about retries and their member, because a repeated append must be identical.
             MaxRetryAttempts = 1,
             DisableResolverServiceConfig = true,
         });
@@ -53,10 +53,10 @@ internal sealed class EtcdChannel : IDisposable
 
     public MemberName Name { get; }
 
-    /// <summary>One question, one answer.</summary>
-    /// <param name="question">The question.</param>
+    /// <summary>Makes a unary call.</summary>
+    /// <param name="question">The request.</param>
     /// <param name="patience">Bound of the whole call, connecting included.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the call.</param>
     /// <exception cref="EtcdCallException">No complete and positive answer in time.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/>.</exception>
     public async Task<T> CallAsync<T>(EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
@@ -76,20 +76,20 @@ internal sealed class EtcdChannel : IDisposable
         }
     }
 
-    /// <summary>Watches: sends the first request, then the other one every so often, and hands on each answer.</summary>
-    /// <param name="first">What is to be watched.</param>
-    /// <param name="then">Asks for a sign.</param>
+    /// <summary>Runs a watch stream: sends the first request, repeats the second periodically, and passes on each response.</summary>
+    /// <param name="first">The request that creates the watch.</param>
+    /// <param name="then">The progress request, which shows that the member is alive.</param>
     /// <param name="every">How often.</param>
     /// <param name="heard">Called for each answer; false ends the call.</param>
     /// <param name="quiet">Longest silence: without an answer for this long the call ends.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the call.</param>
     /// <exception cref="EtcdCallException">The stream ended; why.</exception>
     public async Task WatchAsync(
         WatchRequest first, WatchRequest then, TimeSpan every, Func<WatchResponse, bool> heard, TimeSpan quiet, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(quiet);
-        // Without it a watch on a member that is cut off from the others stays open and silent.
+        // Without this header, a watch on a member that is cut off from the others stays open and silent.
         var options = new CallOptions(new Metadata { { "hasleader", "true" } }, cancellationToken: limit.Token);
         using var call = new Watch.WatchClient(_calls).Watch(options);
         var asking = AskAsync(call.RequestStream, first, then, every, limit.Token);
@@ -114,7 +114,7 @@ internal sealed class EtcdChannel : IDisposable
         }
     }
 
-    /// <summary>Gives the connection up: its calls end, the next one connects anew.</summary>
+    /// <summary>Closes the connection. Running calls fail, and the next call reconnects.</summary>
     public void HangUp() => Interlocked.Exchange(ref _socket, null)?.Dispose();
 
     public void Dispose()
@@ -134,7 +134,7 @@ internal sealed class EtcdChannel : IDisposable
         }
         catch (Exception end) when (end is RpcException or OperationCanceledException or InvalidOperationException)
         {
-            // Why the call ended, who reads the answers hears.
+            // The reader of the responses reports why the call has ended.
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class EtcdChannel : IDisposable
         if (late)
             return new EtcdCallException(EtcdCallException.DeadlineExceeded, $"no answer within {patience.TotalSeconds:0.###} s", fault);
         if (fault is not RpcException refusal) return new EtcdCallException(EtcdCallException.Unavailable, fault.Message, fault);
-        // Of the transport's own faults the innermost says what is wrong: "connection refused", not "error starting a call".
+        // For a transport error, the innermost exception is the useful one: "connection refused", not "error starting a call".
         var transport = refusal.Status.DebugException?.GetBaseException();
         return new EtcdCallException((int)refusal.StatusCode, transport?.Message ?? refusal.Status.Detail, fault);
     }

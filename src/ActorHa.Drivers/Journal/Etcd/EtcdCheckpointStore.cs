@@ -37,7 +37,7 @@ public sealed class EtcdCheckpointStore(EtcdMembers members, string cluster) : I
     }
 
     /// <summary>Begins the journal of an empty store with the entry of a recovery.</summary>
-    /// <exception cref="JournalUnavailableException">It was not finished.</exception>
+    /// <exception cref="JournalUnavailableException">The journal was not written completely.</exception>
     public async Task BeginAsync(RecoveryEntry first, CancellationToken cancel)
     {
         await SendAsync(_journal.Append(JournalHead.Empty, first.Head, first.Bytes), cancel);

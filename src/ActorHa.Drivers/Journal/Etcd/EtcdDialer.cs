@@ -9,8 +9,8 @@ using ActorHa.Configuration;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Makes connections to a member of etcd, each with the certificates that the files hold at that moment. A handler's own TLS would keep
-/// those of its making: renewed in time, and with no alarm left, an agent would still lose its journal when the old ones end.
+/// Opens connections to an etcd member, and rereads the certificate files for each. An HTTP handler's own TLS would keep its first
+/// certificates, so the agent would lose the journal when they expire, without an alarm and despite a timely renewal.
 /// </summary>
 internal sealed class EtcdDialer
 {
@@ -18,7 +18,7 @@ internal sealed class EtcdDialer
     private readonly EndPoint? _unixSocket;
     private volatile Certificates? _last;
 
-    /// <summary>Reads the files for the first time, and fails where they will not do.</summary>
+    /// <summary>Loads the certificates, and throws if they are unusable.</summary>
     public EtcdDialer(EtcdEndpoint member, EtcdTls? tls)
     {
         if (member.Socket is { } path) _unixSocket = new UnixDomainSocketEndPoint(path);
@@ -27,10 +27,10 @@ internal sealed class EtcdDialer
         _last = Read(_files);
     }
 
-    /// <summary>Told of each socket when it is connected.</summary>
+    /// <summary>Called with each socket when it is connected.</summary>
     public Action<Socket>? Connected { get; init; }
 
-    /// <summary>Told what the other shows, valid or not.</summary>
+    /// <summary>Called with the server's certificate, whether it is valid or not.</summary>
     public Action<X509Certificate2>? Shown { get; init; }
 
     /// <summary>For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
@@ -81,7 +81,7 @@ internal sealed class EtcdDialer
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            // Half a file, or a new key beside the old certificate: they are being replaced.
+            // The files are being replaced: one is incomplete, or the new key is beside the old certificate.
             return _last!;
         }
     }
@@ -95,6 +95,6 @@ internal sealed class EtcdDialer
         return new(content, X509Certificate2.CreateFromPem(own, key), AuthorityFile.Read(authority));
     }
 
-    /// <summary>Left to the collector: connections that stand may still use them.</summary>
+    /// <summary>The loaded certificates. They are never disposed of, because open connections may still use them.</summary>
     private sealed record Certificates(string Content, X509Certificate2 Own, X509Certificate2Collection Authorities);
 }

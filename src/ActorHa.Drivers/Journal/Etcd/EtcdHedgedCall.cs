@@ -4,13 +4,13 @@ using System.Text;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// One question put to the members in turn until one gives a complete answer. The next member is asked when the last one
-/// asked failed, or gave no answer within the attempt limit; earlier attempts may still answer meanwhile.
+/// Sends one request to the etcd members in turn until one answers. The next member is tried when the last attempt has failed or exceeded
+/// the attempt limit. Earlier attempts stay open, and may still answer.
 /// </summary>
 /// <remarks>
-/// A proposal given to a follower whose leader has just died is lost without a word, so waiting is no use; but behind a
-/// disk that syncs in 0.3 s every answer comes later than the attempt limit, so giving up is none either. Hence both.
-/// All attempts carry identical bytes: which of them takes effect makes no difference to a compare-and-append.
+/// Waiting alone would not work, because a follower whose leader has just died silently loses the proposal. Giving up would not work
+/// either, because with a disk that syncs in 0.3 s every answer exceeds the attempt limit. All attempts carry identical bytes, so for a
+/// compare-and-append it does not matter which one takes effect.
 /// </remarks>
 internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> question)
     where T : class
@@ -18,21 +18,21 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
     private static readonly TimeSpan LeastRound = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// The next attempt waits this part of the time that the question has taken so far: some twenty in the longest patience.
+    /// The pause before the next attempt is the elapsed time divided by this. That gives about twenty attempts in the longest timeout.
     /// </summary>
     private const int Slower = 8;
 
     private readonly List<Task<Attempt>> _pending = [];
     private readonly EtcdCallException?[] _faults = new EtcdCallException?[members.Channels.Length];
 
-    /// <summary>The answer; null when patience ended, was cancelled, or every member refused the question for what it is.</summary>
+    /// <summary>Returns the first answer. Null after the timeout or a cancellation, or if etcd rejects the request itself.</summary>
     public async Task<T?> AskAsync(TimeSpan patience, CancellationToken cancel)
     {
         if (patience <= TimeSpan.Zero) return null;
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         leaving.CancelAfter(patience);
         var answer = await GoRoundAsync(Stopwatch.GetTimestamp(), patience, leaving.Token);
-        // Attempts still under way are withdrawn; what they set in motion inside etcd may go on.
+        // Cancel the open attempts. Their proposals may still take effect inside etcd.
         await leaving.CancelAsync();
         if (_pending.Count > 0) await Task.WhenAll(_pending);
         return answer;
@@ -44,7 +44,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
     /// <summary>Some member refused the question because etcd's quota is used up.</summary>
     public bool MetNoSpace => _faults.Any(f => f is { NoSpace: true });
 
-    /// <summary>What each member last said, for the operator.</summary>
+    /// <summary>Lists each member's last error, for the operator.</summary>
     public string Why()
     {
         var text = new StringBuilder();
@@ -78,14 +78,14 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
             }
 
             if (_faults.All(f => f is { Refused: true })) return null;
-            // Where all refuse at once (a lone member, all ports closed), the round takes its time: no busy loop.
+            // Avoid a busy loop when all members fail at once, as with a lone member or closed ports.
             var rest = LeastRound - Stopwatch.GetElapsedTime(roundBegan);
             if (rest > TimeSpan.Zero && await FirstAnswerAsync(null, rest) is { } late) return late;
         }
     }
 
     /// <summary>
-    /// Before the next member is asked. Who has waited for long waits for a disk, and each attempt is one more write for it.
+    /// The pause before the next member is tried. It grows, because a long wait means a slow disk, and each attempt adds a write.
     /// </summary>
     private TimeSpan Pause(TimeSpan waited)
     {

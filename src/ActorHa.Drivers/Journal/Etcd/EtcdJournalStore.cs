@@ -11,10 +11,12 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// </summary>
 public sealed class EtcdJournalStore : IJournalStore
 {
-    /// <summary>Most entries of one <see cref="ReadAsync"/>. If the last one is below head, read again after it.</summary>
+    /// <summary>The limit of entries for one <see cref="ReadAsync"/>. If the last one is below the head, read again after it.</summary>
     public const int MostEntries = 1024;
 
-    /// <summary>No further page is read after so many bytes, and none is meant to be longer: a slow network has to bring it within the patience.</summary>
+    /// <summary>
+    /// The size at which a read stops, and the target limit for one page. A slow network must deliver this much within the timeout.
+    /// </summary>
     private const long MostBytes = 2 * 1024 * 1024;
 
     private readonly EtcdMembers _members;
@@ -22,7 +24,7 @@ public sealed class EtcdJournalStore : IJournalStore
 
     /// <param name="members">Connections to etcd.</param>
     /// <param name="cluster">Name of the cluster; part of every key.</param>
-    /// <exception cref="ArgumentException">The name is empty or holds a slash: it would reach into another's keys.</exception>
+    /// <exception cref="ArgumentException">The name is empty or has a slash, so its keys could overlap another cluster's.</exception>
     public EtcdJournalStore(EtcdMembers members, string cluster)
     {
         if (cluster.Length == 0 || cluster.Contains('/')) throw new ArgumentException($"not a name of a cluster: \"{cluster}\"", nameof(cluster));
@@ -38,7 +40,7 @@ public sealed class EtcdJournalStore : IJournalStore
         JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan patience, CancellationToken cancel)
     {
         AppendVerdict.CheckFollows(expected, next);
-        // Made once: each attempt sends this very message.
+        // Build the transaction once, so that every attempt sends identical bytes.
         var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Append(expected, next, entry)));
         return await round.AskAsync(patience, cancel) is { } answer
             ? EtcdTxns.Outcome(answer, expected, next, entry)
@@ -47,8 +49,8 @@ public sealed class EtcdJournalStore : IJournalStore
 
     /// <inheritdoc/>
     /// <remarks>
-    /// At most about <see cref="MostEntries"/>, fewer where they are long or the patience ends amid, in pages that all show the store
-    /// as the first one saw it. Gaps are not looked for here. A damaged key or head also throws <see cref="JournalUnavailableException"/>.
+    /// Returns about <see cref="MostEntries"/> at most, and fewer if they are large or the timeout expires. All pages are read at the first
+    /// page's revision. Gaps are not detected here. A damaged key or head also throws <see cref="JournalUnavailableException"/>.
     /// </remarks>
     public async Task<JournalTail> ReadAsync(long after, TimeSpan patience, CancellationToken cancel)
     {
@@ -62,8 +64,8 @@ public sealed class EtcdJournalStore : IJournalStore
             var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Read(first, most, revision)));
             var answer = await round.AskAsync(patience - Stopwatch.GetElapsedTime(began), cancel);
             cancel.ThrowIfCancellationRequested();
-            // What has come is kept, and read on from there: else a journal that takes longer than one patience is never read.
-            // A page that is too large, because large entries follow small ones, ends the read in the same way.
+            // Return the pages that have arrived, or a journal that takes longer than one timeout could never be read. A page that is too
+            // large, because large entries follow small ones, ends the read in the same way.
             if (answer is null) return entries.Count > 0 ? new JournalTail(head, entries) : throw new JournalUnavailableException(round.Why());
             if (answer.Responses is not [{ ResponseRange: { } headRange }, { ResponseRange: { } page }])
                 throw new JournalUnavailableException("etcd's answer to the read lacks its two ranges");

@@ -5,37 +5,37 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Keeps etcd's leader where a death costs no election, and no write waits for a slow disk: at the witness while its disk is quick, else at
-/// the quicker host. Each member does its part, so that none of their agents must be there for it.
+/// Keeps etcd's leader on the witness, so that a host's death causes no election. If the leader's disk is slow, leadership moves to the
+/// fastest member instead. Every agent runs this, so it does not depend on a particular one.
 /// </summary>
 /// <param name="leadership">Finds and moves the leader.</param>
 /// <param name="figures">How fast each member's disk is.</param>
 /// <param name="self">This member.</param>
 /// <param name="isWitness">The leader belongs here.</param>
-/// <param name="moved">Told each move: from, to, and why.</param>
+/// <param name="moved">Called after each move with the old leader, the new one and the reason.</param>
 public sealed class EtcdLeaderKeeper(
     EtcdLeadership leadership, EtcdMetrics figures, MemberName self, bool isWitness, Action<MemberName, MemberName, string> moved)
 {
-    /// <summary>A leader whose disk takes so long for a sync hands over.</summary>
+    /// <summary>The sync time from which a leader is replaced.</summary>
     public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A witness takes the lead only with a quicker one: between the two it would come and go.</summary>
+    /// <summary>The sync time below which the witness takes the lead. The gap to <see cref="Slow"/> prevents flapping.</summary>
     private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(40);
 
-    /// <summary>One slow sync among some quick ones is a busy moment; this is none.</summary>
+    /// <summary>The sync time from which one reading is enough. Below it, a single slow reading may be only a busy moment.</summary>
     private static readonly TimeSpan VerySlow = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A witness that has handed over comes back when it has been quick for so long.</summary>
+    /// <summary>How long a witness that has given up the lead waits before it may take it again.</summary>
     private static readonly TimeSpan Proven = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
-    /// <summary>The reading at which the leader was slow first; null = it is not.</summary>
+    /// <summary>The first reading in which the leader was slow; null while it is not.</summary>
     private StoreFigures? _doubt;
 
     private long? _left;
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks the leader periodically until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -64,7 +64,7 @@ public sealed class EtcdLeaderKeeper(
         _doubt = seen is null ? null : _doubt ?? seen;
     }
 
-    /// <summary>Who leads with a disk that is too slow for it; null = nobody.</summary>
+    /// <summary>The leader, if its disk is too slow; otherwise null.</summary>
     internal static MemberName? SlowLeader(IReadOnlyDictionary<MemberName, StoreFigures> lately)
     {
         foreach (var (member, figures) in lately)
@@ -90,7 +90,7 @@ public sealed class EtcdLeaderKeeper(
 
     private async Task HandOverAsync(MemberName leader, CancellationToken cancel)
     {
-        // What is known of the others may be a minute old, and so may it be that this one leads.
+        // The other members' metrics may be a minute old, including which of them leads.
         await figures.ReadOthersAsync(cancel);
         var lately = figures.Lately;
         if (SlowLeader(lately) != leader || Quicker(leader, lately) is not { } target) return;
@@ -100,7 +100,9 @@ public sealed class EtcdLeaderKeeper(
         moved(leader, target, $"the disk of {leader} syncs in {lately[leader].Sync.TotalMilliseconds:0} ms");
     }
 
-    /// <summary>Behind a path that drops large packets it would lead until the first large entry, and then stop all for good.</summary>
+    /// <summary>
+    /// Gives up the lead because large packets are lost. As the leader, this member would block all writes at the first large entry.
+    /// </summary>
     private async Task LeaveAsync(CancellationToken cancel)
     {
         if (figures.Now is not { Leads: true }) return;

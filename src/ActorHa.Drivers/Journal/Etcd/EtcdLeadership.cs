@@ -6,14 +6,14 @@ using ActorHa.Drivers.Journal.Etcd.Wire;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Who leads etcd, and moving it: leadership is best kept where a death costs no election. No member's own word is
-/// enough: a leader with a stalled disk calls itself leader of its old term for as long as the stall lasts.
+/// Finds and moves etcd's leader. One member's answer is not enough to find it: a leader with a stalled disk keeps reporting itself as the
+/// leader of its old term.
 /// </summary>
 public sealed class EtcdLeadership(EtcdMembers members)
 {
     private static readonly TimeSpan LookLimit = TimeSpan.FromSeconds(1);
 
-    /// <summary>etcd's own is 7 s; a leader whose disk is slow needs some of them.</summary>
+    /// <summary>The timeout of a leader transfer. etcd's own is 7 s, and a leader with a slow disk needs several seconds.</summary>
     private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(8);
 
     /// <summary>Asks all members at once for their status; takes at most one second, also where a member is frozen.</summary>
@@ -77,25 +77,25 @@ public sealed class EtcdLeadership(EtcdMembers members)
     }
 }
 
-/// <summary>Who leads, by the highest Raft term that any member told.</summary>
+/// <summary>etcd's leader in the highest Raft term that any member has reported.</summary>
 /// <param name="Leader">The leader; null = none known, or its name is not.</param>
-/// <param name="Term">That term.</param>
+/// <param name="Term">The highest term.</param>
 /// <param name="Sure">A majority of all members name this leader in this term. Not sure: it may be a leader of the past.</param>
 /// <param name="Members">Each member's status, in the options' order.</param>
 public sealed record LeaderReport(MemberName? Leader, ulong Term, bool Sure, ImmutableArray<EtcdMemberStatus> Members);
 
 /// <summary>Answer of one etcd member to a status call; fields of <c>etcdserverpb.StatusResponse</c>.</summary>
 /// <param name="Member">The member.</param>
-/// <param name="Answered">It gave a complete answer; else all numbers are 0.</param>
+/// <param name="Answered">Whether the member has answered. If not, all numbers are 0.</param>
 /// <param name="Detail">Its own complaints (no leader, NOSPACE, CORRUPT), or why there is no answer; empty = well.</param>
 /// <param name="MemberId">etcd's id of it.</param>
-/// <param name="LeaderId">Whom it takes for the leader; 0 = nobody.</param>
+/// <param name="LeaderId">The ID of the leader that the member knows; 0 = none.</param>
 /// <param name="Term">Its Raft term.</param>
 /// <param name="RaftIndex">Index of its newest committed Raft entry.</param>
 /// <param name="RaftApplied">Index of its newest applied Raft entry.</param>
 /// <param name="Version">etcd's version.</param>
 /// <param name="DbSize">Size of its database file, bytes.</param>
-/// <param name="DbSizeInUse">Of that, in use; the rest comes back by defragmenting.</param>
+/// <param name="DbSizeInUse">The bytes of the database that are in use. Defragmenting frees the rest.</param>
 /// <param name="RoundTrip">Duration of the call.</param>
 public sealed record EtcdMemberStatus(
     MemberName Member, bool Answered, string Detail, ulong MemberId, ulong LeaderId, ulong Term, ulong RaftIndex,

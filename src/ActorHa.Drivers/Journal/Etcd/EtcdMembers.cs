@@ -6,13 +6,13 @@ using ActorHa.Drivers.Journal.Etcd.Wire;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// The journal's etcd members: one warm connection to each, and who is asked first. Shared by
-/// <see cref="EtcdJournalStore"/>, <see cref="EtcdPeerProbe"/> and <see cref="EtcdLeadership"/>; disposed after them.
+/// Keeps an open connection to each etcd member, and chooses the member to try first. <see cref="EtcdJournalStore"/>,
+/// <see cref="EtcdPeerProbe"/> and <see cref="EtcdLeadership"/> share it, so dispose of it after them.
 /// </summary>
 /// <remarks>
-/// From its making on, every member is asked who the members are every <see cref="EtcdOptions.KeepWarm"/>. So the first append
-/// pays neither for TLS nor for the compiler, and the connection to a frozen or cut-off member is given up after two
-/// misses and tried anew, instead of waiting for TCP's own long patience after the member is back.
+/// Each member is asked for the member list every <see cref="EtcdOptions.KeepWarm"/>. So the first append waits neither for TLS nor for the
+/// JIT compiler. After two misses the connection is reopened, which avoids TCP's long retransmission delay when a frozen or cut-off member
+/// returns.
 /// </remarks>
 public sealed class EtcdMembers : IAsyncDisposable
 {
@@ -37,7 +37,7 @@ public sealed class EtcdMembers : IAsyncDisposable
     /// <summary>Checked before this machine reads or writes any key; null = it is not checked.</summary>
     public EtcdMembership? Membership { get; init; }
 
-    /// <summary>As given.</summary>
+    /// <summary>The options that this instance was created with.</summary>
     public EtcdOptions Options { get; }
 
     /// <summary>
@@ -77,8 +77,8 @@ public sealed class EtcdMembers : IAsyncDisposable
     internal EtcdChannel? Find(MemberName name) => Channels.FirstOrDefault(c => c.Name == name);
 
     /// <summary>
-    /// Position of the member to ask first: our own (the first) while it is well, so that the death of another host
-    /// finds us on a living member; else the one that answered last.
+    /// The index of the member to try first. That is the local member (0), which survives another host's death. For a while after it has
+    /// failed, it is the member that answered last.
     /// </summary>
     internal int First =>
         Volatile.Read(ref _firstFailed) is var at and not 0 && Stopwatch.GetElapsedTime(at) < Options.FirstRests
@@ -115,10 +115,10 @@ public sealed class EtcdMembers : IAsyncDisposable
         return answer;
     }
 
-    /// <summary>Who answered is asked first while our own member rests.</summary>
+    /// <summary>Notes the member that has answered. It is tried first while the local member is avoided.</summary>
     internal void Answered(int member) => Volatile.Write(ref _lastAnswered, member);
 
-    /// <summary>A member was too slow or refused: if it is our own, it rests.</summary>
+    /// <summary>Notes a slow or failed call. If the member is the local one, it is avoided for a while.</summary>
     internal void Failed(int member)
     {
         if (member == 0) Volatile.Write(ref _firstFailed, Stopwatch.GetTimestamp());

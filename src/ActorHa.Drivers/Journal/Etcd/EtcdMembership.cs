@@ -27,7 +27,7 @@ public sealed class EtcdMembership(MemberName self, Func<IPAddress, bool> isOwn)
     /// <summary>A verdict holds until etcd has not answered for this long. A member is replaced only when it has been silent.</summary>
     internal TimeSpan Validity { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Told each change of <see cref="WhyExcluded"/>. It must not block.</summary>
+    /// <summary>Called with each change of <see cref="WhyExcluded"/>. It must not block.</summary>
     public Action<string?> Changed { get; init; } = _ => { };
 
     /// <summary>Whether etcd has been asked with success since the start.</summary>
@@ -37,7 +37,7 @@ public sealed class EtcdMembership(MemberName self, Func<IPAddress, bool> isOwn)
     public string? WhyExcluded => _verdict?.WhyExcluded;
 
     /// <summary>Returns if this machine may use the journal.</summary>
-    /// <exception cref="EtcdCallException">It may not, or that member cannot tell.</exception>
+    /// <exception cref="EtcdCallException">This machine is excluded, or the etcd member does not answer.</exception>
     internal async Task RequireAsync(Func<EtcdRequest<TxnResponse>, Task> read, Func<Task<MemberListResponse>> list)
     {
         if (_verdict is null || Stopwatch.GetElapsedTime(Volatile.Read(ref _heardAt)) > Validity)

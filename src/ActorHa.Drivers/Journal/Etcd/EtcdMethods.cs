@@ -3,36 +3,34 @@ using Grpc.Core;
 
 namespace ActorHa.Drivers.Journal.Etcd;
 
-/// <summary>One question to etcd: asked again, it sends the very same message.</summary>
-/// <param name="Send">Sends it.</param>
-/// <param name="Header">Where the answer says whose it is; null where etcd leaves that out.</param>
+/// <summary>A request to etcd that can be sent repeatedly, always with identical content.</summary>
+/// <param name="Send">Sends the request.</param>
+/// <param name="Header">Extracts the response's header with the cluster ID; null if etcd sends none.</param>
 internal sealed record EtcdRequest<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> Send, Func<T, ResponseHeader?>? Header)
     where T : class;
 
-/// <summary>What we ask etcd.</summary>
+/// <summary>The requests that ActorHa sends to etcd.</summary>
 internal static class EtcdMethods
 {
-    /// <summary>How a member stands. It waits for the member's disk.</summary>
+    /// <summary>Reads a member's status. The call waits for the member's disk.</summary>
     public static readonly EtcdRequest<StatusResponse> Status =
         new((invoker, options) => new Maintenance.MaintenanceClient(invoker).StatusAsync(new StatusRequest(), options), r => r.Header);
 
     /// <summary>
-    /// Who the members are: answered from memory, also by one that has lost the others or waits for its disk. So it tells whether the
-    /// process lives.
+    /// Lists the members. etcd answers from memory, even when it is cut off or waiting for its disk, so this shows whether the process is
+    /// alive.
     /// </summary>
     public static readonly EtcdRequest<MemberListResponse> MemberList =
         new((invoker, options) => new Cluster.ClusterClient(invoker).MemberListAsync(new MemberListRequest(), options), r => r.Header);
 
-    /// <summary>
-    /// Which members have raised the alarm NOSPACE. Like all about alarms and defragmenting it is answered without a header.
-    /// </summary>
+    /// <summary>Lists the NOSPACE alarms. Responses about alarms and defragmentation have no header.</summary>
     public static readonly EtcdRequest<AlarmResponse> Alarms = Alarm(new AlarmRequest { Alarm = AlarmType.Nospace });
 
-    /// <summary>The member gives back what its database does not use. It takes no writes meanwhile.</summary>
+    /// <summary>Frees the unused space in a member's database. The member accepts no writes meanwhile.</summary>
     public static readonly EtcdRequest<DefragmentResponse> Defragment =
         new((invoker, options) => new Maintenance.MaintenanceClient(invoker).DefragmentAsync(new DefragmentRequest(), options), null);
 
-    /// <summary>A member's alarm NOSPACE is over.</summary>
+    /// <summary>Clears a member's NOSPACE alarm.</summary>
     public static EtcdRequest<AlarmResponse> Disarm(ulong member) =>
         Alarm(new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberId = member, Alarm = AlarmType.Nospace });
 

@@ -4,21 +4,27 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// The figures that etcd's members keep of themselves: this member's own every few seconds, the others' once a minute, or sooner
-/// where room runs out. A disk that syncs slowly shows here long before a host dies and the vote of a slow witness is waited for.
+/// Collects etcd's metrics: the local member's every few seconds, and the others' once a minute, or sooner if space runs low. They reveal a
+/// slow disk long before a failover has to wait for a slow witness.
 /// </summary>
 public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
 {
-    /// <summary>Who leads with a slow disk holds all up. etcd writes 150 KB for each reading, so all else has time.</summary>
+    /// <summary>
+    /// The interval for a leader, whose slow disk delays all writes. Others are read less often, because each reading is 150 KB.
+    /// </summary>
     private static readonly TimeSpan EveryLeading = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TryEvery = TimeSpan.FromSeconds(10);
 
-    /// <summary>From this part of a quota on people are about to be told, or wait to see that they have made room.</summary>
+    /// <summary>
+    /// The share of a quota from which sizes are read often: an alarm is near, or an operator is waiting to see freed space.
+    /// </summary>
     private const double Tight = 0.75;
 
-    /// <summary>Databases grow together: where this one has changed by such a part of its quota, so have the others.</summary>
+    /// <summary>
+    /// The change of the local database, as a share of its quota, after which the others are read too. Databases grow together.
+    /// </summary>
     private const double Leap = 0.05;
 
     private readonly EtcdMetricsScraper _own;
@@ -27,7 +33,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     private readonly CancellationTokenSource _ending = new();
     private readonly Task[] _reading;
 
-    /// <summary>Size of this member's database at its last leap.</summary>
+    /// <summary>The local database's size at its last large change.</summary>
     private long? _size;
 
     /// <summary>Begins to read.</summary>
@@ -55,7 +61,9 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     /// <inheritdoc/>
     public IReadOnlyDictionary<MemberName, StoreFigures> Members => Known(_others.Append(_own), m => m.Now);
 
-    /// <summary>Each member's figures since its last reading but one: of this member some seconds, of the others a minute.</summary>
+    /// <summary>
+    /// Each member's metrics between its last two readings: some seconds for the local member, and a minute for the others.
+    /// </summary>
     public IReadOnlyDictionary<MemberName, StoreFigures> Lately => Known(_others.Append(_own), m => m.Lately);
 
     /// <inheritdoc/>
@@ -64,10 +72,12 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     /// <inheritdoc/>
     public IReadOnlyList<MemberName> LargeLost => [.. _paths.Where(p => p.LosesLarge).Select(p => p.Peer)];
 
-    /// <summary>No majority can be reached from here by what is larger than a packet may be: who leads from here stops all.</summary>
+    /// <summary>Whether large packets from here reach no majority. A leader on this member would then block all writes.</summary>
     public bool IsCutForLarge => _paths.Count(p => !p.LosesLarge) + 1 <= (_paths.Length + 1) / 2;
 
-    /// <summary>What is known of whom. Each is read once: the next moment it may be gone.</summary>
+    /// <summary>
+    /// Collects one value from each member that has it. Each is read only once, because it may become null at any moment.
+    /// </summary>
     internal static IReadOnlyDictionary<MemberName, T> Known<T>(
         IEnumerable<EtcdMetricsScraper> meters, Func<EtcdMetricsScraper, T?> read) where T : class
     {
@@ -77,7 +87,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
         return known;
     }
 
-    /// <summary>Reads the others' figures now.</summary>
+    /// <summary>Reads the other members' metrics now.</summary>
     public Task ReadOthersAsync(CancellationToken cancel) => Task.WhenAll(_others.Select(o => o.ReadAsync(cancel)));
 
     /// <inheritdoc/>
@@ -91,7 +101,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
         _ending.Dispose();
     }
 
-    /// <summary>The others' sizes do not wait for their minute where a quota is near.</summary>
+    /// <summary>Reads the other members early if the local size has changed much, or a database is near its quota.</summary>
     private Task FollowSizesAsync(CancellationToken cancel)
     {
         if (_own.Now is not { Quota: > 0 } own) return Task.CompletedTask;

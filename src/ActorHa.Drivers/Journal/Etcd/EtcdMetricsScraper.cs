@@ -6,10 +6,10 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Journal.Etcd;
 
-/// <summary>Reads the figures that one member of etcd keeps of itself, and makes of them what was so lately.</summary>
+/// <summary>Reads one etcd member's <c>/metrics</c>, and computes recent averages from its counters.</summary>
 internal sealed class EtcdMetricsScraper : IDisposable
 {
-    /// <summary>What is told to people is the average of so long.</summary>
+    /// <summary>The period over which reported values are averaged.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -22,7 +22,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
     private volatile StoreFigures? _lately;
     private volatile CertificateTerm? _certificate;
 
-    /// <summary>Asks nothing yet.</summary>
+    /// <summary>Creates the scraper without connecting.</summary>
     public EtcdMetricsScraper(EtcdEndpoint member, EtcdTls? tls)
     {
         Member = member.Name;
@@ -30,7 +30,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
         {
             ConnectTimeout = Patience,
             ConnectCallback = new EtcdDialer(member, tls) { Shown = Note }.ConnectAsync,
-            // A certificate is shown at the beginning of a connection alone: one that was renewed, or has ended, would not be seen.
+            // Reconnect regularly: a renewed or expired certificate is seen only in a new handshake.
             PooledConnectionLifetime = Window / 2,
             UseProxy = false,
             UseCookies = false,
@@ -39,19 +39,19 @@ internal sealed class EtcdMetricsScraper : IDisposable
         _http = new HttpClient(handler) { BaseAddress = member.Address, Timeout = Patience };
     }
 
-    /// <summary>Whose figures.</summary>
+    /// <summary>The member whose metrics are read.</summary>
     public MemberName Member { get; }
 
-    /// <summary>On the average of the last minute; null when the last question was not answered.</summary>
+    /// <summary>The averages over the last minute; null if the last reading has failed.</summary>
     public StoreFigures? Now => _now;
 
-    /// <summary>The same since the reading before the last.</summary>
+    /// <summary>The averages between the last two readings.</summary>
     public StoreFigures? Lately => _lately;
 
     /// <summary>When the certificate that it shows is valid; null where none was seen yet.</summary>
     public CertificateTerm? Certificate => _certificate;
 
-    /// <summary>Reads them anew.</summary>
+    /// <summary>Reads the metrics now.</summary>
     public async Task ReadAsync(CancellationToken cancel)
     {
         await _turn.WaitAsync(cancel);
@@ -81,7 +81,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
             (_now, _lately) = (null, null);
             return;
         }
-        // The last of those that are older than the window begins it.
+        // Keep the newest reading from before the window as its baseline.
         while (_readings.Count > 1 && Stopwatch.GetElapsedTime(_readings.ElementAt(1).At) >= Window) _readings.Dequeue();
         _lately = reading.Since(_readings.Count > 0 ? _readings.Last().Reading : null);
         _now = reading.Since(_readings.Count > 0 ? _readings.Peek().Reading : null);

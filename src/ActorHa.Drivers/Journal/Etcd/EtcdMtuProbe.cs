@@ -5,12 +5,12 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Whether large packets arrive at a peer's etcd. Where a tunnel, a VLAN or a switch drops them without a word, everything small goes on,
-/// beats and pulses too, until an entry is larger than a packet may be: most often the one that is to recover a host's VMs.
+/// Checks whether large packets reach a peer's etcd. If a tunnel, a VLAN or a switch silently drops them, heartbeats and quorum probes
+/// still work. The first large entry then fails, and that is usually a failover's.
 /// </summary>
 /// <remarks>
-/// Asked by a question as large as a large entry, and not by a large write: that would stand in etcd's log before all later ones, and where
-/// the leader is the member behind nobody could write any more.
+/// The probe is a large HTTP request, not a write. A large write would block all later ones in etcd's log if the leader is behind the
+/// faulty path.
 /// </remarks>
 internal sealed class EtcdMtuProbe : IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class EtcdMtuProbe : IDisposable
     private readonly Func<HttpClient> _connect;
     private HttpClient _http;
 
-    /// <summary>Asks nothing yet.</summary>
+    /// <summary>Creates the probe without connecting.</summary>
     public EtcdMtuProbe(EtcdEndpoint peer, EtcdTls? tls)
     {
         (Peer, _address) = (peer.Name, peer.Address);
@@ -45,13 +45,13 @@ internal sealed class EtcdMtuProbe : IDisposable
         _http = _connect();
     }
 
-    /// <summary>To whom.</summary>
+    /// <summary>The member that is probed.</summary>
     public MemberName Peer { get; }
 
     /// <summary>Small packets arrive there, large ones do not.</summary>
     public bool LosesLarge { get; private set; }
 
-    /// <summary>Tries it. A connection that is stuck is given up for a new one before anything is said.</summary>
+    /// <summary>Probes once. A loss is reported only if it repeats on a new connection.</summary>
     public async Task TryAsync(CancellationToken cancel)
     {
         if (await IsLargeLostAsync(cancel) && await AnewAsync(cancel)) LosesLarge = await IsSmallHeardAsync(cancel);
@@ -68,7 +68,7 @@ internal sealed class EtcdMtuProbe : IDisposable
         return await IsLargeLostAsync(cancel);
     }
 
-    /// <summary>Only silence says so: who refuses has heard us, or is away.</summary>
+    /// <summary>Whether a large request times out. A refusal is no loss: the peer has received the request, or is down.</summary>
     private async Task<bool> IsLargeLostAsync(CancellationToken cancel)
     {
         using var question = new HttpRequestMessage(HttpMethod.Get, Version);

@@ -13,30 +13,32 @@ public sealed record EtcdOptions
     public EtcdTls? Tls { get; init; }
 
     /// <summary>
-    /// Cluster id that the agent has pinned on disk; null = the first one heard holds for the life of this object.
-    /// A member that says another id is not believed: after a botched bootstrap it may serve a cluster of its own.
+    /// The cluster ID that the agent has pinned on disk; null = pin the first one that is seen. Answers with another ID are rejected: after
+    /// a faulty bootstrap, a member may serve a cluster of its own.
     /// </summary>
     public ulong? ClusterId { get; init; }
 
     /// <summary>
-    /// Without an answer for this long, the next member is asked too. Short: the recovery time is a multiple of it.
-    /// Too short: every slow sync of a disk doubles the writes.
+    /// How long to wait for an answer before the next member is tried too. The failover time is a multiple of this, but if it is too short,
+    /// every slow disk sync doubles the writes.
     /// </summary>
     public TimeSpan AttemptLimit { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// An attempt may still answer for this long while the next members are asked. A slow disk would else never give a clear answer: where
-    /// it syncs in a second, a write that meets another one takes two, and three where the leader has to be elected as well.
+    /// How long an attempt stays open while further members are tried. A slow disk needs that: if a sync takes a second, a write behind
+    /// another one takes two, and three with a leader election.
     /// </summary>
     public TimeSpan AttemptLife { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>TCP and TLS together. Longer than an attempt: the connection is made in the background meanwhile.</summary>
+    /// <summary>
+    /// The timeout for TCP and TLS together. It exceeds the attempt limit, because connecting continues in the background.
+    /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Pause between two status calls that keep each connection warm and notice a frozen member.</summary>
+    /// <summary>The pause between two calls that keep each connection open and detect a frozen member.</summary>
     public TimeSpan KeepWarm { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Time for one such status call; after two misses in a row the connection is given up and made anew.</summary>
+    /// <summary>The timeout of one keep-alive call. After two misses in a row, the connection is reopened.</summary>
     public TimeSpan KeepWarmLimit { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>After a failure of the first (own) member it is not asked first again for this long.</summary>

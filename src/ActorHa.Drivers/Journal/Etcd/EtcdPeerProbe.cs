@@ -5,12 +5,12 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Asks a peer's own etcd member who the members are: answered by that process alone, without the others and without its disk.
+/// Checks whether a peer is alive by asking its etcd for the member list, which needs neither the other members nor a disk.
 /// </summary>
 /// <remarks>
-/// Asked twice: over the warm connection, and, if that is slow, over a new one. After a break of the network the warm
-/// connection may wait for TCP's next retransmission while the peer is long back; a "no" from it alone could cost a
-/// healthy host its power. A peer without an etcd member (a host beyond the voters) never answers.
+/// The request goes over the open connection and, if that is slow, over a new one too. After a network outage, the open connection may wait
+/// for TCP's next retransmission long after the peer is back, which could get a healthy host fenced. A peer without an etcd member never
+/// answers.
 /// </remarks>
 public sealed class EtcdPeerProbe(EtcdMembers members) : IPeerProbe
 {
@@ -43,7 +43,7 @@ public sealed class EtcdPeerProbe(EtcdMembers members) : IPeerProbe
         }
         catch (Exception ours) when (ours is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            // It reads the certificates anew. That ours will not do any more says nothing of the peer: the warm connection still may.
+            // A new channel rereads the local certificates. If they are unusable, the open connection may still get an answer.
             return false;
         }
         using (channel) return await AsksAsync(channel, patience, over);

@@ -3,13 +3,13 @@ using ActorHa.Ports;
 
 namespace ActorHa.Drivers.Journal.Etcd;
 
-/// <summary>What etcd counted since its start.</summary>
+/// <summary>One reading of an etcd member's metrics. The counters run since its start.</summary>
 /// <param name="Version">Its version.</param>
-/// <param name="Leads">It leads.</param>
+/// <param name="Leads">Whether the member is the leader.</param>
 /// <param name="Bytes">Size of its database.</param>
 /// <param name="Syncs">Syncs of its log.</param>
 /// <param name="SyncSeconds">Time that they took.</param>
-/// <param name="Within">How many of them took at most so many seconds, in rising order.</param>
+/// <param name="Within">The histogram of sync times: each bucket's upper bound and cumulative count, in rising order.</param>
 internal sealed record EtcdReading(
     string Version, bool Leads, long Bytes, double Syncs, double SyncSeconds, IReadOnlyList<(double Seconds, double Count)> Within)
 {
@@ -44,7 +44,7 @@ internal sealed record EtcdReading(
         return now with { Within = within };
     }
 
-    /// <summary>The figures since an earlier reading; of all time where there is none, or etcd was started anew since.</summary>
+    /// <summary>The metrics since an earlier reading, or since etcd's start if there is none or etcd has restarted.</summary>
     public StoreFigures Since(EtcdReading? before)
     {
         if (before is null || before.Syncs > Syncs || before.Within.Count != Within.Count)
@@ -61,7 +61,7 @@ internal sealed record EtcdReading(
 
     private static string Quoted(string name) => name.Split('"') is [_, var text, ..] ? text : "";
 
-    /// <summary>The last one has no end; etcd's is 8 s.</summary>
+    /// <summary>Parses a bucket's upper bound. The infinite last one counts as 60 s; etcd's highest finite bound is 8 s.</summary>
     private static double Bound(string text)
     {
         var isNumber = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds);

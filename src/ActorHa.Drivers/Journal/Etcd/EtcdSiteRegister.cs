@@ -8,8 +8,8 @@ using Google.Protobuf;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// The site system's lines in etcd, beside the journal under <c>/actorha/&lt;cluster&gt;/</c>: <c>akka/line</c> and
-/// <c>akka/in/&lt;member&gt;</c>. Who lives is read from the pulses that each agent writes anyway.
+/// Stores the management cluster's generation (<c>akka/line</c>) and each member's claim (<c>akka/in/&lt;member&gt;</c>) in etcd, under
+/// <c>/actorha/&lt;cluster&gt;/</c>. The quorum probes that each agent writes anyway show which members are alive.
 /// </summary>
 /// <param name="members">Connections to etcd; shared, and disposed by its owner.</param>
 /// <param name="cluster">Name of the cluster.</param>
@@ -83,7 +83,7 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
 
     private static string Text(SiteClaim claim) => string.Create(CultureInfo.InvariantCulture, $"{claim.Line} {claim.Company}");
 
-    /// <summary>What cannot be read is no claim: a newer version may say more, behind a blank.</summary>
+    /// <summary>Parses a claim; an unreadable one counts as none. Further fields from a newer version are ignored.</summary>
     private static SiteClaim Claim(string text) =>
         text.Split(' ') is [var line, var company, ..] ? new SiteClaim(Number(line), (int)Number(company)) : SiteClaim.None;
 

@@ -4,34 +4,36 @@ using ActorHa.Drivers.Journal.Etcd.Wire;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Brings etcd back to taking writes where there is room again. One member whose file has the size of the quota stops the writes of all,
-/// also where most of the file is unused since a compaction: so it is with a host that was away while the others made room. Each agent
-/// looks after its own member, and only while no write is taken anyway.
+/// Defragments the local etcd member and clears its NOSPACE alarm. One member whose file has reached the quota blocks all writes, even if a
+/// compaction has freed most of it. That happens to a host that was down while the others freed space. This runs only while writes are
+/// being refused anyway.
 /// </summary>
 /// <param name="members">Connections to etcd; the first is this member's own.</param>
 /// <param name="figures">Knows the quota.</param>
-/// <param name="told">Told what was done.</param>
+/// <param name="told">Logs what was done.</param>
 public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Action<string> told)
 {
-    /// <summary>Below this part of its quota a member's alarm is taken back; above, it would come back at once.</summary>
+    /// <summary>The share of the quota below which the alarm is cleared. Above it, the alarm would return at once.</summary>
     private const double HasRoom = 0.95;
 
-    /// <summary>A member that is further behind may be taking a snapshot in, which must not meet a defragmentation.</summary>
+    /// <summary>
+    /// The largest lag in Raft entries for a defragmentation. A member that is further behind may be receiving a snapshot.
+    /// </summary>
     private const ulong CaughtUp = 1000;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>A gigabyte on a memory card.</summary>
+    /// <summary>The timeout of a defragmentation, long enough for a gigabyte on a memory card.</summary>
     private static readonly TimeSpan DefragmentLimit = TimeSpan.FromMinutes(5);
 
-    /// <summary>What gave nothing back gives nothing soon after.</summary>
+    /// <summary>The minimum time between defragmentations. If one has not freed enough, an immediate second one will not either.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(10);
 
     private long? _defragmented;
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks periodically while writes are refused, until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
@@ -48,7 +50,7 @@ public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Ac
         }
     }
 
-    /// <summary>Looks once; makes room, and takes this member's alarm back where there is some.</summary>
+    /// <summary>Defragments if necessary, and clears the local member's alarm if there is enough space.</summary>
     public async Task LookAsync(CancellationToken cancel)
     {
         try
@@ -65,7 +67,7 @@ public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Ac
         }
         catch (EtcdCallException)
         {
-            // Looked at again soon.
+            // The next check tries again.
         }
     }
 
@@ -79,7 +81,7 @@ public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Ac
         return await members.CallAsync(0, EtcdMethods.Status, Patience, cancel);
     }
 
-    /// <summary>How far the others are.</summary>
+    /// <summary>The highest Raft index of any member.</summary>
     private async Task<ulong> NewestAsync(CancellationToken cancel)
     {
         var report = await new EtcdLeadership(members).LookAsync(cancel);

@@ -6,8 +6,8 @@ using Google.Protobuf;
 
 namespace ActorHa.Drivers.Journal.Etcd;
 
-/// <summary>The journal's keys, its transactions as etcd's messages, and what the answers mean. No input, no output.</summary>
-/// <param name="cluster">Name of the cluster: all keys stand under <c>/actorha/&lt;cluster&gt;/</c>.</param>
+/// <summary>Builds the journal's etcd keys and transactions, and interprets their responses. It does no I/O.</summary>
+/// <param name="cluster">The cluster's name. All keys are under <c>/actorha/&lt;cluster&gt;/</c>.</param>
 internal sealed class EtcdTxns(string cluster)
 {
     /// <summary>Most entries of one page of a read.</summary>
@@ -34,8 +34,9 @@ internal sealed class EtcdTxns(string cluster)
         ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"{_prefix}journal/{index:D20}"));
 
     /// <summary>
-    /// Put both if head is <paramref name="expected"/> and the place is free; else tell both. It holds puts, so etcd
-    /// evaluates it in Raft's order also when the comparison fails: its "no" is never stale.
+    /// The transaction that writes the entry and the new head, if the head is <paramref name="expected"/> and the entry's key is free.
+    /// Otherwise it reads both keys. Because it contains writes, etcd orders it through Raft even if the comparison fails, so a failure is
+    /// never stale.
     /// </summary>
     public TxnRequest Append(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry)
     {
@@ -68,7 +69,7 @@ internal sealed class EtcdTxns(string cluster)
         };
     }
 
-    /// <summary>What an answer to <see cref="Append"/> means.</summary>
+    /// <summary>Interprets the response to <see cref="Append"/>.</summary>
     public static AppendOutcome Outcome(TxnResponse answer, JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry)
     {
         if (answer.Succeeded) return new AppendCommitted();
@@ -87,8 +88,8 @@ internal sealed class EtcdTxns(string cluster)
     }
 
     /// <summary>
-    /// Put the member's own key, tell head and the keys of all. It holds a put, so etcd orders it in Raft,
-    /// and the head it tells is never stale.
+    /// The transaction of a quorum probe: it writes the member's key, and reads the head and all members' keys. Because of the write, etcd
+    /// orders it through Raft, so the head is never stale.
     /// </summary>
     public TxnRequest Pulse(MemberName member, ReadOnlyMemory<byte> payload) => new()
     {
@@ -113,7 +114,7 @@ internal sealed class EtcdTxns(string cluster)
         }
     }
 
-    /// <summary>Under which names there are pulses, in the answer to <see cref="Pulse"/>.</summary>
+    /// <summary>Each member's last quorum probe, from the response to <see cref="Pulse"/>.</summary>
     public IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> Pulses(TxnResponse answer)
     {
         var before = PulseKey(new("")).Length;
@@ -124,7 +125,7 @@ internal sealed class EtcdTxns(string cluster)
     /// <summary>Head, and a page of entries from <paramref name="first"/> on.</summary>
     /// <param name="first">Index of the first entry wanted.</param>
     /// <param name="most">Entries of the page.</param>
-    /// <param name="revision">0 = now; else as the store stood then, so that several pages make one picture.</param>
+    /// <param name="revision">The store's revision to read, so that several pages are consistent; 0 = the newest.</param>
     public TxnRequest Read(long first, int most, long revision) => new()
     {
         Success =
@@ -138,7 +139,7 @@ internal sealed class EtcdTxns(string cluster)
     };
 
     /// <summary>Head in the answer to a range; null = absent.</summary>
-    /// <exception cref="FormatException">It is not a head.</exception>
+    /// <exception cref="FormatException">The value is not a valid head.</exception>
     public static JournalHead? Head(RangeResponse range) =>
         range.Kvs is [var kv, ..] ? JournalHead.Parse(kv.Value.ToStringUtf8()) : null;
 
@@ -158,7 +159,7 @@ internal sealed class EtcdTxns(string cluster)
         Result = Compare.Types.CompareResult.Equal,
         Target = Compare.Types.CompareTarget.Create,
         Key = key,
-        // Written although it is 0: a oneof says its field's number on the wire also for the default value.
+        // Set explicitly although it is 0: a oneof field is serialised even with its default value.
         CreateRevision = 0,
     };
 }

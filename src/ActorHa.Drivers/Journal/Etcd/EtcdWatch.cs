@@ -4,8 +4,8 @@ using Google.Protobuf;
 namespace ActorHa.Drivers.Journal.Etcd;
 
 /// <summary>
-/// Watches one key, round the members. A watch ends when its member loses the leader (asked for by <c>hasleader</c>), when
-/// its connection breaks, and when the member leaves two questions for progress unanswered: frozen, or black-holed.
+/// Watches one key, and moves to the next etcd member whenever the watch ends. That happens when the member loses its leader
+/// (<c>hasleader</c>), when the connection breaks, and when two progress requests get no answer.
 /// </summary>
 internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake)
 {
@@ -18,7 +18,7 @@ internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake
 
     private readonly WatchRequest _create = new() { CreateRequest = new WatchCreateRequest { Key = key, ProgressNotify = true } };
 
-    /// <summary>Until cancelled; then returns.</summary>
+    /// <summary>Watches until cancelled, and then returns normally.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         var member = members.First;
@@ -35,7 +35,7 @@ internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake
                 }
                 catch (EtcdCallException)
                 {
-                    // Every end of a watch is cured alike: by the next member, after a pause.
+                    // Whatever has ended the watch, the next member is tried after a pause.
                 }
 
                 if (created) pause = FirstPause;

@@ -5,7 +5,7 @@ namespace ActorHa.Drivers.Storage.Drbd;
 /// <summary>A resource as <c>drbdsetup events2 --now</c> shows it, in DRBD 8.4 and 9.</summary>
 /// <param name="Copy">Its state; whether it is guarded is not known from this.</param>
 /// <param name="Devices">Its volumes, such as <c>drbd0</c>.</param>
-/// <param name="CanHaveQuorum">It is DRBD 9.</param>
+/// <param name="CanHaveQuorum">Whether this is DRBD 9, which supports quorum.</param>
 internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Devices, bool CanHaveQuorum)
 {
     /// <summary>The number of nodes that are meant to have a copy.</summary>
@@ -14,7 +14,7 @@ internal sealed record DrbdStatus(ReplicaCopy Copy, IReadOnlyList<string> Device
     /// <summary>The number of nodes that are meant to have none, such as a tie-breaker.</summary>
     public int Clients { get; private init; }
 
-    /// <summary>This host is one of those.</summary>
+    /// <summary>Whether this host is meant to have no copy.</summary>
     public bool IsClient { get; private init; }
 
     /// <summary>Reads all resources.</summary>

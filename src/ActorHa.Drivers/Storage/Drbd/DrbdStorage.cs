@@ -28,7 +28,7 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     }
 
     /// <summary>
-    /// While both copies are in sync, DRBD itself vouches for this one. Of two Primaries, the former one is never demoted.
+    /// Promotes copies that are in sync, for which DRBD itself vouches. With two Primaries allowed, the earlier one is not demoted.
     /// </summary>
     public void Prepare(VmStorageParts vm)
     {
@@ -38,8 +38,8 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
     }
 
     /// <summary>
-    /// If the dead peer still counts as Primary, the first call finds out that it is gone, runs the handler, and has then used up its tries
-    /// (<c>drbd_set_role</c> in Linux's drbd_nl.c).
+    /// Promotes the copies, with a second attempt if the dead peer still counts as Primary. The first call then finds that the peer is gone
+    /// and runs the handler, which uses up its tries (<c>drbd_set_role</c> in Linux's drbd_nl.c).
     /// </summary>
     public void Open(VmStorageParts vm, DiskFacts facts)
     {
@@ -50,7 +50,9 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
         }
     }
 
-    /// <summary>Another guest may have another volume of the resource open.</summary>
+    /// <summary>
+    /// Demotes the VM's resources. A failure is ignored if a resource has further volumes, which another guest may have open.
+    /// </summary>
     public void Release(VmStorageParts vm)
     {
         var own = vm.Paths.Select(system.DeviceOf).ToList();
@@ -84,8 +86,8 @@ internal sealed partial class DrbdStorage(StorageSystem system) : IStorageKind
             "add a third node as a diskless tie-breaker, and set quorum majority"));
 
     /// <summary>
-    /// Two Primaries are so on purpose, but DRBD resynchronises no Primary. A suspended copy has completed no write without the other,
-    /// so that loses nothing. DRBD refuses to demote a device that is open, and to connect one that is still trying by itself.
+    /// Demotes and reconnects a suspended copy of a dual-Primary resource, because DRBD resynchronises no Primary. Nothing is lost: a
+    /// suspended copy has completed no write alone. DRBD refuses to demote an open device, and to connect one that is still trying.
     /// </summary>
     private void Reconnect(string resource)
     {

@@ -20,7 +20,9 @@ internal sealed class Ext4Storage(StorageSystem system, LvmStorage lvm) : IStora
     /// <summary><c>tune2fs</c> replays the file system's journal.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>What each volume showed while it was last mounted here. Elsewhere a logical volume is not active.</summary>
+    /// <summary>
+    /// Each volume's MMP block from when it was last mounted here. A logical volume cannot be read while it is not active.
+    /// </summary>
     private readonly ConcurrentDictionary<string, (int Pid, MmpBlock? Block)> _seen = new();
 
     private string OwnName => system.Read("/proc/sys/kernel/hostname") ?? "";

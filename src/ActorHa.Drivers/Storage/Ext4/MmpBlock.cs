@@ -11,13 +11,13 @@ namespace ActorHa.Drivers.Storage.Ext4;
 /// <param name="Wait">How long a mount waits after that host's death.</param>
 internal sealed record MmpBlock(string? MountedBy, TimeSpan Wait)
 {
-    /// <summary>With the update interval of <c>mkfs.ext4</c>.</summary>
+    /// <summary>The wait with the default update interval of <c>mkfs.ext4</c>.</summary>
     internal static readonly TimeSpan UsualWait = WaitOf(5);
 
     private const int Page = 4096, Size = 1024;
     private const uint Magic = 0x4D4D50, HighestSequence = 0xE24D4D4F, Feature = 0x100;
 
-    /// <summary>Reads it past the page cache; null if the volume has none.</summary>
+    /// <summary>Reads a volume's MMP block, bypassing the page cache; null if it has none.</summary>
     /// <exception cref="IOException">The volume cannot be read.</exception>
     internal static MmpBlock? Read(string path)
     {

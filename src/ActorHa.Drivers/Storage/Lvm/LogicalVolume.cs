@@ -2,14 +2,14 @@ using ActorHa.Core;
 
 namespace ActorHa.Drivers.Storage.Lvm;
 
-/// <summary>A logical volume as <c>lvs</c> lists it on this host. The letters of the attributes are those of lvs(8) and vgs(8).</summary>
+/// <summary>A logical volume as <c>lvs</c> lists it on this host. lvs(8) and vgs(8) explain the attributes.</summary>
 /// <param name="Id">The ID that the device mapper gives it.</param>
 /// <param name="Attributes">Its <c>lv_attr</c>.</param>
 /// <param name="GroupAttributes">Its <c>vg_attr</c>.</param>
 /// <param name="PhysicalVolumes">The paths of those that it has extents on.</param>
 internal sealed record LogicalVolume(string Id, string Attributes, string GroupAttributes, IReadOnlyList<string> PhysicalVolumes)
 {
-    /// <summary>What <see cref="Parse"/> reads.</summary>
+    /// <summary>The columns of <c>lvs</c> that <see cref="Parse"/> expects.</summary>
     public const string Columns = "lv_full_name,vg_uuid,lv_uuid,lv_attr,vg_attr,devices";
 
     /// <summary>Some of its extents are on a physical volume that this host does not have.</summary>

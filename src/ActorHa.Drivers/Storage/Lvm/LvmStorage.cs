@@ -39,7 +39,7 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
         return facts with { Identities = [.. facts.Identities.OrderBy(disk => disk.Name, StringComparer.Ordinal)] };
     }
 
-    /// <summary>A volume that only one host may have active waits for <see cref="Open"/>.</summary>
+    /// <summary>Activates the volumes, except those that only one host may have active: they wait for <see cref="Open"/>.</summary>
     public void Prepare(VmStorageParts vm) => Activate([.. vm.Paths.Where(path => !IsForOneHost(path))]);
 
     public void Open(VmStorageParts vm, DiskFacts facts) => Activate([.. vm.Paths.Where(IsForOneHost)]);
@@ -58,7 +58,9 @@ internal sealed partial class LvmStorage(StorageSystem system) : IStorageKind
         .With(_stack.DoubtAbout(disk, volume.PhysicalVolumes.Select(system.DeviceOf).OfType<string>()))
         .WithLack(volume.IsPartial ? $"a physical volume of {disk}" : null);
 
-    /// <summary>An active volume keeps the extents that it had here, even after another host has moved its data elsewhere.</summary>
+    /// <summary>
+    /// Activates or refreshes volumes. Without a refresh, an active volume keeps its old extents after another host has moved its data.
+    /// </summary>
     private void Activate(List<string> paths)
     {
         List<string> active = [.. paths.Select(ActiveName).OfType<string>()];

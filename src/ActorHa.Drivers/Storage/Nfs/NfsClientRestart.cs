@@ -25,7 +25,7 @@ internal static class NfsClientRestart
     }
 
     /// <summary>Announces the restart. False if there is no such client, or it is no longer allowed.</summary>
-    /// <exception cref="IOException">It has failed.</exception>
+    /// <exception cref="IOException">The server does not answer, or refuses.</exception>
     public static bool Announce(IPEndPoint server, string name, Func<bool> isAllowed)
     {
         using var nfs = new NfsConnection(server);

@@ -30,7 +30,7 @@ internal sealed class NfsConnection : IDisposable
     /// <exception cref="IOException">The server cannot be reached.</exception>
     public NfsConnection(IPEndPoint server)
     {
-        // What was not sent in time must never arrive later.
+        // Without lingering, a request that was not sent in time can never arrive later.
         _socket = new(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, LingerState = new(true, 0) };
         try
         {
@@ -60,7 +60,7 @@ internal sealed class NfsConnection : IDisposable
     }
 
     /// <summary>Reads the reply to a call. An error of the RPC layer, or of the whole request, is a status too.</summary>
-    /// <exception cref="IOException">It is no such reply.</exception>
+    /// <exception cref="IOException">The reply is malformed, or belongs to another call.</exception>
     internal static NfsReply Parse(byte[] reply, uint call)
     {
         var at = 0L;

@@ -57,7 +57,9 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
     private List<NfsMount> MountsOf(IEnumerable<string> paths) =>
         [.. paths.Select(path => NfsMount.Of(system, path)).OfType<NfsMount>().Distinct()];
 
-    /// <exception cref="IOException">They could not be evicted; the message says what would help.</exception>
+    /// <exception cref="IOException">
+    /// This host's clients could not be evicted after its death; the message says what would help.
+    /// </exception>
     private List<StorageClient> OwnClients(NfsMount mount, Policies policies)
     {
         if (!policies.NfsEviction) throw new IOException("turn policies.nfs-eviction on");
@@ -84,7 +86,7 @@ internal sealed partial class NfsStorage(StorageSystem system) : IStorageKind
         return system.Ask(Timeout, [.. words.Select(word => word.Replace("{server}", $"{server.Address}")), .. more]);
     }
 
-    /// <summary>SSH hands it to a shell.</summary>
+    /// <summary>The allowed form of a client ID. It is strict because SSH passes the ID to a shell.</summary>
     [GeneratedRegex(@"^[0-9A-Za-z][0-9A-Za-z:._-]{0,99}\z")]
     private static partial Regex ClientId();
 }

@@ -31,10 +31,10 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     /// <summary>Null if it does not exist, or is not imported. Callers share an answer until <see cref="Forget"/>, 2 s at most.</summary>
     public ZfsPool? Find(string pool) => _lists.Get((pool, Volatile.Read(ref _generation)), () => List(pool));
 
-    /// <summary>Later callers get no list that was begun before.</summary>
+    /// <summary>Invalidates the cache, including listings that are still running.</summary>
     public void Forget() => Interlocked.Increment(ref _generation);
 
-    /// <summary>Newer snapshots are destroyed.</summary>
+    /// <summary>Rolls a dataset back, and destroys its newer snapshots.</summary>
     public void RollBack(string dataset, string snapshot) => Change("rollback", "-r", $"{dataset}@{snapshot}");
 
     /// <summary>Does nothing to a file system that is not mounted.</summary>
@@ -51,7 +51,7 @@ internal sealed class ZfsPools(StorageSystem system, string program)
     /// <summary>Frees the space that is reserved for later writes.</summary>
     public void DropReservation(string dataset) => Change("set", "refreservation=none", dataset);
 
-    /// <summary>With its snapshots. It fails while the volume is open or has a clone.</summary>
+    /// <summary>Destroys a dataset with its snapshots. Fails while the volume is open or has a clone.</summary>
     public void Destroy(string dataset) => Change("destroy", "-r", dataset);
 
     private void Change(params string[] words)

@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// Starts that go on after they were answered as blocked. After a host's death a container's start waits for up to a minute, and must
 /// not count against <c>starts-at-once</c> meanwhile: that would hold the VMs up.
 /// </summary>
-/// <param name="most">So many run at once. Each takes some hundred megabytes for Proxmox's programs.</param>
+/// <param name="most">How many starts run at once. Each takes some hundred megabytes for Proxmox's programs.</param>
 /// <param name="newestInit">The process 1 of a container's newest run, which may have ended.</param>
 internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) : IDisposable
 {
@@ -21,8 +21,8 @@ internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) 
 
     /// <summary>Begins a start, or follows the one that an earlier try has begun.</summary>
     /// <param name="order">The order.</param>
-    /// <param name="start">Carries it out.</param>
-    /// <param name="whyWaiting">What it is known to wait for, given its age; null = nothing.</param>
+    /// <param name="start">Executes the start.</param>
+    /// <param name="whyWaiting">Given the start's age, returns what it is known to wait for, or null.</param>
     /// <param name="cancel">Cancels the start.</param>
     internal async Task<StartAnswer> RunAsync(
         StartOrder order, Func<CancellationToken, Task<StartAnswer>> start, Func<TimeSpan, string?> whyWaiting, CancellationToken cancel)
@@ -39,7 +39,7 @@ internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) 
 
         _open.TryRemove(order.Vm, out _);
         var answer = await open.Answer;
-        // An answer that nobody has collected says nothing of this try if the container has run since, and has ended.
+        // A background start's answer is outdated if the container has run and exited since. In that case, start again.
         var hasRun = newestInit(order.Definition) != open.InitBefore;
         var isPast = open.Why is not null && (answer.Started ? ProcessStamp.Of(answer.Pid) is null : hasRun);
         return isPast ? await RunAsync(order, start, whyWaiting, cancel) : answer;

@@ -18,7 +18,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
     private static readonly TimeSpan HeardWithin = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Proxmox restarts the unit for it, without a task and without calling the hookscript.</summary>
+    /// <summary>A reboot from inside a container. Proxmox restarts the unit without a task, and without calling the hookscript.</summary>
     private static readonly HypervisorTask RebootFromInside = new(OperationKind.Reboot, "its guest", "");
 
     private readonly StorageSystem _system = new();
@@ -120,7 +120,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         ? RebootFromInside
         : StoppedBy(process.Id!, await WorkAsync(CancellationToken.None));
 
-    /// <summary>It does what <c>pct exec</c> does, without the second that <c>pct</c> takes to load.</summary>
+    /// <summary>Runs the probe as <c>pct exec</c> would, without the second that <c>pct</c> takes to load.</summary>
     public Task<ProbeAnswer> RunInGuestAsync(WatchedVm vm, ProbeConfig probe, CancellationToken cancel) => HostStorage.OnThread(() =>
     {
         var words = JsonSerializer.Deserialize<string[]>(probe.Target)!;
@@ -230,12 +230,12 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     /// <summary>Whether a container has no init, but is being started or cleaned up.</summary>
     private bool IsChanging(string id) => !IsRunning(id) && (_groups.ArePopulated(id) || _units.MayBeActive(id));
 
-    /// <summary>The same on a thread of its own, because systemd may be slow to answer.</summary>
+    /// <summary>Runs <see cref="IsChanging"/> on its own thread, because systemd may be slow to answer.</summary>
     private Task<bool> IsChangingAsync(string id) => HostStorage.OnThread(() => IsChanging(id));
 
     /// <summary>
-    /// The same for searches, which come every few seconds. Once a unit is at rest, systemd is not asked until the container has run
-    /// again: only a task of Proxmox starts such a unit, and the search sees that task.
+    /// A cheaper <see cref="IsChanging"/> for the periodic scans. Once a unit is inactive, systemd is not asked until the container has run
+    /// again: only a Proxmox task starts such a unit, and the scan sees that task.
     /// </summary>
     private async Task<bool> IsStillChangingAsync(string id)
     {

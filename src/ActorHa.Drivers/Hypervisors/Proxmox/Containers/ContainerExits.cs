@@ -13,7 +13,7 @@ internal enum ContainerExit
     PowerOff = 2,
 }
 
-/// <summary>Hears from <c>lxc-monitord</c> how containers end. Without that daemon, every end counts as a crash.</summary>
+/// <summary>Listens to <c>lxc-monitord</c> for how containers exit. Without that daemon, every exit counts as a crash.</summary>
 /// <param name="lxcPath">LXC's folder, which is part of the socket's name.</param>
 /// <param name="initOf">The init that a container was last seen with.</param>
 internal sealed class ContainerExits(string lxcPath, Func<string, int?> initOf) : IDisposable

@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// <summary>A process, told from a later one with the same number by its start time.</summary>
 internal sealed class ProcessStamp(int pid, string started)
 {
-    /// <summary>Cheaper to ask than <c>/proc</c>. The collector closes it.</summary>
+    /// <summary>A pidfd, which is cheaper to poll than <c>/proc</c>. The garbage collector closes it.</summary>
     private PidFd? _handle;
 
     internal int Pid => pid;
@@ -18,7 +18,7 @@ internal sealed class ProcessStamp(int pid, string started)
 
     private bool IsListed => Of(Pid)?.Started == Started;
 
-    /// <summary>Null if it has ended. A process whose main thread alone has ended has not.</summary>
+    /// <summary>Identifies a process; null if it has exited. A process counts as running while any of its threads is left.</summary>
     internal static ProcessStamp? Of(int pid) =>
         ProcessClaimer.Stat(pid) is { } stat && (stat[0] is not ("Z" or "X") || stat[17] is not ("0" or "1")) ? new(pid, stat[19]) : null;
 
@@ -77,7 +77,9 @@ internal sealed class ContainerGroups(string mount)
 
     private static bool IsPopulated(string group) => Lines($"{group}/cgroup.events").Contains("populated 1");
 
-    /// <summary>Level by level, because init moves only downwards, and stays near the top.</summary>
+    /// <summary>
+    /// Lists the processes of a group and its subgroups, breadth first: init moves only downwards, and stays near the top.
+    /// </summary>
     private static IEnumerable<int> All(string top)
     {
         for (var groups = new Queue<string>(IsPopulated(top) ? [top] : []); groups.TryDequeue(out var group);)

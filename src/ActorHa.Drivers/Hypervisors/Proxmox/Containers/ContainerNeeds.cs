@@ -2,11 +2,11 @@ using ActorHa.Configuration.Proxmox;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 
-/// <summary>What a container's raw LXC settings need of this host. Proxmox VE checks none of it before a start.</summary>
+/// <summary>Checks that this host has what a container's raw LXC settings need. Proxmox VE does not check that before a start.</summary>
 /// <param name="root">The root of this host's file system; empty except in tests.</param>
 internal sealed class ContainerNeeds(string root)
 {
-    /// <summary>What is missing, each as the end of "… lacks".</summary>
+    /// <summary>The missing things, each worded to follow "… lacks".</summary>
     /// <param name="file">The container's configuration.</param>
     /// <param name="isHere">The container is on this host, where it may have taken its physical network cards away.</param>
     internal IEnumerable<string> Missing(VmFile file, bool isHere) => file.RawSettings.Select(line => line.Key!.Split('.') switch

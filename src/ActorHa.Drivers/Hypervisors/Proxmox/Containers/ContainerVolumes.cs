@@ -32,7 +32,7 @@ internal sealed class ContainerVolumes(StorageSystem system, ClusterFiles files,
             return $"its volumes are still mounted (pct unmount {id})";
         var drives = file?.AllDrives.Where(drive => drive is { IsWritable: true, IsFolder: false }).ToList() ?? [];
         var names = drives.Where(drive => !drive.IsPath).Select(drive => ProxmoxVolume.NameOf(drive.Volume)).ToHashSet();
-        // What lies below DRBD is always held by it, and LINSTOR calls that RESOURCE_00000.
+        // Skip DRBD's backing devices, which DRBD always holds open. LINSTOR names them RESOURCE_00000.
         bool IsOwn(string name) => names.Contains(name) || (ProxmoxVolume.BelongsTo(id, name) && !name.Contains('_'));
         var named = system.List("/sys/class/block").Where(device => VolumeOn(device) is { } name && IsOwn(name));
         var linked = drives.Select(d => d.IsPath ? d.Volume : ProxmoxVolume.DrbdDeviceOf(d.Volume))

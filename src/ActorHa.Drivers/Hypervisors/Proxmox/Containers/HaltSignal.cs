@@ -25,7 +25,9 @@ internal static class HaltSignal
         _ => null,
     };
 
-    /// <summary>As LXC chooses it: systemd blocks its own signal, to read it from a descriptor.</summary>
+    /// <summary>
+    /// The default signal, chosen as LXC does: systemd is recognised by blocking its halt signal, which it reads from a descriptor.
+    /// </summary>
     internal static int UsualFor(int pid)
     {
         var status = Encoding.UTF8.GetString(ProcessTable.ReadFile($"/proc/{pid}/status") ?? []).Split('\n');

@@ -40,7 +40,7 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
         {
             foreach (var volume in pool.Volumes.Where(v => ProxmoxVolume.BelongsTo(vm.Id, v.Name)))
             {
-                // It has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
+                // The cloud-init volume has no writes of the guest, and Proxmox migrates no VM to a node that still has it.
                 if (volume.Name == $"vm-{vm.Id}-cloudinit")
                 {
                     zfs.Destroy(volume.Dataset);

@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 /// <summary>Whether new replicas fit beside the kept copies. All guests of a host fail over together, so all are counted.</summary>
 /// <param name="root">Where the cluster's files are.</param>
 /// <param name="zfs">This host's ZFS.</param>
-/// <param name="copies">What it keeps.</param>
+/// <param name="copies">This host's kept copies.</param>
 /// <param name="self">This host.</param>
 internal sealed class PoolRoom(string root, ZfsPools zfs, KeptCopies copies, MemberName self)
 {

@@ -25,7 +25,7 @@ internal sealed record ReplicatedDisk(string Pool, string Name)
     internal ZfsVolume? In(ZfsPools zfs) => zfs.Find(Pool)?.Volumes.FirstOrDefault(volume => volume.Name == Name);
 }
 
-/// <summary>What the cluster's files say about the replication of one VM.</summary>
+/// <summary>One VM's replicated disks and replication jobs, read from the cluster file system.</summary>
 internal sealed class ReplicatedVm
 {
     private readonly ClusterFiles _files;
@@ -62,7 +62,7 @@ internal sealed class ReplicatedVm
     /// <summary>The disks that it writes to and that a job would send.</summary>
     internal List<ReplicatedDisk> Disks { get; } = [];
 
-    /// <summary>Its cloud-init image, if that is on ZFS. No job sends it: Proxmox writes it anew at each start.</summary>
+    /// <summary>The VM's cloud-init image, if it is on ZFS. No job sends it, because Proxmox rewrites it at each start.</summary>
     internal ReplicatedDisk? CloudInit { get; }
 
     /// <summary>See <see cref="ReplicationFacts.Immovable"/>.</summary>

@@ -69,7 +69,7 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
         return null;
     }
 
-    /// <summary>It limits its own waits for locks.</summary>
+    /// <summary>Runs <c>pvesr</c> without a timeout, because it limits its own waits for locks.</summary>
     private string? Pvesr(string id, params string[] words) =>
         programs.RunAsync(options.Pvesr, $"{id}.pvesr", words, []).GetAwaiter().GetResult() is { Done: false } end
             ? $"pvesr {string.Join(' ', words)}: {end.Said}"

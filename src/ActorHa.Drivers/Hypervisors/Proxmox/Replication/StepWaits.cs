@@ -3,7 +3,9 @@ using ActorHa.Drivers.Hypervisors.Processes;
 
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
-/// <summary>What the steps of a replicated VM wait for. All calls block, and throw <see cref="IOException"/> after the timeout.</summary>
+/// <summary>
+/// The waits between the steps for a replicated VM. All calls block, and throw <see cref="IOException"/> after the timeout.
+/// </summary>
 internal sealed class StepWaits(ProxmoxOptions options)
 {
     private const int Terminate = 15;
@@ -26,8 +28,10 @@ internal sealed class StepWaits(ProxmoxOptions options)
     internal void AwaitChanges(string id, CancellationToken cancel) => Until(() => Unfinished(Find(w => w.Changes(id), cancel)), cancel);
 
     /// <summary>
-    /// A receive from a dead node waits until its connection times out. <c>pvesm import</c> then rolls the volume back, also under a
-    /// running guest. So the receive is ended now, and that rollback is awaited.
+    /// Ends the VM's pending ZFS receives and waits for their rollback. That prevents this race:
+    /// 1. A receive from the dead node waits for its connection to time out.
+    /// 2. The guest starts on the volume.
+    /// 3. The receive fails, and <c>pvesm import</c> rolls the volume back under the running guest.
     /// </summary>
     internal void EndReceives(string id, CancellationToken cancel) => Until(() =>
     {
