@@ -61,7 +61,8 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
 
         // Kill what a failed start has left: the next attempt, here or on another host, must find no process.
         if (vm is null) return No(order, trouble);
-        return No(order, await processes.KillAsync(vm) ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} cannot be killed");
+        var hasExited = await processes.KillAsync(vm);
+        return No(order, hasExited ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} cannot be killed");
     }
 
     private string? Trouble(Task<string?> answer, CancellationToken mayGoOn)

@@ -11,7 +11,7 @@ public sealed partial class HostHypervisor : IUsesStorage
     /// <summary>The definition with which each VM was last prepared or seen running. It may have left the configuration since.</summary>
     private readonly ConcurrentDictionary<VmName, VmDefinition> _used = new();
 
-    /// <summary>VMs whose starting process was waiting in the kernel when it was killed.</summary>
+    /// <summary>The VMs whose starting process was killed, and whether it was blocked in the kernel at that moment.</summary>
     private readonly ConcurrentDictionary<VmName, bool> _killedInKernel = new();
 
     /// <inheritdoc/>
@@ -35,17 +35,22 @@ public sealed partial class HostHypervisor : IUsesStorage
 
     private async Task<StartAnswer> PrepareAndStartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
     {
-        var (vm, definition) = (order.Vm, new VmDefinition(order.Driver, order.Definition));
+        var vm = order.Vm;
+        var definition = new VmDefinition(order.Driver, order.Definition);
         // The storage must not be changed under a start that is mounting it.
         if (!backend.HasBegun(order) && await PrepareAsync(vm, definition, mayGoOn) is { } obstacle)
             return No(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
         _killedInKernel.TryRemove(vm, out _);
         var answer = await backend.StartAsync(order, mayGoOn);
-        if (answer.Started || answer.IsBlocked || mayGoOn.IsCancellationRequested || !_killedInKernel.TryRemove(vm, out var wasInKernel))
-            return answer;
-        return wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(mayGoOn)
-            ? answer with { IsBlocked = true, Detail = $"{HostStorage.Silent}, or still waits for a dead host" }
-            : answer;
+        var hasFailed = !answer.Started && !answer.IsBlocked && !mayGoOn.IsCancellationRequested;
+        if (!hasFailed) return answer;
+
+        // If the new process had to be killed because its storage hangs, the start is blocked rather than failed.
+        var wasKilled = _killedInKernel.TryRemove(vm, out var wasInKernel);
+        if (!wasKilled) return answer;
+        var isStorageHung = wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(mayGoOn);
+        if (!isStorageHung) return answer;
+        return answer with { IsBlocked = true, Detail = $"{HostStorage.Silent}, or still waits for a dead host" };
     }
 
     private Task<StorageObstacle?> PrepareAsync(VmName vm, VmDefinition definition, CancellationToken cancel)

@@ -49,10 +49,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
     }
 
-    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHypervisorBackend> backend, KernelCalls kernel)
+    internal HostHypervisor(HypervisorOptions options, IReadOnlyList<IHypervisorBackend> backends, KernelCalls kernel)
     {
         _options = options;
-        _backends = [.. backend];
+        _backends = [.. backends];
         _kernel = kernel;
         _table = new ProcessTable(kernel.Read, options.Qemu.RuntimeDirectory, _backends);
         _runtimes = [_table, .. _backends.Select(one => one.Runtime).OfType<IGuestRuntime>()];
@@ -126,7 +126,9 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         ForgetOtherGuests();
         List<VmProcess> watched = [.. _watched.Values.Where(w => !w.Ended.IsCompleted).Select(w => w.Process)];
         var byPid = watched.ToLookup(w => w.Pid);
-        return [.. watched, .. found.Where(f => !byPid[f.Pid].Any(w => f.Is(w.Vm)) && !IsOtherGuest(f))];
+        bool IsAmongWatched(VmProcess process) => byPid[process.Pid].Any(known => process.Is(known.Vm));
+        var unwatched = found.Where(process => !IsAmongWatched(process) && !IsOtherGuest(process));
+        return [.. watched, .. unwatched];
     }
 
     private bool IsWatched(int pid) => _watched.TryGetValue(pid, out var known) && !known.Ended.IsCompleted;
@@ -137,9 +139,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         var found = _runtimes.SelectMany(scan).ToList();
         // An exiting process shows no arguments. Use what was known about it before, or drop it if it has exited meanwhile.
         for (var i = found.Count - 1; i >= 0; i--)
-            if (found[i].Epoch is null && before.TryGetValue(found[i].Pid, out var known) && found[i].Is(known.Process.Vm))
-                if (known.Ended.IsCompleted) found.RemoveAt(i);
-                else found[i] = known.Process;
+        {
+            var process = found[i];
+            if (process.Epoch is not null) continue;
+            if (!before.TryGetValue(process.Pid, out var known) || !process.Is(known.Process.Vm)) continue;
+
+            if (known.Ended.IsCompleted) found.RemoveAt(i);
+            else found[i] = known.Process;
+        }
         found.ForEach(Adopt);
         return found;
     }
@@ -160,10 +167,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
         try
         {
-            if ((await SearchAsync(mayGoOn)).Find(p => p.Is(order.Vm)) is { } leftover)
-                return leftover.Epoch == order.Epoch && backend.HasBegun(order)
-                    ? new(order.Vm, order.Epoch, true, leftover.Pid, "started after a wait")
-                    : No(order, $"{order.Vm} is already running: pid {leftover.Pid}, {leftover.Epoch?.ToString() ?? "not ours"}");
+            var running = await SearchAsync(mayGoOn);
+            if (running.Find(process => process.Is(order.Vm)) is { } existing)
+            {
+                var isFromThisOrder = existing.Epoch == order.Epoch && backend.HasBegun(order);
+                if (isFromThisOrder) return new(order.Vm, order.Epoch, true, existing.Pid, "started after a wait");
+                return No(order, $"{order.Vm} is already running: pid {existing.Pid}, {existing.Epoch?.ToString() ?? "not ours"}");
+            }
+
             QueueOf(order.Vm).ForgetEnds();
             ForgetUntold(order.Vm);
             return await PrepareAndStartAsync(order, backend, mayGoOn);
@@ -181,8 +192,12 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <summary>
     /// Whether a VM's name can be used as a file name, a unit name and a QEMU option: up to 64 letters, digits and ".-_".
     /// </summary>
-    internal static bool IsUsable(VmName vm) =>
-        vm.Value is { Length: > 0 and <= 64 } v && v[0] is not ('.' or '-') && v.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+    internal static bool IsUsable(VmName vm)
+    {
+        if (vm.Value is not { Length: > 0 and <= 64 } name) return false;
+        if (name[0] is '.' or '-') return false;
+        return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+    }
 
     /// <inheritdoc/>
     WatchedVm? IVmProcessMonitor.Execute(VmName vm, string program, IReadOnlyList<string> arguments, string log)
@@ -195,7 +210,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             var pid = _kernel.Spawn(program, arguments, log);
             if (PidFd.Open(pid) is { } fd)
             {
-                var watched = Watch(_table.Parse(pid, [program, .. arguments])!, new ProcessHandle(fd, isChild: true), young: true);
+                var process = _table.Parse(pid, [program, .. arguments])!;
+                var watched = Watch(process, new ProcessHandle(fd, isChild: true), young: true);
                 if (watched is not null) QueueOf(vm).Begin(watched.Process.Images);
                 return watched;
             }
@@ -278,12 +294,15 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     private WatchedVm? Watch(VmProcess process, IGuestHandle handle, bool young)
     {
-        var vm = new WatchedVm(process, handle, Of(process.Driver), n =>
-            _notices.Writer.WriteAsync(n with { EndedBy = Judge(n.EndedBy) }, _closed).AsTask());
+        Task PublishAsync(VmNotice notice) =>
+            _notices.Writer.WriteAsync(notice with { EndedBy = Judge(notice.EndedBy) }, _closed).AsTask();
+
+        var vm = new WatchedVm(process, handle, Of(process.Driver), PublishAsync);
         lock (_watching)
         {
             // Since the scan found the process, the start that created it may have begun to watch it, or be about to.
-            if (!young && (_spawning.Contains(process.Vm) || (_watched.TryGetValue(process.Pid, out var known) && !known.Ended.IsCompleted)))
+            var isWatchedByItsStart = !young && (_spawning.Contains(process.Vm) || IsWatched(process.Pid));
+            if (isWatchedByItsStart)
             {
                 handle.Dispose();
                 return null;
@@ -298,7 +317,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             // Record the exit first: a stop that no longer finds the process must find how it ended.
             if (_watched.GetValueOrDefault(process.Pid) == vm) QueueOf(vm.Process.Vm).NoteEnd(vm.Departed);
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
-            vm.End(how);
+            vm.End(how?.ToString());
         });
         _untold[vm] = true;
         _ = FollowAsync(vm, young);

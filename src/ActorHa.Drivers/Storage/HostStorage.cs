@@ -89,7 +89,8 @@ internal sealed class HostStorage
         }
         catch (Exception e) when (e is IOException or TimeoutException)
         {
-            return new(e.Message, isAllowed || e is StorageTimeoutException or TimeoutException);
+            var isTemporary = isAllowed || e is StorageTimeoutException or TimeoutException;
+            return new(e.Message, isTemporary);
         }
     }
 
@@ -158,7 +159,8 @@ internal sealed class HostStorage
 
         bool Evict(StorageClient client)
         {
-            var isDone = _kinds.Any(kind => kind.Evict(client, parts, authority.Policies, () => authority.Evictable(vm).Contains(client)));
+            bool IsStillAllowed() => authority.Evictable(vm).Contains(client);
+            var isDone = _kinds.Any(kind => kind.Evict(client, parts, authority.Policies, IsStillAllowed));
             if (isDone) _say($"{client.Id}, a client of a host that is proven off, was evicted from {client.Place}");
             return isDone;
         }

@@ -45,13 +45,16 @@ internal static class ChassisObjects
         // The options allow only authenticated users. Should an unauthenticated answer arrive anyway, it proves nothing.
         if (response is not { Authenticated: true, At: { } at }) return PowerReading.Unknown("the answer is not signed");
         if (response.Error != SnmpError.None) return PowerReading.Unknown($"the chassis returned an error: {response.Error}");
-        var (presence, led, serial) = (response.Binds[0].Value, response.Binds[1].Value, SerialText(response.Binds[2].Value));
+        var presence = response.Binds[0].Value;
+        var led = response.Binds[1].Value;
+        var serial = SerialText(response.Binds[2].Value);
         var detail = $"presence {Show(presence)}, power LED {Show(led)}";
         // Readings of a proof are compared by their source: without a serial they could be of two chassis.
         if (serial is null) return PowerReading.Unknown($"{detail}, but no chassis serial");
         if (expectedSerial is not null && expectedSerial != serial)
             return PowerReading.Unknown($"{detail}, but of the chassis {serial} where {expectedSerial} is expected");
-        return new PowerReading(Meaning(presence, led), $"{at.Engine}/{serial}", detail);
+        var source = $"{at.Engine}/{serial}";
+        return new PowerReading(Meaning(presence, led), source, detail);
     }
 
     /// <summary>Slot and address of a row of the NIC table; null for a row of another shape.</summary>

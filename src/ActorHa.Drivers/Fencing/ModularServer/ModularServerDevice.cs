@@ -61,20 +61,22 @@ public sealed class ModularServerDevice : IFenceDevice
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
         var called = chassis.Time.GetTimestamp();
-        return stamp switch
-        {
-            ModularServerStamp(_, var takenAt) when TooOld(takenAt) is { } why => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why)),
-            ModularServerStamp(var moment, var takenAt) =>
-                SwitchAsync(ChassisObjects.SwitchOff, moment, patience, () => TooOld(takenAt) ?? Late(called, patience), cancel),
-            // Without a stamp, nothing would limit how long this command can still take effect.
-            null => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, "no stamp: the chassis has not been heard yet")),
-            _ => throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp)),
-        };
+        // Without a stamp, nothing would limit how long this command can still take effect.
+        if (stamp is null) return NotSent("no stamp: the chassis has not been heard yet");
+        if (stamp is not ModularServerStamp(var moment, var takenAt))
+            throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
+        if (TooOld(takenAt) is { } why) return NotSent(why);
+
+        return SwitchAsync(ChassisObjects.SwitchOff, moment, patience, WhyNotSend, cancel);
+
+        string? WhyNotSend() => TooOld(takenAt) ?? Late(called, patience);
+
+        static Task<SwitchAnswer> NotSent(string reason) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, reason));
     }
 
     /// <summary>Sends "on", with the chassis' current time.</summary>
     public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
-        SwitchAsync(ChassisObjects.SwitchOn, null, patience, null, cancel);
+        SwitchAsync(ChassisObjects.SwitchOn, at: null, patience, whyNot: null, cancel);
 
     /// <summary>
     /// Checks that the power can be read, that the slot has the host's MAC addresses, and that the user may write to the identify lamp.
@@ -104,7 +106,8 @@ public sealed class ModularServerDevice : IFenceDevice
         int value, EngineMoment? at, TimeSpan patience, Func<string?>? whyNot, CancellationToken cancel)
     {
         var bind = new VarBind(ChassisObjects.PowerLed(slot), new SnmpValue.Integer(value));
-        return await chassis.Manager.SetAsync([bind], at, patience, whyNot, cancel) switch
+        var answer = await chassis.Manager.SetAsync([bind], at, patience, whyNot, cancel);
+        return answer switch
         {
             SnmpAnswer.Response { Error: SnmpError.None } => new SwitchAnswer(SwitchResult.Answered, "acknowledged"),
             SnmpAnswer.Response { Error: var error } when HadNoEffect(error) =>

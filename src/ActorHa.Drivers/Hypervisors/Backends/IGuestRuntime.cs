@@ -31,7 +31,7 @@ internal interface IGuestHandle : IDisposable
     bool Kill();
 
     /// <summary>Calls <paramref name="ended"/> once, on the monitor's thread, with how the guest has ended if that is known.</summary>
-    void Watch(ProcessExitMonitor monitor, Action<string?> ended);
+    void Watch(ProcessExitMonitor monitor, Action<ProcessExitStatus?> ended);
 }
 
 /// <summary>A running guest, for the inventory.</summary>

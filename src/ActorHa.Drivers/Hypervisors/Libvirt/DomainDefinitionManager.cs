@@ -19,7 +19,7 @@ internal sealed class DomainDefinitionManager(
     private readonly ConcurrentDictionary<VmName, GivenBackVm> _returned = new();
     private readonly LibvirtPreflight _preflight = new(host);
     private readonly ConcurrentDictionary<VmName, string> _newest = new();
-    private readonly ConcurrentDictionary<VmName, string?> _obstacles = new();
+    private readonly ConcurrentDictionary<VmName, (string? Why, bool IsDaemonHung)> _obstacles = new();
 
     /// <summary>The name of each VM's definition after the last look; null if it had none here.</summary>
     private readonly ConcurrentDictionary<VmName, string?> _definedAs = new();
@@ -52,8 +52,8 @@ internal sealed class DomainDefinitionManager(
     /// <summary>Notes whether the list of managed VMs is current. An agent that starts, or was cut off, replays old lists first.</summary>
     internal void Confirm(bool isCurrent) => Note(_managed with { IsCurrent = isCurrent });
 
-    /// <summary>Why libvirt could not have started the VM at the last look; null where it could.</summary>
-    internal string? ObstacleTo(VmName vm) => _obstacles.GetValueOrDefault(vm);
+    /// <summary>Why libvirt could not have started the VM at the last pass (null if it could), and whether its daemon hung.</summary>
+    internal (string? Why, bool IsDaemonHung) ObstacleTo(VmName vm) => _obstacles.GetValueOrDefault(vm);
 
     /// <summary>The VMs whose definitions libvirt has not got back.</summary>
     internal List<VmName> Taken => [.. (_taken?.All() ?? []).Union(Due().Where(vm => !vm.IsDone).Select(vm => vm.Vm))];
@@ -97,7 +97,7 @@ internal sealed class DomainDefinitionManager(
         {
             if (namesakes.Exists(vm))
             {
-                said.Add(Describe(vm, CannotStart(_obstacles[vm] = NamesakeDomains.Obstacle(vm))));
+                said.Add(Describe(vm, NoteObstacle(vm, NamesakeDomains.Obstacle(vm))));
                 continue;
             }
 
@@ -115,16 +115,22 @@ internal sealed class DomainDefinitionManager(
     }
 
     /// <summary>Describes every VM as unable to start here, for the same reason.</summary>
-    internal List<VmDescription> DescribeAll(string why) => [.. Vms.Keys.Select(vm => Describe(vm, CannotStart(_obstacles[vm] = why)))];
+    internal List<VmDescription> DescribeAll(string why, bool isDaemonHung) =>
+        [.. Vms.Keys.Select(vm => Describe(vm, NoteObstacle(vm, why, isDaemonHung)))];
 
     private string WhyNoStart(LibvirtConnection connection, VmName vm, string definition) =>
-        (_obstacles[vm] = _preflight.WhyNot(connection, vm, definition)) is { } why ? CannotStart(why) : "";
+        NoteObstacle(vm, _preflight.WhyNot(connection, vm, definition));
 
     /// <summary>A version before 0.4.0 noted no name, and has given the domain that of its VM.</summary>
     private VmOrigin? OriginOf(VmName vm) =>
         _taken?.Of(vm) is { WasDefined: true } taken ? new(host, taken.Name ?? vm.Value, _taken.HadAutostart(vm)) : null;
 
-    private string CannotStart(string why) => $"it cannot be started on {host}: {why}";
+    /// <summary>Records why a VM cannot start (null if it can), and returns the message for its description.</summary>
+    private string NoteObstacle(VmName vm, string? why, bool isDaemonHung = false)
+    {
+        _obstacles[vm] = (why, isDaemonHung);
+        return why is null ? "" : $"it cannot be started on {host}: {why}";
+    }
 
     private VmDescription Describe(VmName vm, string trouble) =>
         new(vm, 0, null, trouble) { IsOfThisHost = true, WasDefinedHere = _keeper.HasArrived(vm), Undone = _keeper.Undone.Of(vm) };

@@ -24,7 +24,8 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
             if (WhyNotOnTheseDisks(order, name, kept) is { } why) return why;
             // The next "virsh start" would restore this memory onto disks that have changed since.
             if (domain.HasSavedMemory) domain.RemoveSavedMemory();
-            if (!DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited)
+            var isObsolete = !DomainText.HasIdentity(xml, domain.Uuid) && !kept.IsEdited;
+            if (isObsolete)
                 domain.Undefine(DomainText.HasTpm(domain.Definition()), withRecords: true);
             else if (kept.IsMarked) order = order with { Records = RecordsFor(order, domain) };
         }
@@ -38,7 +39,10 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     private string RecordsFor(StartOrder order, LibvirtDomainRef domain)
     {
         if (order.Records.Length == 0 || follower.Of(order.Vm)?.Records is not { Trouble: "" } last) return order.Records;
-        return last.Known == order.Records && domain.Records() is { Count: > 0 } own ? DomainRecord.Pack(own) : order.Records;
+        if (last.Known != order.Records) return order.Records;
+
+        var own = domain.Records();
+        return own.Count > 0 ? DomainRecord.Pack(own) : order.Records;
     }
 
     /// <summary>A write to the image below an overlay makes the overlay invalid.</summary>

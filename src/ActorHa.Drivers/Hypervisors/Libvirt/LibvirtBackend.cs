@@ -151,7 +151,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
             if (_namesakes.Exists(order.Vm)) return NamesakeDomains.Obstacle(order.Vm);
             _ends.Begin(order.Vm);
             _migrated.Forget(order.Vm);
-            return blocked = _starter.Start(connection, order, _ids.NameFor(connection, order.Vm), xml, mayGoOn);
+            var name = _ids.NameFor(connection, order.Vm);
+            blocked = _starter.Start(connection, order, name, xml, mayGoOn);
+            return blocked;
         }
 
         var answer = await _starts.RunAsync(order, () => _line.Ask(Start), mayGoOn);
@@ -305,23 +307,24 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         }
         catch (TimeoutException)
         {
-            return _keeper.DescribeAll(Silent);
+            return _keeper.DescribeAll(Silent, isDaemonHung: true);
         }
         catch (IOException e)
         {
-            return _keeper.DescribeAll(e.Message);
+            return _keeper.DescribeAll(e.Message, isDaemonHung: false);
         }
     }
 
     /// <inheritdoc/>
     public string Lacks(VmName vm, string definition)
     {
-        var (needs, obstacle) = (new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart }, _keeper.ObstacleTo(vm));
+        var needs = new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart };
+        var (obstacle, isDaemonHung) = _keeper.ObstacleTo(vm);
         LibvirtConnection? connection = null;
         try
         {
             var domain = DomainText.Read(definition, vm, _host, Epoch.None);
-            new DomainNeeds(needs, () => obstacle == Silent ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
+            new DomainNeeds(needs, () => isDaemonHung ? null : connection ??= LibvirtConnection.Open(_options.Uri)).Check(domain);
         }
         catch (Exception e) when (e is IOException or FormatException)
         {

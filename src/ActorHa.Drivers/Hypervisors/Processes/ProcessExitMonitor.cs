@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// </summary>
 internal sealed class ProcessExitMonitor : IDisposable
 {
-    private readonly Dictionary<int, (PidFd Fd, bool Reap, Action<string?> Ended)> _watched = [];
+    private readonly Dictionary<int, (PidFd Fd, bool Reap, Action<ProcessExitStatus?> Ended)> _watched = [];
     private readonly int _wake = Native.EventFd(0, Native.OCloseOnExec | Native.ONonBlock);
     private readonly Thread _thread;
     private volatile bool _stop;
@@ -26,7 +26,7 @@ internal sealed class ProcessExitMonitor : IDisposable
     /// <remarks>
     /// Reap only children of <see cref="Spawn"/>. .NET ends the whole program if other code reaps a child of its <c>Process</c> class.
     /// </remarks>
-    internal void Add(PidFd fd, bool reap, Action<string?> ended)
+    internal void Add(PidFd fd, bool reap, Action<ProcessExitStatus?> ended)
     {
         lock (_watched)
         {
@@ -66,7 +66,7 @@ internal sealed class ProcessExitMonitor : IDisposable
 
     private void End(int fd)
     {
-        (PidFd Fd, bool Reap, Action<string?> Ended) entry;
+        (PidFd Fd, bool Reap, Action<ProcessExitStatus?> Ended) entry;
         lock (_watched)
             if (!_watched.Remove(fd, out entry)) throw new UnreachableException("only this thread removes");
         var how = entry.Reap ? Reap(fd) : null;
@@ -75,11 +75,11 @@ internal sealed class ProcessExitMonitor : IDisposable
     }
 
     /// <summary>siginfo_t: code at 8 (1 = exited, else by a signal), status at 24.</summary>
-    private static string? Reap(int fd)
+    private static ProcessExitStatus? Reap(int fd)
     {
         var info = new byte[128];
         if (Native.WaitId(3, fd, info, 5) != 0 || BitConverter.ToInt32(info) == 0) return null;
         var status = BitConverter.ToInt32(info, 24);
-        return BitConverter.ToInt32(info, 8) == 1 ? $"exit code {status}" : $"signal {status}";
+        return new ProcessExitStatus(WasSignalled: BitConverter.ToInt32(info, 8) != 1, status);
     }
 }

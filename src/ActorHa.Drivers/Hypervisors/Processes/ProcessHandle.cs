@@ -9,7 +9,7 @@ internal sealed class ProcessHandle(PidFd fd, bool isChild) : IGuestHandle
 
     public bool Kill() => fd.Kill();
 
-    public void Watch(ProcessExitMonitor monitor, Action<string?> ended) => monitor.Add(fd, isChild, ended);
+    public void Watch(ProcessExitMonitor monitor, Action<ProcessExitStatus?> ended) => monitor.Add(fd, isChild, ended);
 
     public void Dispose() => fd.Dispose();
 }

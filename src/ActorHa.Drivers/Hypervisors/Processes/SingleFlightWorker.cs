@@ -15,7 +15,14 @@ internal sealed class SingleFlightWorker<T>(Func<T> work)
         lock (_gate)
         {
             if (_next is not null) return _next;
-            return _atWork is { IsCompleted: false } ? _next = AfterAsync(_atWork) : _atWork = Begin();
+            if (_atWork is { IsCompleted: false })
+            {
+                _next = AfterAsync(_atWork);
+                return _next;
+            }
+
+            _atWork = Begin();
+            return _atWork;
         }
     }
 

@@ -82,10 +82,14 @@ internal static class Spawn
         // Pass on only basic variables. The others may hold passwords of fence devices, or are meant for the agent alone (systemd's
         // NOTIFY_SOCKET).
         var list = new List<string>();
-        foreach (System.Collections.DictionaryEntry e in Environment.GetEnvironmentVariables())
-            if (e.Key is string k && (k is "PATH" or "HOME" or "LANG" or "TZ" or "TMPDIR" or "LD_LIBRARY_PATH" || k.StartsWith("LC_", StringComparison.Ordinal) || k.StartsWith("QEMU_", StringComparison.Ordinal)))
-                list.Add($"{k}={e.Value}");
+        foreach (System.Collections.DictionaryEntry variable in Environment.GetEnvironmentVariables())
+            if (variable.Key is string name && IsPassedOn(name)) list.Add($"{name}={variable.Value}");
         return list;
+
+        static bool IsPassedOn(string name) =>
+            name is "PATH" or "HOME" or "LANG" or "TZ" or "TMPDIR" or "LD_LIBRARY_PATH"
+            || name.StartsWith("LC_", StringComparison.Ordinal)
+            || name.StartsWith("QEMU_", StringComparison.Ordinal);
     }
 
     private static nint[] Texts(IEnumerable<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];

@@ -100,7 +100,9 @@ internal sealed class VmOperationQueue
             Interlocked.Exchange(ref _starting, mayGoOn);
             try
             {
-                return number <= Interlocked.Read(ref _voidUpTo) ? voided() : await Task.Run(() => start(mayGoOn.Token), CancellationToken.None);
+                var isOvertakenByStop = number <= Interlocked.Read(ref _voidUpTo);
+                if (isOvertakenByStop) return voided();
+                return await Task.Run(() => start(mayGoOn.Token), CancellationToken.None);
             }
             finally
             {

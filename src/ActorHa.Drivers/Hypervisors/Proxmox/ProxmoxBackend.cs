@@ -110,7 +110,13 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     public virtual async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
     {
         StartRefusal? refusal = null;
-        var answer = await _starts.RunAsync(order, () => (refusal = Start(order, mayGoOn))?.Why, mayGoOn);
+        string? CallProxmox()
+        {
+            refusal = Start(order, mayGoOn);
+            return refusal?.Why;
+        }
+
+        var answer = await _starts.RunAsync(order, CallProxmox, mayGoOn);
         if (answer.Started || refusal is not { } why) return answer;
         return answer with { IsBlocked = answer.IsBlocked || why.IsBlocked, MayHaveMoved = why.MayHaveMoved };
     }

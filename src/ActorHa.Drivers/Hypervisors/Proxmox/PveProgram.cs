@@ -16,7 +16,7 @@ internal sealed record ProgramEnd(bool Done, string Said);
 internal sealed class PveProgram(string folder) : IDisposable
 {
     private readonly Lazy<ProcessExitMonitor> _ends = new(() => new ProcessExitMonitor());
-    private readonly ConcurrentDictionary<TaskCompletionSource<string?>, byte> _running = new();
+    private readonly ConcurrentDictionary<TaskCompletionSource<ProcessExitStatus?>, byte> _running = new();
 
     /// <summary>Runs a program until it exits, without a timeout.</summary>
     /// <param name="program">Its name, or its path.</param>
@@ -31,7 +31,7 @@ internal sealed class PveProgram(string folder) : IDisposable
         Directory.CreateDirectory(folder);
         var log = LogOf(call);
         VmLog.Begin(log);
-        var end = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var end = new TaskCompletionSource<ProcessExitStatus?>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Our own child cannot vanish before we reap it.
         var pid = Spawn.Start(path, words, log, surroundings);
         var fd = PidFd.Open(pid) ?? throw new IOException($"{program} cannot be monitored: out of file descriptors");
@@ -39,7 +39,7 @@ internal sealed class PveProgram(string folder) : IDisposable
         _ends.Value.Add(fd, reap: true, how => end.TrySetResult(how));
         var how = await end.Task;
         _running.TryRemove(end, out _);
-        var done = how == "exit code 0";
+        var done = how is { IsSuccess: true };
         var said = VmLog.LastLines(log);
         return new ProgramEnd(done, done || said.Length > 0 ? said : $"{Path.GetFileName(program)} exited with {how}");
     }

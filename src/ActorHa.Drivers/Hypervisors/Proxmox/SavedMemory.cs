@@ -34,7 +34,8 @@ internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> disc
     internal StartRefusal? Prepare(string id, VmFile file, bool isVouchedFor)
     {
         if (!file.HasSavedMemory) return null;
-        var isCurrent = file.Lock != "suspending" && !_outdated.ContainsKey(id) && (isVouchedFor || IsUntouched(id, file));
+        var isUnusable = file.Lock == "suspending" || _outdated.ContainsKey(id);
+        var isCurrent = !isUnusable && (isVouchedFor || IsUntouched(id, file));
         if (isCurrent)
         {
             Mark(id);

@@ -40,9 +40,12 @@ internal sealed class VmStarter(
         if (WhyNever(id, file) is { } never) return new StartRefusal(never);
         if (file.Node == self) return StartAtHome(start, self);
         if (WhyNotFetch(start, file) is { } refused) return refused;
-        if (!hosts.IsOver(file.Node) || !MayStartInPlace(id, file)) return StartAtHome(start, file.Node);
+
+        var startsInPlace = hosts.IsOver(file.Node) && MayStartInPlace(id, file);
+        if (!startsInPlace) return StartAtHome(start, file.Node);
         if (quorum.Ensure(start.Cancel) is { } noQuorum) return noQuorum;
-        if (relocator.WhileReading(() => start.Run(["--migratedfrom", files.NodeOf(file.Node)])) is not { } why)
+        var why = relocator.WhileReading(() => start.Run(["--migratedfrom", files.NodeOf(file.Node)]));
+        if (why is null)
         {
             relocator.Ask(id, file.Node);
             return null;
@@ -74,7 +77,8 @@ internal sealed class VmStarter(
         var (id, from) = (start.Id, file.Node);
         if (WhyOther(id, file) is { } other) return other;
         if (WhyNever(id, file) is { } never) return new StartRefusal(never);
-        if (!hosts.IsOver(from) && start.ClearHosts?.Contains(from) == false)
+        var mayRunThere = !hosts.IsOver(from) && start.ClearHosts?.Contains(from) == false;
+        if (mayRunThere)
             return new StartRefusal($"Proxmox has VM {id} on {from}, where it may be running") { MayHaveMoved = true };
         // The configuration of a replicated VM comes by a takeover or a migration, which the start waits for.
         if (ProxmoxDisks.WhyLocal(id, file, files) is { Length: > 0 } local)
@@ -126,7 +130,9 @@ internal sealed class VmStarter(
         if (memory.Prepare(id, file, start.RestoresMemory) is { } outdated) return outdated;
         network.AwaitFirewall(id, file, start.Cancel);
         if (start.Cancel.IsCancellationRequested) return StartRefusal.Cancelled;
-        if (start.Run([]) is not { } why) return null;
+
+        var why = start.Run([]);
+        if (why is null) return null;
         // Quorum may have been lost, or a task may have taken the VM, while qm was loading.
         if (!files.HasQuorum) return quorum.Ensure(start.Cancel) ?? new StartRefusal(why) { IsBlocked = true };
         return new StartRefusal(why) { IsBlocked = Locks.SaysLocked(why) };

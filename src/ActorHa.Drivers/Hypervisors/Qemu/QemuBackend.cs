@@ -65,9 +65,11 @@ internal sealed class QemuBackend : IHypervisorBackend
         }
 
         if (mayGoOn.IsCancellationRequested) return No(order, "the start was cancelled");
-        if (_processes.Execute(order.Vm, program, arguments, plan.Log) is not { } vm)
-            return No(order, "the process could not be watched: killed");
-        return ImageLocks.Judge(await GreetAsync(order, vm, plan, asked, mayGoOn));
+        var vm = _processes.Execute(order.Vm, program, arguments, plan.Log);
+        if (vm is null) return No(order, "the process could not be watched: killed");
+
+        var answer = await GreetAsync(order, vm, plan, asked, mayGoOn);
+        return ImageLocks.Judge(answer);
     }
 
     private async Task<StartAnswer> GreetAsync(StartOrder order, WatchedVm vm, StartPlan plan, long asked, CancellationToken mayGoOn)
@@ -88,7 +90,8 @@ internal sealed class QemuBackend : IHypervisorBackend
         var why = mayGoOn.IsCancellationRequested
             ? "the start was cancelled"
             : $"no answer by QMP within {_options.StartPatience.TotalSeconds:0.#} s";
-        return No(order, await _processes.KillAsync(vm) ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
+        var hasExited = await _processes.KillAsync(vm);
+        return No(order, hasExited ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
     }
 
     /// <inheritdoc/>

@@ -72,7 +72,8 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
                 if (leaving.IsCancellationRequested || Stopwatch.GetElapsedTime(began) >= patience) return null;
                 var newest = AttemptAsync(member, life, leaving);
                 _pending.Add(newest);
-                if (await FirstAnswerAsync(newest, Pause(Stopwatch.GetElapsedTime(began))) is { } answer) return answer;
+                var pause = Pause(Stopwatch.GetElapsedTime(began));
+                if (await FirstAnswerAsync(newest, pause) is { } answer) return answer;
                 if (_faults[member] is { IsTooLarge: true }) return null;
                 members.Failed(member);
             }
@@ -127,7 +128,8 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
     {
         try
         {
-            return new Attempt(member, await members.CallAsync(member, question, life, leaving), null);
+            var answer = await members.CallAsync(member, question, life, leaving);
+            return new Attempt(member, answer, null);
         }
         catch (EtcdCallException fault)
         {

@@ -41,10 +41,11 @@ public sealed class EtcdJournalStore : IJournalStore
     {
         AppendVerdict.CheckFollows(expected, next);
         // Build the transaction once, so that every attempt sends identical bytes.
-        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Append(expected, next, entry)));
-        return await round.AskAsync(patience, cancel) is { } answer
-            ? EtcdTxns.Outcome(answer, expected, next, entry)
-            : new AppendUnknown(round.Why()) { Full = round.MetNoSpace };
+        var transaction = _txns.Append(expected, next, entry);
+        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(transaction));
+        var answer = await round.AskAsync(patience, cancel);
+        if (answer is null) return new AppendUnknown(round.Why()) { Full = round.MetNoSpace };
+        return EtcdTxns.Outcome(answer, expected, next, entry);
     }
 
     /// <inheritdoc/>
@@ -56,7 +57,9 @@ public sealed class EtcdJournalStore : IJournalStore
     {
         var began = Stopwatch.GetTimestamp();
         var entries = new List<StoredEntry>();
-        var (revision, bytes, most) = (0L, 0L, EtcdTxns.FirstPage);
+        var revision = 0L;
+        var bytes = 0L;
+        var most = EtcdTxns.FirstPage;
         JournalHead? head = null;
         while (true)
         {
@@ -75,7 +78,9 @@ public sealed class EtcdJournalStore : IJournalStore
                 head = EtcdTxns.Head(headRange);
                 foreach (var kv in page.Kvs) entries.Add(EtcdTxns.Entry(kv));
                 bytes += page.CalculateSize();
-                if (!page.More || page.Kvs.Count == 0 || entries.Count >= MostEntries || bytes >= MostBytes) return new JournalTail(head, entries);
+                var isLastPage = !page.More || page.Kvs.Count == 0;
+                var hasReachedLimit = entries.Count >= MostEntries || bytes >= MostBytes;
+                if (isLastPage || hasReachedLimit) return new JournalTail(head, entries);
                 most = (int)Math.Clamp((MostBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTxns.PageSize);
             }
             catch (FormatException fault)

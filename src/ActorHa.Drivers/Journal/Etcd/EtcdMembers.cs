@@ -80,10 +80,15 @@ public sealed class EtcdMembers : IAsyncDisposable
     /// The index of the member to try first. That is the local member (0), which survives another host's death. For a while after it has
     /// failed, it is the member that answered last.
     /// </summary>
-    internal int First =>
-        Volatile.Read(ref _firstFailed) is var at and not 0 && Stopwatch.GetElapsedTime(at) < Options.FirstRests
-            ? Volatile.Read(ref _lastAnswered)
-            : 0;
+    internal int First
+    {
+        get
+        {
+            var failedAt = Volatile.Read(ref _firstFailed);
+            var hasFailedRecently = failedAt != 0 && Stopwatch.GetElapsedTime(failedAt) < Options.FirstRests;
+            return hasFailedRecently ? Volatile.Read(ref _lastAnswered) : 0;
+        }
+    }
 
     /// <summary>One call to one member; its answer counts only if it belongs to our cluster.</summary>
     internal async Task<T> CallAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)

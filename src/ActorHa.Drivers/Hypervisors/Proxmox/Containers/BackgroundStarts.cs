@@ -32,7 +32,8 @@ internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) 
         using var cancelled = cancel.Register(open.Cancel);
         for (var age = TimeSpan.Zero; !open.Answer.IsCompleted; age += Pause)
         {
-            if ((open.Why ??= whyWaiting(age)) is { } why)
+            open.Why ??= whyWaiting(age);
+            if (open.Why is { } why)
                 return new(order.Vm, order.Epoch, false, 0, why) { IsBlocked = true, GoesOn = true };
             await Task.WhenAny(open.Answer, Task.Delay(Pause, CancellationToken.None));
         }

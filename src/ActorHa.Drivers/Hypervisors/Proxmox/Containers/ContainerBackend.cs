@@ -66,9 +66,11 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         var mountsWithin = hasImages ? MountsImagesWithin : MountsFoldersWithin;
         return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, mayGoOn);
 
+        bool IsProvenOffPeer(MemberName node) => node != _self && _hosts.IsOver(node);
+
         string? WhyWaiting(TimeSpan age)
         {
-            if (file?.Node is { } node && node != _self && _hosts.IsOver(node))
+            if (file?.Node is { } node && IsProvenOffPeer(node))
                 return $"Proxmox is taking its configuration and its volumes over from {node}";
             return age > mountsWithin && IsChanging(id) ? "Proxmox is still mounting its volumes, which ext4 delays after a crash" : null;
         }

@@ -112,7 +112,7 @@ internal sealed class ContainerRuntime(ContainerGroups groups, VmNumbers numbers
 
         public bool Kill() => init.Kill();
 
-        public void Watch(ProcessExitMonitor monitor, Action<string?> ended) =>
+        public void Watch(ProcessExitMonitor monitor, Action<ProcessExitStatus?> ended) =>
             monitor.Add(init, reap: false, lxcStart is null ? ended : _ => monitor.Add(lxcStart, reap: false, ended));
 
         public void Dispose()
