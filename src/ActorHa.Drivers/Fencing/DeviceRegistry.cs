@@ -14,7 +14,7 @@ namespace ActorHa.Drivers.Fencing;
 /// <param name="warn">Receives a device's name and a warning about its settings.</param>
 public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, Action<string, string>? warn = null) : IAsyncDisposable
 {
-    private static readonly Dictionary<string, Func<DeviceRegistry, string, DeviceConfig, string, IFenceDevice>> Makers = new()
+    private static readonly Dictionary<string, Func<DeviceRegistry, string, DeviceConfig, string, IFenceDevice>> Factories = new()
     {
         ["modular-server"] = (r, name, device, plug) => r.ModularServer(name, device, plug),
         ["fence-agent"] = (r, name, device, plug) => r.FenceAgent(name, device, plug),
@@ -28,7 +28,7 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
     private readonly Dictionary<(string Name, DeviceConfig Config, Secret Passwords), IAsyncDisposable> _shared = [];
 
     /// <summary>Names of all drivers; contract tests run over them.</summary>
-    public static IReadOnlyCollection<string> Drivers => Makers.Keys;
+    public static IReadOnlyCollection<string> Drivers => Factories.Keys;
 
     /// <summary>Where the programs of fence agents are.</summary>
     public string AgentFolder { get; init; } = FenceAgentUnit.Folder;
@@ -39,7 +39,8 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
     /// <summary>Creates a plug's device. If that fails, the result answers every call with the reason.</summary>
     public IFenceDevice Make(string name, DeviceConfig device, string plug)
     {
-        if (!Makers.TryGetValue(device.Driver, out var make)) return new NoDevice($"{name}: there is no fence driver \"{device.Driver}\"");
+        if (!Factories.TryGetValue(device.Driver, out var make))
+            return new NoDevice($"{name}: there is no fence driver \"{device.Driver}\"");
         try
         {
             return make(this, name, device, plug);
@@ -77,8 +78,8 @@ public sealed class DeviceRegistry(IReadOnlyDictionary<string, Secret> secrets, 
         if (PowerlessAgents.WhyNot(options.Agent) is { } why)
             return new NoDevice($"{name}: {options.Agent} cannot be used for fencing: {why}");
         if (Lacks(name, device) is { } lacks) return lacks;
-        var told = options.Secrets.ToDictionary(o => o, o => secrets[MemberSettings.SecretName(name, o)].RevealText());
-        return Shared(name, device, () => new FenceAgentUnit(options, told, AgentFolder)).Plug(plug);
+        var secretValues = options.Secrets.ToDictionary(o => o, o => secrets[MemberSettings.SecretName(name, o)].RevealText());
+        return Shared(name, device, () => new FenceAgentUnit(options, secretValues, AgentFolder)).Plug(plug);
     }
 
     private IpmiBmc Ipmi(DeviceConfig device, string address, string password) =>
@@ -119,13 +120,16 @@ public sealed class NoDevice(string why) : IFenceDevice
     public SwitchStamp? Stamp() => null;
 
     /// <inheritdoc/>
-    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why));
+    public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel) =>
+        Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why));
 
     /// <inheritdoc/>
-    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why));
+    public Task<SwitchAnswer> PowerOnAsync(TimeSpan patience, CancellationToken cancel) =>
+        Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, why));
 
     /// <inheritdoc/>
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) => Task.FromResult(new ProtectionCheck(false, why, TimeSpan.Zero));
+    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        Task.FromResult(new ProtectionCheck(false, why, TimeSpan.Zero));
 
     /// <inheritdoc/>
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>

@@ -4,7 +4,7 @@ using ActorHa.Ports;
 namespace ActorHa.Drivers.Fencing;
 
 /// <summary>
-/// Adds a hint to a failed check if a password looks mistyped. The device says "wrong password" at best, and the file looks right.
+/// Adds a hint to a failed check if a password has an oddity. The device says "wrong password" at best, and the file looks right.
 /// </summary>
 internal sealed class PasswordHint(IEnumerable<string?> passwords)
 {

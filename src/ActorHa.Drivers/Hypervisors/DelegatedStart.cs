@@ -11,8 +11,8 @@ namespace ActorHa.Drivers.Hypervisors;
 /// So each call has its own thread, and counts as a pending start until it returns.
 /// </summary>
 /// <param name="processes">Decides whether the VM runs, because the hypervisors' error codes are too coarse for that.</param>
-/// <param name="patience">How long to wait for one call.</param>
-internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patience)
+/// <param name="timeout">How long to wait for one call.</param>
+internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan timeout)
 {
     private readonly ConcurrentDictionary<VmName, Task<string?>> _calls = new();
 
@@ -35,42 +35,42 @@ internal sealed class DelegatedStart(IVmProcessMonitor processes, TimeSpan patie
     /// <summary>Starts a VM.</summary>
     /// <param name="order">The order.</param>
     /// <param name="call">Calls the hypervisor and blocks. Returns null on success; a failure is a message or an exception.</param>
-    /// <param name="mayGoOn">Ends the waiting.</param>
-    internal async Task<StartAnswer> RunAsync(StartOrder order, Func<string?> call, CancellationToken mayGoOn)
+    /// <param name="cancelStart">Ends the waiting.</param>
+    internal async Task<StartAnswer> RunAsync(StartOrder order, Func<string?> call, CancellationToken cancelStart)
     {
-        if (IsOpen(order.Vm)) return No(order, "an earlier start has not ended yet");
-        if (mayGoOn.IsCancellationRequested) return No(order, "the start was cancelled");
-        var asked = Stopwatch.GetTimestamp();
+        if (IsOpen(order.Vm)) return NotStarted(order, "an earlier start has not ended yet");
+        if (cancelStart.IsCancellationRequested) return NotStarted(order, "the start was cancelled");
+        var began = Stopwatch.GetTimestamp();
         var answer = Task.Factory.StartNew(call, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _calls[order.Vm] = answer;
-        await Task.WhenAny(answer, Task.Delay(patience, mayGoOn));
-        var trouble = Trouble(answer, mayGoOn);
+        await Task.WhenAny(answer, Task.Delay(timeout, cancelStart));
+        var failure = FailureOf(answer, cancelStart);
         var vm = await processes.FindAsync(order.Vm, CancellationToken.None);
         if (SparesOtherStarts && vm is { Process.Epoch: null })
-            return No(order, "its hypervisor has just started it") with { IsBlocked = true };
-        if (trouble is null)
+            return NotStarted(order, "its hypervisor has just started it") with { IsBlocked = true };
+        if (failure is null)
         {
-            if (vm is null) return No(order, "it was started, but its process was not found");
+            if (vm is null) return NotStarted(order, "it was started, but its process was not found");
             if (vm.Process.Epoch == order.Epoch)
             {
-                var took = Stopwatch.GetElapsedTime(asked).TotalMilliseconds;
+                var took = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
                 return new StartAnswer(order.Vm, order.Epoch, true, vm.Process.Pid, $"started after {took:0} ms");
             }
-            trouble = $"pid {vm.Process.Pid} does not belong to this start";
+            failure = $"pid {vm.Process.Pid} does not belong to this start";
         }
 
         // Kill what a failed start has left: the next attempt, here or on another host, must find no process.
-        if (vm is null) return No(order, trouble);
+        if (vm is null) return NotStarted(order, failure);
         var hasExited = await processes.KillAsync(vm);
-        return No(order, hasExited ? $"{trouble}: killed" : $"{trouble}; pid {vm.Process.Pid} cannot be killed");
+        return NotStarted(order, hasExited ? $"{failure}: killed" : $"{failure}; pid {vm.Process.Pid} cannot be killed");
     }
 
-    private string? Trouble(Task<string?> answer, CancellationToken mayGoOn)
+    private string? FailureOf(Task<string?> answer, CancellationToken cancelStart)
     {
         if (answer.IsCompletedSuccessfully) return answer.Result;
         if (answer.IsFaulted) return answer.Exception.InnerException!.Message;
-        return mayGoOn.IsCancellationRequested ? "the start was cancelled" : $"no answer within {patience.TotalSeconds:0.#} s";
+        return cancelStart.IsCancellationRequested ? "the start was cancelled" : $"no answer within {timeout.TotalSeconds:0.#} s";
     }
 
-    private static StartAnswer No(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
+    private static StartAnswer NotStarted(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
 }

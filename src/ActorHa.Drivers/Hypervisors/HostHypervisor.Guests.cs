@@ -14,16 +14,17 @@ public sealed partial class HostHypervisor : IChecksGuests
 
     /// <inheritdoc/>
     public Task<ProbeAnswer> PingGuestAgentAsync(VmName vm, TimeSpan timeout, CancellationToken cancel) =>
-        Alive(vm) is [{ Backend: { } backend } watched, ..] ? backend.PingGuestAgentAsync(watched, timeout, cancel) : NotHere;
+        LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..] ? backend.PingGuestAgentAsync(watched, timeout, cancel) : NotHere;
 
     /// <inheritdoc/>
     public Task<ProbeAnswer> RunInGuestAsync(VmName vm, ProbeConfig probe, CancellationToken cancel) =>
-        Alive(vm) is [{ Backend: { } backend } watched, ..] ? backend.RunInGuestAsync(watched, probe, cancel) : NotHere;
+        LiveProcessesOf(vm) is [{ Backend: { } backend } watched, ..] ? backend.RunInGuestAsync(watched, probe, cancel) : NotHere;
 
     /// <inheritdoc/>
     public async Task<ProbeAnswer> ReadDisksAsync(VmName vm, VmConfig config, TimeSpan timeout, CancellationToken cancel)
     {
-        if (Of(config.Driver) is not { } backend) return new(ProbeOutcome.Unknown, $"this version has no driver \"{config.Driver}\"");
+        if (BackendOf(config.Driver) is not { } backend)
+            return new(ProbeOutcome.Unknown, $"this version has no driver \"{config.Driver}\"");
         // A reading may be stuck in the kernel for ever, so each has a thread of its own, and no second one is begun.
         var reading = _readings.GetValueOrDefault(vm) is { IsCompleted: false } open ? open : _readings[vm] = BeginReading();
         try
@@ -42,5 +43,5 @@ public sealed partial class HostHypervisor : IChecksGuests
 
     /// <inheritdoc/>
     public async Task<bool> ResumeAfterIoErrorAsync(VmName vm, CancellationToken cancel) =>
-        Alive(vm) is [{ Backend: { } backend } watched] && await backend.ResumeAfterIoErrorAsync(watched, cancel);
+        LiveProcessesOf(vm) is [{ Backend: { } backend } watched] && await backend.ResumeAfterIoErrorAsync(watched, cancel);
 }

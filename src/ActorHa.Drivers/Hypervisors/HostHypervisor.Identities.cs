@@ -7,10 +7,10 @@ namespace ActorHa.Drivers.Hypervisors;
 // Which guests are the cluster's VMs.
 public sealed partial class HostHypervisor
 {
-    private static readonly IReadOnlyDictionary<VmName, VmDefinition> NotTold = new Dictionary<VmName, VmDefinition>();
+    private static readonly IReadOnlyDictionary<VmName, VmDefinition> NotKnownYet = new Dictionary<VmName, VmDefinition>();
 
     /// <summary>The managed VMs. The instance is replaced only when its content changes, so references can be compared.</summary>
-    private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = NotTold;
+    private volatile IReadOnlyDictionary<VmName, VmDefinition> _managed = NotKnownYet;
 
     /// <inheritdoc/>
     public void Know(IReadOnlyDictionary<VmName, VmDefinition> managed)
@@ -24,19 +24,19 @@ public sealed partial class HostHypervisor
         }
 
         var known = _managed;
-        if (known != NotTold && known.Count == managed.Count && managed.All(vm => known.GetValueOrDefault(vm.Key) == vm.Value)) return;
+        if (known != NotKnownYet && known.Count == managed.Count && managed.All(vm => known.GetValueOrDefault(vm.Key) == vm.Value)) return;
         _managed = managed.ToDictionary();
         ForgetOtherGuests();
     }
 
     /// <inheritdoc/>
-    public bool IsOtherGuest(VmName vm, HookCall hook) => Of(vm, hook)?.IsOtherGuest(vm, hook) == true;
+    public bool IsOtherGuest(VmName vm, HookCall hook) => BackendOf(vm, hook)?.IsOtherGuest(vm, hook) == true;
 
     /// <summary>One hook may serve several kinds of guest.</summary>
-    private IHypervisorBackend? Of(VmName vm, HookCall hook) =>
-        Of(_managed.GetValueOrDefault(vm)?.Driver is { } own && DriverCapabilities.Of(own).Hook == hook.Driver ? own : hook.Driver);
+    private IHypervisorBackend? BackendOf(VmName vm, HookCall hook) =>
+        BackendOf(_managed.GetValueOrDefault(vm)?.Driver is { } own && DriverCapabilities.Of(own).Hook == hook.Driver ? own : hook.Driver);
 
-    private bool IsOtherGuest(VmProcess process) => Of(process.Driver)?.IsOtherGuest(process) == true;
+    private bool IsOtherGuest(VmProcess process) => BackendOf(process.Driver)?.IsOtherGuest(process) == true;
 
     /// <summary>
     /// Stops watching processes that have turned out to be unrelated guests, because a stop kills every watched process without checking
@@ -49,7 +49,7 @@ public sealed partial class HostHypervisor
             if (!IsOtherGuest(watched.Process)) continue;
             watched.Order();
             _watched.TryRemove(KeyValuePair.Create(pid, watched));
-            _untold.TryRemove(watched, out _);
+            _unreportedExits.TryRemove(watched, out _);
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     private static readonly VmActivity Unanswered = new() { IsBusy = true, IsIncomplete = true };
 
     /// <summary>The processes whose exit has not been reported yet.</summary>
-    private readonly ConcurrentDictionary<WatchedVm, bool> _untold = new();
+    private readonly ConcurrentDictionary<WatchedVm, bool> _unreportedExits = new();
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<VmName, int> Progress => _migrations.Progress;
@@ -24,7 +24,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     public Task<MigrationAnswer> MigrateAsync(VmName vm, MigrationOrder order)
     {
         // A VM that has left the configuration may still be in a migration.
-        var backend = Of(order.Driver) ?? Alive(vm).FirstOrDefault()?.Backend;
+        var backend = BackendOf(order.Driver) ?? LiveProcessesOf(vm).FirstOrDefault()?.Backend;
         if (order.Step == MigrationStep.CheckStart) return _inspector.CheckStartAsync(backend, vm, order);
         return _migrations.RunAsync(vm, order, backend?.Migration, QueueOf(vm));
     }
@@ -32,7 +32,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     /// <inheritdoc/>
     public RequestStart Identify(VmName vm, HookCall hook)
     {
-        if (Of(vm, hook) is not { } backend || backend.Identify(vm, hook) is not { } request)
+        if (BackendOf(vm, hook) is not { } backend || backend.Identify(vm, hook) is not { } request)
             throw new ArgumentException($"driver \"{hook.Driver}\" has no hook", nameof(hook));
         if (_managed.GetValueOrDefault(vm) is not { } definition) return request;
         return request with { UnmountedShare = UnmountedShare(backend, vm, definition.Text) };
@@ -50,7 +50,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         var managed = _managed;
         var activities = (await Task.WhenAll(_backends.Select(TasksAsync))).SelectMany(all => all).DistinctBy(a => a.Key).ToDictionary();
         var found = await FindAsync(cancel);
-        var listing = managed == NotTold
+        var listing = managed == NotKnownYet
             ? Task.FromResult<IReadOnlyList<HostGuest>?>(null)
             : _inventory.ListAsync([.. _runtimes.SelectMany(runtime => runtime.Guests)], managed);
         // Leave out unmanaged guests: each check costs a file or a call, and no rule needs their activity.
@@ -69,7 +69,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         var guests = await listing;
         // The hypervisor reports who ended a process only a moment after the exit. The process stays in the scan's result until then, or
         // its exit would count as a crash.
-        var ending = _untold.Keys.Where(vm => vm.Ended.IsCompleted && vm.Backend is not null).Select(vm => vm.Process).ToList();
+        var ending = _unreportedExits.Keys.Where(vm => vm.Ended.IsCompleted && vm.Backend is not null).Select(vm => vm.Process).ToList();
         foreach (var process in ending)
             activities[process.Vm] = activities.GetValueOrDefault(process.Vm, Busy) with { IsBusy = true, IsInert = null };
         return new HostSearch([.. ending.Select(p => new FoundVm(p.Vm, p.Epoch, p.Pid)).Union(found)], activities)
@@ -80,10 +80,10 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     }
 
     /// <summary>After our own start or stop, an earlier process must not be reported as if it were still there.</summary>
-    private void ForgetUntold(VmName vm)
+    private void ForgetUnreportedExits(VmName vm)
     {
-        foreach (var watched in _untold.Keys.Where(watched => watched.Process.Is(vm) && watched.Ended.IsCompleted))
-            _untold.TryRemove(watched, out _);
+        foreach (var watched in _unreportedExits.Keys.Where(watched => watched.Process.Is(vm) && watched.Ended.IsCompleted))
+            _unreportedExits.TryRemove(watched, out _);
     }
 
     private async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> TasksAsync(IHypervisorBackend backend)
@@ -93,7 +93,8 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
         // A backend may need two reads in a row, and must answer in time even if both hang.
         var readTimeout = ActivityTimeout * 0.4;
         async Task<IEnumerable<KeyValuePair<VmName, VmActivity>>> ReadAsync() => (await backend.ActivitiesAsync(readTimeout))
-            .Select(a => KeyValuePair.Create(a.Key, a.Value with { Task = Judge(a.Value.Task), EndedBy = Judge(a.Value.EndedBy) }))
+            .Select(a => KeyValuePair.Create(
+                a.Key, a.Value with { Task = AttributeHostShutdown(a.Value.Task), EndedBy = AttributeHostShutdown(a.Value.EndedBy) }))
             .ToList();
         return await WithinAsync(ActivityTimeout, ReadAsync, vms.Select(vm => KeyValuePair.Create(vm, Unanswered)));
     }
@@ -116,7 +117,7 @@ public sealed partial class HostHypervisor : IFollowsOperations, IMigratesVms
     }
 
     /// <summary>A host that is being shut down stops its guests through the hypervisor. Nobody wants them to stay stopped.</summary>
-    private HypervisorTask? Judge(HypervisorTask? task) =>
+    private HypervisorTask? AttributeHostShutdown(HypervisorTask? task) =>
         task is { Kind: OperationKind.Stop or OperationKind.Hibernate } && _options.IsShuttingDown()
             ? task with { Kind = OperationKind.Other, User = "the host's shutdown" }
             : task;

@@ -15,44 +15,44 @@ public sealed partial class HostHypervisor
     public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel)
     {
         var queue = QueueOf(vm);
-        return queue.StopAsync(grace <= TimeSpan.Zero, async hurried =>
+        return queue.StopAsync(grace <= TimeSpan.Zero, async endGrace =>
         {
             StopAnswer answer;
             try
             {
-                answer = await EndAsync(vm, grace, queue, hurried, cancel);
+                answer = await EndAsync(vm, grace, queue, endGrace, cancel);
             }
             catch (IOException e)
             {
                 answer = new StopAnswer(vm, false, e.Message);
             }
 
-            ForgetUntold(vm);
+            ForgetUnreportedExits(vm);
             var departure = await queue.DepartureAsync();
             return answer with { MayHaveMoved = departure >= Departure.Possible, WasMigrated = departure == Departure.Migrated };
         }, cancel);
     }
 
-    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,
+    private async Task<StopAnswer> EndAsync(VmName vm, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
         CancellationToken cancel)
     {
-        var story = new List<string>();
+        var outcomes = new List<string>();
         var stuck = new List<string>();
-        var met = new HashSet<WatchedVm>();
+        var handled = new HashSet<WatchedVm>();
         List<VmProcess> found;
         // The first pass ends the watched processes, which works even if the process table cannot be read. The second pass ends what the
         // scan has found in addition. ActorHa starts only one process for a VM, but none may survive a stop.
         for (var search = 1; ; search++)
         {
-            foreach (var watched in Alive(vm).Where(met.Add))
+            foreach (var watched in LiveProcessesOf(vm).Where(handled.Add))
             {
-                var how = await EndAsync(watched, grace, queue, hurried, cancel);
-                if (how is not null) story.Add($"pid {watched.Process.Pid} {how}");
-                else stuck.Add($"pid {watched.Process.Pid} was killed but has not exited: {State(watched.Process.Pid)}");
+                var how = await EndAsync(watched, grace, queue, endGrace, cancel);
+                if (how is not null) outcomes.Add($"pid {watched.Process.Pid} {how}");
+                else stuck.Add($"pid {watched.Process.Pid} was killed but has not exited: {KernelStateOf(watched.Process.Pid)}");
             }
 
             found = await SearchAsync(cancel);
-            if (search == 2 || Alive(vm).All(met.Contains)) break;
+            if (search == 2 || LiveProcessesOf(vm).All(handled.Contains)) break;
         }
 
         if (stuck.Count > 0) return new StopAnswer(vm, false, string.Join(", ", stuck));
@@ -73,14 +73,14 @@ public sealed partial class HostHypervisor
         foreach (var one in _backends)
             if (await one.SettleAsync(vm, cancel) is { } open) return new StopAnswer(vm, false, $"gone, but {open}");
         if (await ReleaseStorageAsync(vm, cancel) is { } held) return new StopAnswer(vm, false, $"gone, but {held}");
-        return new StopAnswer(vm, true, story.Count == 0 ? "it does not run" : $"{string.Join(", ", story)}; flushed");
+        return new StopAnswer(vm, true, outcomes.Count == 0 ? "it does not run" : $"{string.Join(", ", outcomes)}; flushed");
     }
 
-    private List<WatchedVm> Alive(VmName vm) =>
+    private List<WatchedVm> LiveProcessesOf(VmName vm) =>
         [.. _watched.Values.Where(w => w.Process.Is(vm) && !w.Ended.IsCompleted && !IsOtherGuest(w.Process))];
 
     /// <summary>Ends one process, and returns how it ended; null if it has not exited.</summary>
-    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken hurried,
+    private async Task<string?> EndAsync(WatchedVm watched, TimeSpan grace, VmOperationQueue queue, CancellationToken endGrace,
         CancellationToken cancel)
     {
         queue.Learn(watched.Process.Images);
@@ -92,7 +92,7 @@ public sealed partial class HostHypervisor
         cancel.ThrowIfCancellationRequested();
         watched.Order();
         var how = "killed";
-        if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, hurried, cancel)) how = "the guest shut down";
+        if (grace > TimeSpan.Zero && await AskGuestAsync(watched, grace, endGrace, cancel)) how = "the guest shut down";
         else watched.Kill();
         await Task.WhenAny(watched.Ended, Task.Delay(_options.KillPatience, cancel));
         cancel.ThrowIfCancellationRequested();
@@ -108,18 +108,18 @@ public sealed partial class HostHypervisor
         && await backend.PressPowerButtonAsync(watched, cancel);
 
     /// <summary>Presses the power button and waits; true when the process ended within <paramref name="grace"/>.</summary>
-    private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, CancellationToken hurried, CancellationToken cancel)
+    private static async Task<bool> AskGuestAsync(WatchedVm vm, TimeSpan grace, CancellationToken endGrace, CancellationToken cancel)
     {
         if (vm.Backend is not { } backend) return vm.Ended.IsCompleted;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel, hurried);
-        patience.CancelAfter(grace);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel, endGrace);
+        timeout.CancelAfter(grace);
         try
         {
             // Wait for the exit too, so that a backend that hangs does not hide the guest's shutdown.
-            var pressed = backend.PressPowerButtonAsync(vm, patience.Token);
-            await Task.WhenAny(pressed, vm.Ended).WaitAsync(patience.Token);
+            var pressed = backend.PressPowerButtonAsync(vm, timeout.Token);
+            await Task.WhenAny(pressed, vm.Ended).WaitAsync(timeout.Token);
             if (pressed.IsCompleted && !await pressed) return vm.Ended.IsCompleted;
-            await vm.Ended.WaitAsync(patience.Token);
+            await vm.Ended.WaitAsync(timeout.Token);
             return true;
         }
         catch (OperationCanceledException)
@@ -128,7 +128,7 @@ public sealed partial class HostHypervisor
         }
     }
 
-    private static string State(int pid)
+    private static string KernelStateOf(int pid)
     {
         try
         {

@@ -20,7 +20,7 @@ public sealed partial class HostHypervisor : IUsesStorage
     /// <inheritdoc/>
     public Task<DiskFacts> LookAtDisksAsync(VmName vm, VmDefinition definition, CancellationToken cancel)
     {
-        var pid = Alive(vm).FirstOrDefault()?.Process.Pid ?? 0;
+        var pid = LiveProcessesOf(vm).FirstOrDefault()?.Process.Pid ?? 0;
         if (pid > 0) _used.TryAdd(vm, definition);
         return _storage.LookAsync(vm, () => PartsOf(vm, definition) with { Pid = pid }, cancel);
     }
@@ -33,22 +33,22 @@ public sealed partial class HostHypervisor : IUsesStorage
     public Task<ReplicaCopy?> LookAtReplicaAsync(string resource, CancellationToken cancel) =>
         HostStorage.OnThread(() => _storage.Drbd.CopyOf(resource)).WaitAsync(cancel);
 
-    private async Task<StartAnswer> PrepareAndStartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
+    private async Task<StartAnswer> PrepareAndStartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken cancelStart)
     {
         var vm = order.Vm;
         var definition = new VmDefinition(order.Driver, order.Definition);
         // The storage must not be changed under a start that is mounting it.
-        if (!backend.HasBegun(order) && await PrepareAsync(vm, definition, mayGoOn) is { } obstacle)
-            return No(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
+        if (!backend.HasBegun(order) && await PrepareAsync(vm, definition, cancelStart) is { } obstacle)
+            return NotStarted(order, obstacle.Why) with { IsBlocked = obstacle.IsTemporary };
         _killedInKernel.TryRemove(vm, out _);
-        var answer = await backend.StartAsync(order, mayGoOn);
-        var hasFailed = !answer.Started && !answer.IsBlocked && !mayGoOn.IsCancellationRequested;
+        var answer = await backend.StartAsync(order, cancelStart);
+        var hasFailed = !answer.Started && !answer.IsBlocked && !cancelStart.IsCancellationRequested;
         if (!hasFailed) return answer;
 
         // If the new process had to be killed because its storage hangs, the start is blocked rather than failed.
         var wasKilled = _killedInKernel.TryRemove(vm, out var wasInKernel);
         if (!wasKilled) return answer;
-        var isStorageHung = wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(mayGoOn);
+        var isStorageHung = wasInKernel || await _storage.IsSilentAsync(() => PartsOf(vm, definition)).WaitAsync(cancelStart);
         if (!isStorageHung) return answer;
         return answer with { IsBlocked = true, Detail = $"{HostStorage.Silent}, or still waits for a dead host" };
     }
@@ -79,7 +79,7 @@ public sealed partial class HostHypervisor : IUsesStorage
     private string? UnmountedShare(IGuestDefinitions backend, VmName vm, string definition) =>
         _storage.Folders.Unmounted(PartsOf(backend, vm, definition));
 
-    private VmStorageParts PartsOf(VmName vm, VmDefinition definition) => PartsOf(Of(definition.Driver), vm, definition.Text);
+    private VmStorageParts PartsOf(VmName vm, VmDefinition definition) => PartsOf(BackendOf(definition.Driver), vm, definition.Text);
 
     private static VmStorageParts PartsOf(IGuestDefinitions? backend, VmName vm, string definition)
     {

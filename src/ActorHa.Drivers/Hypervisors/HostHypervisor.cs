@@ -27,7 +27,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly ProcessTable _table;
     private readonly IGuestRuntime[] _runtimes;
     private readonly Search<VmProcess> _search;
-    private readonly ProcessExitMonitor _ends = new();
+    private readonly ProcessExitMonitor _exitMonitor = new();
     private readonly ConcurrentDictionary<int, WatchedVm> _watched = new();
     private readonly ConcurrentDictionary<VmName, VmOperationQueue> _queues = new();
     private readonly VmInspector _inspector;
@@ -35,7 +35,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     private readonly LiveMigrations _migrations;
     private readonly HostStorage _storage;
     private readonly HashSet<VmName> _spawning = [];
-    private readonly Lock _watching = new();
+    private readonly Lock _watchLock = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly CancellationToken _closed;
     private int _disposed;
@@ -89,14 +89,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
 
     /// <inheritdoc/>
     public Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) =>
-        Of(definition.Driver) is { } backend ? _inspector.LacksAsync(backend, vm, definition.Text, cancel) : Task.FromResult("");
+        BackendOf(definition.Driver) is { } backend ? _inspector.LacksAsync(backend, vm, definition.Text, cancel) : Task.FromResult("");
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel)
     {
         var found = await SearchAsync(cancel);
         // Each scan also does the periodic work, such as keeping QEMU's log from filling /run.
-        foreach (var process in found) Of(process.Driver)?.KeepHouse(process);
+        foreach (var process in found) BackendOf(process.Driver)?.KeepHouse(process);
         return [.. found.SelectMany(p => Names(p).Select(vm => new FoundVm(vm, p.Epoch, p.Pid)))];
     }
 
@@ -119,7 +119,8 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         catch (TimeoutException)
         {
-            throw new IOException($"the process table cannot be read: process {_table.At} has not answered within {_kernel.SearchPatience.TotalSeconds:0.#} s");
+            var seconds = _kernel.SearchPatience.TotalSeconds;
+            throw new IOException($"the process table cannot be read: process {_table.At} has not answered within {seconds:0.#} s");
         }
 
         // A VM's identity may have become known during the scan.
@@ -154,38 +155,39 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
     {
-        if (!IsUsable(order.Vm)) return No(order, $"'{order.Vm}' cannot be a VM's name here: letters, digits, '.', '-', '_', up to 64");
-        if (Of(order.Driver) is not { } backend) return No(order, $"this version has no driver \"{order.Driver}\"");
-        using var orClosed = CancellationTokenSource.CreateLinkedTokenSource(cancel, _closed);
+        if (!IsUsable(order.Vm))
+            return NotStarted(order, $"'{order.Vm}' cannot be a VM's name here: letters, digits, '.', '-', '_', up to 64");
+        if (BackendOf(order.Driver) is not { } backend) return NotStarted(order, $"this version has no driver \"{order.Driver}\"");
+        using var cancelOrClosed = CancellationTokenSource.CreateLinkedTokenSource(cancel, _closed);
         return await QueueOf(order.Vm).StartAsync(
-            mayGoOn => StartAsync(order, backend, mayGoOn),
-            () => No(order, "a stop was requested after this start"),
-            orClosed.Token);
+            cancelStart => StartAsync(order, backend, cancelStart),
+            () => NotStarted(order, "a stop was requested after this start"),
+            cancelOrClosed.Token);
     }
 
-    private async Task<StartAnswer> StartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken mayGoOn)
+    private async Task<StartAnswer> StartAsync(StartOrder order, IHypervisorBackend backend, CancellationToken cancelStart)
     {
         try
         {
-            var running = await SearchAsync(mayGoOn);
+            var running = await SearchAsync(cancelStart);
             if (running.Find(process => process.Is(order.Vm)) is { } existing)
             {
                 var isFromThisOrder = existing.Epoch == order.Epoch && backend.HasBegun(order);
                 if (isFromThisOrder) return new(order.Vm, order.Epoch, true, existing.Pid, "started after a wait");
-                return No(order, $"{order.Vm} is already running: pid {existing.Pid}, {existing.Epoch?.ToString() ?? "not ours"}");
+                return NotStarted(order, $"{order.Vm} is already running: pid {existing.Pid}, {existing.Epoch?.ToString() ?? "not ours"}");
             }
 
             QueueOf(order.Vm).ForgetEnds();
-            ForgetUntold(order.Vm);
-            return await PrepareAndStartAsync(order, backend, mayGoOn);
+            ForgetUnreportedExits(order.Vm);
+            return await PrepareAndStartAsync(order, backend, cancelStart);
         }
         catch (OperationCanceledException)
         {
-            return No(order, "the start was cancelled");
+            return NotStarted(order, "the start was cancelled");
         }
         catch (Exception e) when (e is Win32Exception or FormatException or IOException or UnauthorizedAccessException)
         {
-            return No(order, e.Message);
+            return NotStarted(order, e.Message);
         }
     }
 
@@ -204,14 +206,14 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     {
         // A concurrent scan must not adopt the new process, because only this method arranges for it to be reaped. The lock is not held
         // during the spawn: the storage that holds the program may hang.
-        lock (_watching) _spawning.Add(vm);
+        lock (_watchLock) _spawning.Add(vm);
         try
         {
             var pid = _kernel.Spawn(program, arguments, log);
             if (PidFd.Open(pid) is { } fd)
             {
                 var process = _table.Parse(pid, [program, .. arguments])!;
-                var watched = Watch(process, new ProcessHandle(fd, isChild: true), young: true);
+                var watched = Watch(process, new ProcessHandle(fd, isChild: true), isJustSpawned: true);
                 if (watched is not null) QueueOf(vm).Begin(watched.Process.Images);
                 return watched;
             }
@@ -222,7 +224,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         finally
         {
-            lock (_watching) _spawning.Remove(vm);
+            lock (_watchLock) _spawning.Remove(vm);
         }
     }
 
@@ -230,20 +232,20 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     async Task<WatchedVm?> IVmProcessMonitor.FindAsync(VmName vm, CancellationToken cancel)
     {
         await SearchAsync(cancel);
-        return Alive(vm).FirstOrDefault();
+        return LiveProcessesOf(vm).FirstOrDefault();
     }
 
     /// <inheritdoc/>
     bool IVmProcessMonitor.IsProvidedAtStart(string path) => _storage.Authority is not null && _storage.Lvm.IsInactive(path);
 
     /// <inheritdoc/>
-    WatchedVm? IVmProcessMonitor.Watched(VmName vm) => Alive(vm).FirstOrDefault();
+    WatchedVm? IVmProcessMonitor.Watched(VmName vm) => LiveProcessesOf(vm).FirstOrDefault();
 
     /// <inheritdoc/>
     async Task<bool> IVmProcessMonitor.KillAsync(WatchedVm vm)
     {
-        _untold.TryRemove(vm, out _);
-        _killedInKernel[vm.Process.Vm] = State(vm.Process.Pid).Contains("(disk sleep)", StringComparison.Ordinal);
+        _unreportedExits.TryRemove(vm, out _);
+        _killedInKernel[vm.Process.Vm] = KernelStateOf(vm.Process.Pid).Contains("(disk sleep)", StringComparison.Ordinal);
         vm.Order();
         vm.Kill();
         await Task.WhenAny(vm.Ended, Task.Delay(_options.KillPatience));
@@ -253,10 +255,10 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
     /// <inheritdoc/>
     void IVmProcessMonitor.Tell(VmName vm, GuestNews news)
     {
-        if (Alive(vm).FirstOrDefault()?.Process is { } process) _ = TellAsync(news.About(process) with { Vm = vm });
+        if (LiveProcessesOf(vm).FirstOrDefault()?.Process is { } process) _ = PublishNoticeAsync(news.About(process) with { Vm = vm });
     }
 
-    private async Task TellAsync(VmNotice notice)
+    private async Task PublishNoticeAsync(VmNotice notice)
     {
         try
         {
@@ -268,7 +270,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
     }
 
-    private IHypervisorBackend? Of(string? driver)
+    private IHypervisorBackend? BackendOf(string? driver)
     {
         foreach (var one in _backends)
             if (one.Driver == driver) return one;
@@ -286,22 +288,22 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
             return;
         }
 
-        if ((Of(process.Driver)?.Runtime ?? _table).Open(process) is not { } handle) return;
+        if ((BackendOf(process.Driver)?.Runtime ?? _table).Open(process) is not { } handle) return;
         // Remember the images now: if the process exits before the next stop, that stop must still flush them.
         QueueOf(process.Vm).Learn(process.Images);
-        Watch(process, handle, young: false);
+        Watch(process, handle, isJustSpawned: false);
     }
 
-    private WatchedVm? Watch(VmProcess process, IGuestHandle handle, bool young)
+    private WatchedVm? Watch(VmProcess process, IGuestHandle handle, bool isJustSpawned)
     {
         Task PublishAsync(VmNotice notice) =>
-            _notices.Writer.WriteAsync(notice with { EndedBy = Judge(notice.EndedBy) }, _closed).AsTask();
+            _notices.Writer.WriteAsync(notice with { EndedBy = AttributeHostShutdown(notice.EndedBy) }, _closed).AsTask();
 
-        var vm = new WatchedVm(process, handle, Of(process.Driver), PublishAsync);
-        lock (_watching)
+        var vm = new WatchedVm(process, handle, BackendOf(process.Driver), PublishAsync);
+        lock (_watchLock)
         {
             // Since the scan found the process, the start that created it may have begun to watch it, or be about to.
-            var isWatchedByItsStart = !young && (_spawning.Contains(process.Vm) || IsWatched(process.Pid));
+            var isWatchedByItsStart = !isJustSpawned && (_spawning.Contains(process.Vm) || IsWatched(process.Pid));
             if (isWatchedByItsStart)
             {
                 handle.Dispose();
@@ -312,23 +314,23 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
 
         _ = vm.Backend?.RefreshAsync(process);
-        handle.Watch(_ends, how =>
+        handle.Watch(_exitMonitor, how =>
         {
             // Record the exit first: a stop that no longer finds the process must find how it ended.
             if (_watched.GetValueOrDefault(process.Pid) == vm) QueueOf(vm.Process.Vm).NoteEnd(vm.Departed);
             _watched.TryRemove(KeyValuePair.Create(process.Pid, vm));
             vm.End(how?.ToString());
         });
-        _untold[vm] = true;
-        _ = FollowAsync(vm, young);
+        _unreportedExits[vm] = true;
+        _ = FollowAsync(vm, isJustSpawned);
         return vm;
     }
 
-    private async Task FollowAsync(WatchedVm vm, bool young)
+    private async Task FollowAsync(WatchedVm vm, bool isJustSpawned)
     {
         try
         {
-            await vm.FollowAsync(young);
+            await vm.FollowAsync(isJustSpawned);
         }
         catch (Exception e) when (e is OperationCanceledException or ChannelClosedException)
         {
@@ -336,11 +338,11 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         }
         finally
         {
-            _untold.TryRemove(vm, out _);
+            _unreportedExits.TryRemove(vm, out _);
         }
     }
 
-    private static StartAnswer No(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
+    private static StartAnswer NotStarted(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
 
     /// <summary>Stops watching. The VMs go on.</summary>
     public async ValueTask DisposeAsync()
@@ -348,7 +350,7 @@ public sealed partial class HostHypervisor : IHypervisor, IKnowsVms, IKnowsHosts
         if (Interlocked.Exchange(ref _disposed, 1) == 1) return;
         await _closing.CancelAsync();
         _notices.Writer.TryComplete();
-        _ends.Dispose();
+        _exitMonitor.Dispose();
         _migrations.Dispose();
         foreach (var vm in _watched.Values) vm.Dispose();
         foreach (var one in _backends) await one.DisposeAsync();

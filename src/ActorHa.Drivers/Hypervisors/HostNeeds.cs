@@ -15,8 +15,8 @@ namespace ActorHa.Drivers.Hypervisors;
 /// </summary>
 internal sealed class HostNeeds
 {
-    private const int LongestChain = 200;
-    private const int MostNamed = 5;
+    private const int MaxChainDepth = 200;
+    private const int MaxNamed = 5;
     private const string UsbDevices = "/sys/bus/usb/devices";
 
     private readonly List<string> _missing = [];
@@ -30,8 +30,8 @@ internal sealed class HostNeeds
     /// <summary>Names what is missing; empty where nothing is.</summary>
     public override string ToString()
     {
-        var named = string.Join(", ", _missing.Take(MostNamed));
-        return _missing.Count > MostNamed ? $"{named} and {_missing.Count - MostNamed} more" : named;
+        var named = string.Join(", ", _missing.Take(MaxNamed));
+        return _missing.Count > MaxNamed ? $"{named} and {_missing.Count - MaxNamed} more" : named;
     }
 
     /// <summary>Notes something that is missing.</summary>
@@ -65,7 +65,7 @@ internal sealed class HostNeeds
     internal void Image(string? path, bool mayHaveBacking)
     {
         if (path is not null && IsProvidedAtStart(path)) return;
-        for (var depth = 0; depth < LongestChain; depth++)
+        for (var depth = 0; depth < MaxChainDepth; depth++)
         {
             if (!Path(path, depth == 0 ? null : $"the backing file {path}") || !mayHaveBacking) return;
             (path, mayHaveBacking) = BackingOf(path!);

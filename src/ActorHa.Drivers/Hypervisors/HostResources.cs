@@ -8,7 +8,7 @@ namespace ActorHa.Drivers.Hypervisors;
 /// <param name="root">The root of this host's file system; empty except in tests.</param>
 internal sealed class HostResources(string root)
 {
-    private const int MostProcessors = 16384;
+    private const int MaxProcessors = 16384;
     private const long Kibibyte = 1024;
 
     /// <summary>Whether something listens on a port. Without an address, any listener counts.</summary>
@@ -58,7 +58,7 @@ internal sealed class HostResources(string root)
         {
             var ends = part.TrimStart('^').Split('-');
             if (!int.TryParse(ends[0], out var first) || !int.TryParse(ends[^1], out var last) || last < first) continue;
-            var range = Enumerable.Range(Math.Min(first, MostProcessors), Math.Min(last - first, MostProcessors) + 1);
+            var range = Enumerable.Range(Math.Min(first, MaxProcessors), Math.Min(last - first, MaxProcessors) + 1);
             if (part.StartsWith('^')) processors.ExceptWith(range);
             else processors.UnionWith(range);
         }

@@ -5,11 +5,11 @@ using ActorHa.Drivers.Hypervisors.Processes;
 namespace ActorHa.Drivers.Hypervisors;
 
 /// <summary>Asks the hypervisors about VMs without starting them: what their configurations say, and what a start would lack.</summary>
-/// <param name="backend">All backends.</param>
-/// <param name="patience">The timeout of one check for what a start would lack, because storage may hang.</param>
+/// <param name="backends">All backends.</param>
+/// <param name="timeout">The timeout of one check for what a start would lack, because storage may hang.</param>
 /// <param name="unmounted">Names a share that a definition needs, and that is not mounted.</param>
 internal sealed class VmInspector(
-    IReadOnlyList<IGuestDefinitions> backend, TimeSpan patience, Func<IGuestDefinitions, VmName, string, string?> unmounted)
+    IReadOnlyList<IGuestDefinitions> backends, TimeSpan timeout, Func<IGuestDefinitions, VmName, string, string?> unmounted)
 {
     /// <summary>libvirt's first look at a QEMU takes seconds.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
@@ -21,27 +21,27 @@ internal sealed class VmInspector(
 
     internal async Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel)
     {
-        var told = await Task.WhenAll(backend.Select(h => DescribeAsync(h, cancel)));
-        return [.. told.SelectMany(t => t)];
+        var descriptions = await Task.WhenAll(backends.Select(backend => DescribeAsync(backend, cancel)));
+        return [.. descriptions.SelectMany(t => t)];
     }
 
     /// <summary>Returns a backend's previous descriptions if it fails now, so that the other backends are still reported.</summary>
-    private async Task<IReadOnlyList<VmDescription>> DescribeAsync(IGuestDefinitions one, CancellationToken cancel)
+    private async Task<IReadOnlyList<VmDescription>> DescribeAsync(IGuestDefinitions backend, CancellationToken cancel)
     {
         try
         {
-            return _described[one] = await one.DescribeAsync(cancel);
+            return _described[backend] = await backend.DescribeAsync(cancel);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {
-            return _described.GetValueOrDefault(one, []);
+            return _described.GetValueOrDefault(backend, []);
         }
     }
 
     /// <summary>See <see cref="MigrationStep.CheckStart"/>.</summary>
-    internal async Task<MigrationAnswer> CheckStartAsync(IGuestDefinitions? one, VmName vm, MigrationOrder order)
+    internal async Task<MigrationAnswer> CheckStartAsync(IGuestDefinitions? backend, VmName vm, MigrationOrder order)
     {
-        if (one is null) return new(MigrationOutcome.Failed, $"this version has no driver \"{order.Driver}\"");
+        if (backend is null) return new(MigrationOutcome.Failed, $"this version has no driver \"{order.Driver}\"");
         // A check may be stuck in storage for ever, so each has a thread of its own, and no second one is begun.
         if (_checks.GetValueOrDefault(vm) is { IsCompleted: false }) return new(MigrationOutcome.Failed, "an earlier check still hangs");
         var check = _checks[vm] = Task.Factory.StartNew(
@@ -60,15 +60,17 @@ internal sealed class VmInspector(
         }
 
         string? Check() =>
-            Lacks(one, vm, order.Definition) is { Length: > 0 } lacks ? $"the target lacks {lacks}" : one.WhyNoStart(vm, order.Definition);
+            Lacks(backend, vm, order.Definition) is { Length: > 0 } lacks
+                ? $"the target lacks {lacks}"
+                : backend.WhyNoStart(vm, order.Definition);
     }
 
-    internal async Task<string> LacksAsync(IGuestDefinitions one, VmName vm, string definition, CancellationToken cancel)
+    internal async Task<string> LacksAsync(IGuestDefinitions backend, VmName vm, string definition, CancellationToken cancel)
     {
-        _wanted[vm] = () => Lacks(one, vm, definition);
+        _wanted[vm] = () => Lacks(backend, vm, definition);
         try
         {
-            return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).Ask().WaitAsync(patience, cancel);
+            return await _looks.GetOrAdd(vm, _ => new SingleFlightWorker<string>(() => _wanted[vm]())).Ask().WaitAsync(timeout, cancel);
         }
         catch (TimeoutException)
         {
@@ -76,6 +78,6 @@ internal sealed class VmInspector(
         }
     }
 
-    private string Lacks(IGuestDefinitions one, VmName vm, string definition) =>
-        one.Lacks(vm, definition) is { Length: > 0 } lacks ? lacks : unmounted(one, vm, definition) ?? "";
+    private string Lacks(IGuestDefinitions backend, VmName vm, string definition) =>
+        backend.Lacks(vm, definition) is { Length: > 0 } lacks ? lacks : unmounted(backend, vm, definition) ?? "";
 }

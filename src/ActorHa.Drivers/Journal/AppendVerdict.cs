@@ -17,16 +17,16 @@ internal static class AppendVerdict
     public static AppendOutcome OfFailure(
         JournalHead expected, JournalHead next, ReadOnlySpan<byte> entry, JournalHead? head, ReadOnlyMemory<byte>? stored)
     {
-        var reached = head is not null && head.Index >= next.Index;
-        var ours = stored is { } bytes && bytes.Span.SequenceEqual(entry);
+        var hasHeadReachedIt = head is not null && head.Index >= next.Index;
+        var isOurEntry = stored is { } bytes && bytes.Span.SequenceEqual(entry);
         if ((head ?? JournalHead.Empty) == expected)
             return new AppendUnknown($"the journal is damaged: head is {expected}, yet entry {next.Index} exists");
-        if (ours && !reached)
+        if (isOurEntry && !hasHeadReachedIt)
             return new AppendUnknown($"the journal is damaged: our entry {next.Index} exists, yet head is {head?.ToString() ?? "absent"}");
         // An earlier attempt of this append has succeeded, and its answer was lost.
-        if (ours) return new AppendCommitted();
+        if (isOurEntry) return new AppendCommitted();
         // The entry was deleted after a checkpoint, so the store no longer shows whether it was ours.
-        if (stored is null && reached)
+        if (stored is null && hasHeadReachedIt)
             return new AppendUnknown($"entry {next.Index} is no longer in the store, head is {head}: read the journal again");
         return new AppendConflict(head);
     }

@@ -27,16 +27,16 @@ internal sealed class HostStorage
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
 
     private readonly IStorageKind[] _kinds;
-    private readonly Action<string> _say;
+    private readonly Action<string> _log;
     private readonly AnswerCache<bool> _evicted;
 
     /// <summary>For each VM, the newest step of a start or a stop, and the newest look.</summary>
     private readonly ConcurrentDictionary<VmName, Task> _steps = new();
     private readonly ConcurrentDictionary<VmName, Task<DiskFacts>> _looks = new();
 
-    public HostStorage(StorageSystem system, Action<string> say)
+    public HostStorage(StorageSystem system, Action<string> log)
     {
-        (_say, _evicted) = (say, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
+        (_log, _evicted) = (log, new(system.Time, TimeSpan.FromSeconds(1), TimeSpan.Zero));
         (Lvm, Drbd, Folders) = (new(system), new(system), new(system));
         // A new kind of storage is a folder, and an entry here.
         _kinds =
@@ -83,8 +83,8 @@ internal sealed class HostStorage
             }
 
             isAllowed = true;
-            var isClosed = facts.Replicas.Any(copy => !copy.IsPrimary) || !facts.Doubts.IsEmpty;
-            if (isClosed) await StepAsync(vm, () => Each(kind => kind.Open(parts, facts)), cancel);
+            var needsOpening = facts.Replicas.Any(copy => !copy.IsPrimary) || !facts.Doubts.IsEmpty;
+            if (needsOpening) await StepAsync(vm, () => Each(kind => kind.Open(parts, facts)), cancel);
             return null;
         }
         catch (Exception e) when (e is IOException or TimeoutException)
@@ -150,7 +150,7 @@ internal sealed class HostStorage
             }
             catch (IOException e)
             {
-                _say($"{client.Id} could not be evicted from {client.Place}, so {vm} may have to wait: {e.Message}");
+                _log($"{client.Id} could not be evicted from {client.Place}, so {vm} may have to wait: {e.Message}");
             }
         }
 
@@ -161,7 +161,7 @@ internal sealed class HostStorage
         {
             bool IsStillAllowed() => authority.Evictable(vm).Contains(client);
             var isDone = _kinds.Any(kind => kind.Evict(client, parts, authority.Policies, IsStillAllowed));
-            if (isDone) _say($"{client.Id}, a client of a host that is proven off, was evicted from {client.Place}");
+            if (isDone) _log($"{client.Id}, a client of a host that is proven off, was evicted from {client.Place}");
             return isDone;
         }
     }

@@ -13,7 +13,7 @@ internal sealed record ProgramResult(int ExitCode, string Output, string Errors)
 /// <summary>This host's programs and kernel files, as the storage drivers use them. All calls block.</summary>
 internal class StorageSystem
 {
-    private const int MostOutput = 4 << 20;
+    private const int MaxOutput = 4 << 20;
 
     public virtual TimeProvider Time => TimeProvider.System;
 
@@ -89,7 +89,7 @@ internal class StorageSystem
     {
         var (text, buffer) = (new StringBuilder(), new char[4096]);
         while (await stream.ReadAsync(buffer) is > 0 and var count)
-            if (text.Length < MostOutput) text.Append(buffer, 0, count);
+            if (text.Length < MaxOutput) text.Append(buffer, 0, count);
         return text.ToString();
     }
 }

@@ -8,18 +8,18 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
 {
     /// <summary>A vCenter lists thousands of machines.</summary>
-    private const int MostList = 1024 * 1024;
+    private const int MaxList = 1024 * 1024;
 
-    private const int MostShown = 8;
+    private const int MaxShown = 8;
 
-    public async Task<ProtectionCheck> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<ProtectionCheck> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         // The check runs the agent twice in a row (three times at first), each run with its own timeout.
         var roundTrip = TimeSpan.Zero;
         var agent = unit.Options.Agent;
         ProtectionCheck Not(string why) => new(false, $"{agent}: {why}", roundTrip);
 
-        var (metadata, why) = await unit.MetadataAsync(patience, cancel);
+        var (metadata, why) = await unit.MetadataAsync(timeout, cancel);
         if (metadata is null) return Not(why);
         var judgement = BelievedAgents.Of(agent);
         var problems = metadata.Problems(unit.Options, plug.Id).ToList();
@@ -28,11 +28,11 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
         if (problems.Count > 0) return Not(string.Join("; ", problems));
 
         var began = TimeProvider.System.GetTimestamp();
-        var reading = await plug.ReadAsync(patience, cancel);
+        var reading = await plug.ReadAsync(timeout, cancel);
         roundTrip = TimeProvider.System.GetElapsedTime(began);
         if (reading.Power is not (Power.On or Power.Off)) return Not($"plug {plug.Id} cannot be read: {reading.Detail}");
 
-        if (await NotListed(metadata, patience, cancel) is { } missing) return Not(missing);
+        if (await NotListed(metadata, timeout, cancel) is { } missing) return Not(missing);
         var trust = judgement.Believed ? "" : $"; TRUST-OFF: it {judgement.Why}, and two such readings fail this host's VMs over";
         // Whether "off" is an error is left to the caller, which knows whether the host is running.
         return reading.Power == Power.On
@@ -46,18 +46,21 @@ internal sealed class FenceAgentCheck(FenceAgentUnit unit, FenceAgentPlug plug)
     }
 
     /// <summary>Why the plug is not in the agent's list, or the device does not answer; null when all is well.</summary>
-    private async Task<string?> NotListed(FenceAgentMetadata metadata, TimeSpan patience, CancellationToken cancel)
+    private async Task<string?> NotListed(FenceAgentMetadata metadata, TimeSpan timeout, CancellationToken cancel)
     {
         var lists = metadata.Actions.Contains("list");
         if (!lists && !metadata.Actions.Contains("monitor")) return null;
         var action = lists ? "list" : "monitor";
-        var run = await unit.AskAsync(action, plug.Id, patience, cancel, MostList);
+        var run = await unit.AskAsync(action, plug.Id, timeout, cancel, MaxList);
         if (run is not { End: RunEnd.Exited, ExitCode: 0 }) return $"{action} fails: {unit.Say(run)}";
         if (!lists || plug.Id == FenceAgentUnit.OnlyPlug) return null;
         // "plug,alias", a line each. Agents that offer the action but cannot list print a sentence without a comma.
-        var rows = run.Output.Split('\n').Where(l => l.Contains(',', StringComparison.Ordinal)).Select(l => l.Trim().Split(',', 2)).ToArray();
+        var rows = run.Output.Split('\n')
+            .Where(l => l.Contains(',', StringComparison.Ordinal))
+            .Select(l => l.Trim().Split(',', 2))
+            .ToArray();
         if (rows.Length == 0 || rows.Any(r => r[0] == plug.Id || r[1] == plug.Id)) return null;
-        var some = unit.Redactor.LastLine(string.Join(" ", rows.Take(MostShown).Select(r => r[0])));
-        return $"plug {plug.Id} is not in its list: {some}{(rows.Length > MostShown ? ", …" : "")}";
+        var some = unit.Redactor.LastLine(string.Join(" ", rows.Take(MaxShown).Select(r => r[0])));
+        return $"plug {plug.Id} is not in its list: {some}{(rows.Length > MaxShown ? ", …" : "")}";
     }
 }

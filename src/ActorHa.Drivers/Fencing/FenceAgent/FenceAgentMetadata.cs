@@ -32,12 +32,19 @@ internal sealed class FenceAgentMetadata
     /// <exception cref="FormatException">The text is not XML, is too long, has a DTD, or describes no agent.</exception>
     public static FenceAgentMetadata Parse(string xml)
     {
-        var settings = new XmlReaderSettings { DtdProcessing = DtdProcessing.Prohibit, XmlResolver = null, MaxCharactersInDocument = MostBytes, CloseInput = true };
+        var settings = new XmlReaderSettings
+        {
+            DtdProcessing = DtdProcessing.Prohibit,
+            XmlResolver = null,
+            MaxCharactersInDocument = MostBytes,
+            CloseInput = true,
+        };
         try
         {
             using var reader = XmlReader.Create(new StringReader(xml), settings);
             var root = XDocument.Load(reader).Root!;
-            if (root.Name.LocalName != "resource-agent") throw new FormatException($"its metadata is a <{root.Name.LocalName}>, not a <resource-agent>");
+            if (root.Name.LocalName != "resource-agent")
+                throw new FormatException($"its metadata is a <{root.Name.LocalName}>, not a <resource-agent>");
             return new(
                 [.. root.Elements("parameters").Elements("parameter").Select(Read).Where(p => p.Name.Length > 0)],
                 [.. root.Elements("actions").Elements("action").Select(a => (string?)a.Attribute("name") ?? "").Where(a => a.Length > 0)]);
@@ -58,9 +65,12 @@ internal sealed class FenceAgentMetadata
             if (Find(name) is not { } parameter) yield return $"it has no option {name}";
             else if (parameter.WhyNot(value) is { } why) yield return $"option {name}: found {value}, expected {why}";
         }
-        foreach (var name in options.Secrets.Where(n => Find(n) is null)) yield return $"it has no option {name}, which is named under secrets";
-        var given = options.Options.Keys.Concat(options.Secrets).Select(Find).OfType<Parameter>().Select(p => p.Form).ToHashSet(StringComparer.Ordinal);
-        foreach (var missing in _parameters.Where(p => p is { Required: true, Deprecated: false } && !IsOurs(p.Name) && !given.Contains(p.Form)))
+        foreach (var name in options.Secrets.Where(n => Find(n) is null))
+            yield return $"it has no option {name}, which is named under secrets";
+        var given = options.Options.Keys.Concat(options.Secrets).Select(Find).OfType<Parameter>()
+            .Select(p => p.Form).ToHashSet(StringComparer.Ordinal);
+        var required = _parameters.Where(p => p is { Required: true, Deprecated: false } && !IsOurs(p.Name));
+        foreach (var missing in required.Where(p => !given.Contains(p.Form)))
             yield return $"it needs the option {missing.Name}";
         if (PlugProblem(options, plug) is { } problem) yield return problem;
     }
@@ -77,10 +87,12 @@ internal sealed class FenceAgentMetadata
             return named ? $"its device has one plug only: plug = \"{FenceAgentUnit.OnlyPlug}\", not {plug}" : null;
         if (parameter.Required || Find("port_as_ip") is null)
             return named ? null : "the plug must be named";
-        var addressed = options.Options.Any(o => IsSame(o.Key, "port_as_ip") && Flags.Take(4).Contains(o.Value, StringComparer.OrdinalIgnoreCase));
+        var addressed = options.Options.Any(o => IsSame(o.Key, "port_as_ip")
+            && Flags.Take(4).Contains(o.Value, StringComparer.OrdinalIgnoreCase));
         if (addressed == named) return null;
         return named
-            ? $"its device has one plug only: plug = \"{FenceAgentUnit.OnlyPlug}\", not {plug} (or the device's address, with port_as_ip = 1)"
+            ? $"its device has one plug only: plug = \"{FenceAgentUnit.OnlyPlug}\", not {plug} "
+                + "(or the device's address, with port_as_ip = 1)"
             : "with port_as_ip the plug is the device's address";
     }
 

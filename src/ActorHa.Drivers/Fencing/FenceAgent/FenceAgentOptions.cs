@@ -21,7 +21,7 @@ public sealed record FenceAgentOptions(
     /// <summary>
     /// The size limit for all options on the agent's standard input. A pipe buffers this much without a reader (pipe(7)).
     /// </summary>
-    private const int MostBytes = 32 * 1024;
+    private const int MaxBytes = 32 * 1024;
 
     private static readonly ImmutableSortedSet<string> Known = ["agent", "patience", "secrets", "trust-off"];
 
@@ -40,10 +40,12 @@ public sealed record FenceAgentOptions(
             .ToImmutableSortedDictionary(o => o.Key[Prefix.Length..], o => o.Value, StringComparer.Ordinal);
         foreach (var (name, value) in own)
             if (value.Any(char.IsControl)) throw new FormatException($"the option '{name}' holds a control character");
-        if (own.Sum(o => o.Key.Length + o.Value.Length) > MostBytes / 4) throw new FormatException($"the options of {agent} are longer than {MostBytes / 4} characters");
+        if (own.Sum(o => o.Key.Length + o.Value.Length) > MaxBytes / 4)
+            throw new FormatException($"the options of {agent} are longer than {MaxBytes / 4} characters");
         return new(
             agent, own,
-            [.. (options.GetValueOrDefault("secrets") ?? "password").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
+            [.. (options.GetValueOrDefault("secrets") ?? "password")
+                .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
             Time(options.GetValueOrDefault("patience") ?? "20s"),
             (options.GetValueOrDefault("trust-off") ?? "no") switch
             {
@@ -55,10 +57,13 @@ public sealed record FenceAgentOptions(
 
     /// <summary>Whether a text can be the name of an agent. It becomes part of a path, so nothing else passes.</summary>
     public static bool IsAgent(string text) =>
-        text.StartsWith("fence_", StringComparison.Ordinal) && text.Length is > 6 and <= 64 && text.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '-');
+        text.StartsWith("fence_", StringComparison.Ordinal)
+        && text.Length is > 6 and <= 64
+        && text.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '-');
 
     private static TimeSpan Time(string text) =>
-        text.EndsWith('s') && double.TryParse(text.AsSpan(..^1), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
+        text.EndsWith('s')
+        && double.TryParse(text.AsSpan(..^1), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
         && seconds > 0 && seconds <= FenceAgentStamp.LongestLife.TotalSeconds
             ? TimeSpan.FromSeconds(seconds)
             : throw new FormatException(

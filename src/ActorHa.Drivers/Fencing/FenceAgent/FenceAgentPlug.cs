@@ -100,6 +100,7 @@ public sealed partial class FenceAgentPlug : IFenceDevice
 
     private string? Option(string name) => _unit.Options.Options.GetValueOrDefault(name);
 
-    [GeneratedRegex(@"^[ \t]*Status:[ \t]*(\w+)[ \t]*\r?$", RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"^[ \t]*Status:[ \t]*(\w+)[ \t]*\r?$", RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex StatusLine();
 }

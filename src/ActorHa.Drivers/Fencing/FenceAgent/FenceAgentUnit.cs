@@ -14,9 +14,9 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     public const string Folder = "/usr/sbin";
 
     /// <summary>The limit for one run's output. A status is only one line.</summary>
-    private const int MostOutput = 64 * 1024;
+    private const int MaxOutput = 64 * 1024;
 
-    private readonly OneAtATime _door = new();
+    private readonly OneAtATime _gate = new();
     private readonly IReadOnlyDictionary<string, string> _secrets;
     private (DateTime Written, FenceAgentMetadata Metadata)? _metadata;
 
@@ -25,7 +25,8 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     /// <param name="folder">Where the agent's program is.</param>
     /// <param name="time">Clock of the stamps; default: one that counts suspended time.</param>
     /// <exception cref="FormatException">A secret is missing or does not fit on one line. The message does not contain it.</exception>
-    public FenceAgentUnit(FenceAgentOptions options, IReadOnlyDictionary<string, string> secrets, string folder = Folder, TimeProvider? time = null)
+    public FenceAgentUnit(
+        FenceAgentOptions options, IReadOnlyDictionary<string, string> secrets, string folder = Folder, TimeProvider? time = null)
     {
         foreach (var name in options.Secrets)
         {
@@ -55,40 +56,45 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
         plug.Length is 0 or > 256 || plug.Any(char.IsControl) || plug != plug.Trim()
             ? throw new FormatException($"\"{plug}\" is not a valid plug")
             // The agents' library would split the name at commas. Several plugs belong in the fence level's list instead.
-            : plug.Contains(',', StringComparison.Ordinal) ? throw new FormatException($"plug \"{plug}\" names several; a level is a list of plugs")
-            : new FenceAgentPlug(this, plug);
+            : plug.Contains(',', StringComparison.Ordinal)
+                ? throw new FormatException($"plug \"{plug}\" names several; a level is a list of plugs")
+                : new FenceAgentPlug(this, plug);
 
     /// <summary>Does nothing: a running process is ended by its own deadline.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Runs an action that changes nothing.</summary>
     internal async Task<FenceRun> AskAsync(
-        string action, string plug, TimeSpan patience, CancellationToken cancel, int mostOutput = MostOutput)
+        string action, string plug, TimeSpan timeout, CancellationToken cancel, int maxOutput = MaxOutput)
     {
         Task<FenceRun> RunAsync(TimeSpan left, CancellationToken ct) =>
-            FenceRun.RunAsync(Program, () => Text(action, plug), left, mostOutput, ct);
-        return DeviceTrace.Agent(action, await _door.AskAsync(Longer(patience), RunAsync, cancel));
+            FenceRun.RunAsync(Program, () => Text(action, plug), left, maxOutput, ct);
+        return DeviceTrace.Agent(action, await _gate.AskAsync(EffectiveTimeout(timeout), RunAsync, cancel));
     }
 
     /// <summary>Runs an action that switches, unless it is held back at the last moment.</summary>
     /// <param name="action">off or on.</param>
     /// <param name="plug">The plug.</param>
     /// <param name="mayStill">Asked when the process already waits for its options.</param>
-    /// <param name="patience">The timeout of the run, and separately of the wait for an earlier run.</param>
+    /// <param name="timeout">The timeout of the run, and separately of the wait for an earlier run.</param>
     /// <param name="cancel">Cancels the run.</param>
-    internal Task<FenceRun> SwitchAsync(string action, string plug, Func<bool> mayStill, TimeSpan patience, CancellationToken cancel)
+    internal Task<FenceRun> SwitchAsync(string action, string plug, Func<bool> mayStill, TimeSpan timeout, CancellationToken cancel)
     {
-        var longer = Longer(patience);
-        return _door.SwitchAsync(longer, ct => FenceRun.RunAsync(Program, () => mayStill() ? Text(action, plug) : null, longer, MostOutput, ct), cancel);
+        var limit = EffectiveTimeout(timeout);
+        return _gate.SwitchAsync(
+            limit, ct => FenceRun.RunAsync(Program, () => mayStill() ? Text(action, plug) : null, limit, MaxOutput, ct), cancel);
     }
 
     /// <summary>The agent's metadata, cached until its program file changes.</summary>
-    internal async Task<(FenceAgentMetadata? Metadata, string Why)> MetadataAsync(TimeSpan patience, CancellationToken cancel)
+    internal async Task<(FenceAgentMetadata? Metadata, string Why)> MetadataAsync(TimeSpan timeout, CancellationToken cancel)
     {
         if (!File.Exists(Program)) return (null, $"there is no {Program} (actorha doctor names its package)");
         var written = File.GetLastWriteTimeUtc(Program);
         if (_metadata is { } known && known.Written == written) return (known.Metadata, "");
-        var run = await _door.AskAsync(Longer(patience), (left, ct) => FenceRun.RunAsync(Program, () => "action=metadata\n", left, FenceAgentMetadata.MostBytes, ct), cancel);
+        var run = await _gate.AskAsync(
+            EffectiveTimeout(timeout),
+            (left, ct) => FenceRun.RunAsync(Program, () => "action=metadata\n", left, FenceAgentMetadata.MostBytes, ct),
+            cancel);
         if (DeviceTrace.Agent("metadata", run) is not { End: RunEnd.Exited, ExitCode: 0 }) return (null, $"no metadata: {Say(run)}");
         try
         {
@@ -124,10 +130,10 @@ public sealed partial class FenceAgentUnit : IAsyncDisposable
     [GeneratedRegex(@"^\S+:\d+: \w*Warning: .*\n(  .*\n?)?", RegexOptions.Multiline)]
     private static partial Regex PythonWarning();
 
-    private TimeSpan Longer(TimeSpan patience)
+    private TimeSpan EffectiveTimeout(TimeSpan timeout)
     {
-        var longer = patience > Options.Patience ? patience : Options.Patience;
-        return longer < FenceAgentStamp.LongestLife ? longer : FenceAgentStamp.LongestLife;
+        var limit = timeout > Options.Patience ? timeout : Options.Patience;
+        return limit < FenceAgentStamp.LongestLife ? limit : FenceAgentStamp.LongestLife;
     }
 
     /// <summary>

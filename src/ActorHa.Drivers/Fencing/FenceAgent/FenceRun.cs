@@ -49,7 +49,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
     /// withheld. Null withholds it.
     /// </param>
     /// <param name="deadline">The time limit, from the start of the process.</param>
-    /// <param name="mostBytes">The limit for each of standard output and standard error.</param>
+    /// <param name="maxBytes">The limit for each of standard output and standard error.</param>
     /// <param name="cancel">Kills the program, as the deadline does.</param>
     /// <param name="complete">Adds the program's arguments and variables, if it has any.</param>
     /// <remarks>
@@ -62,7 +62,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         string program,
         Func<string?> input,
         TimeSpan deadline,
-        int mostBytes,
+        int maxBytes,
         CancellationToken cancel,
         Action<ProcessStartInfo>? complete = null)
     {
@@ -79,7 +79,7 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
             process.Dispose();
             return Not($"{program} cannot be started: {e.Message}");
         }
-        return await AttendAsync(process, input, deadline, mostBytes, cancel);
+        return await SuperviseAsync(process, input, deadline, maxBytes, cancel);
     }
 
     /// <summary>The command line of the program, wrapped in timeout(1) and unshare(1).</summary>
@@ -92,34 +92,38 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
             RedirectStandardError = true,
             WorkingDirectory = "/",
         };
-        foreach (var word in new[] { "-s", "KILL", (deadline + Guard).TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture), "/usr/bin/unshare", "--fork", "--pid", "--kill-child", "--", program })
-            start.ArgumentList.Add(word);
+        var seconds = (deadline + Guard).TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
+        string[] arguments = ["-s", "KILL", seconds, "/usr/bin/unshare", "--fork", "--pid", "--kill-child", "--", program];
+        foreach (var argument in arguments) start.ArgumentList.Add(argument);
         start.Environment.Clear();
         start.Environment["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin";
         start.Environment["LC_ALL"] = "C.UTF-8";
         // Agents that speak ssh look there for known hosts and keys.
-        start.Environment["HOME"] = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) is { Length: > 0 } home ? home : "/root";
+        start.Environment["HOME"] =
+            Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) is { Length: > 0 } home ? home : "/root";
         return start;
     }
 
-    private static async Task<FenceRun> AttendAsync(Process process, Func<string?> input, TimeSpan deadline, int mostBytes, CancellationToken cancel)
+    private static async Task<FenceRun> SuperviseAsync(
+        Process process, Func<string?> input, TimeSpan deadline, int maxBytes, CancellationToken cancel)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         over.CancelAfter(deadline);
         var flood = new TaskCompletionSource();
         // Take the streams and the pid first, because GoneAsync disposes of the process when it exits.
-        var told = process.StandardInput.BaseStream;
-        var output = ListenAsync(process.StandardOutput.BaseStream, mostBytes, flood);
-        var errors = ListenAsync(process.StandardError.BaseStream, mostBytes, flood);
+        var stdin = process.StandardInput.BaseStream;
+        var output = ReadOutputAsync(process.StandardOutput.BaseStream, maxBytes, flood);
+        var errors = ReadOutputAsync(process.StandardError.BaseStream, maxBytes, flood);
         var group = process.Id;
         var gone = GoneAsync(process, output, errors);
 
         var end = RunEnd.Killed;
         string? why = null;
-        if (!await TellAsync(told, input())) (end, why) = (RunEnd.NotStarted, "it was held back");
+        if (!await WriteInputAsync(stdin, input())) (end, why) = (RunEnd.NotStarted, "it was held back");
         try
         {
-            if (why is null && await Task.WhenAny(gone, flood.Task).WaitAsync(over.Token) != gone) (end, why) = (RunEnd.Flooded, $"it printed more than {mostBytes} bytes");
+            if (why is null && await Task.WhenAny(gone, flood.Task).WaitAsync(over.Token) != gone)
+                (end, why) = (RunEnd.Flooded, $"it printed more than {maxBytes} bytes");
         }
         catch (OperationCanceledException)
         {
@@ -129,10 +133,10 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         if (await Task.WhenAny(gone, Task.Delay(KillTime, CancellationToken.None)) != gone)
             return new(end, -1, "", "", $"{why}, but it has not exited yet: it is blocked in the kernel", gone);
         if (end == RunEnd.Flooded) return new(end, -1, "", "", why!, gone);
-        var (code, said, complained) = (await gone, await output, await errors);
-        return why is not null ? new(end, -1, said, complained, why, gone)
-            : code > 128 ? new(end, code, said, complained, $"ended by signal {code - 128}", gone)
-            : new(RunEnd.Exited, code, said, complained, "", gone);
+        var (code, outputText, errorText) = (await gone, await output, await errors);
+        return why is not null ? new(end, -1, outputText, errorText, why, gone)
+            : code > 128 ? new(end, code, outputText, errorText, $"ended by signal {code - 128}", gone)
+            : new(RunEnd.Exited, code, outputText, errorText, "", gone);
     }
 
     /// <summary>The exit code, when the process has ended and nothing holds its pipes any more.</summary>
@@ -146,13 +150,13 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
         }
     }
 
-    private static async Task<bool> TellAsync(Stream told, string? text)
+    private static async Task<bool> WriteInputAsync(Stream stdin, string? text)
     {
         try
         {
-            await using (told)
+            await using (stdin)
             {
-                if (text is not null) await told.WriteAsync(Encoding.UTF8.GetBytes(text));
+                if (text is not null) await stdin.WriteAsync(Encoding.UTF8.GetBytes(text));
             }
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
@@ -163,13 +167,13 @@ internal sealed record FenceRun(RunEnd End, int ExitCode, string Output, string 
     }
 
     /// <summary>Reads a stream to its end, up to the limit. Beyond that it signals the caller, which kills the program.</summary>
-    private static async Task<string> ListenAsync(Stream stream, int mostBytes, TaskCompletionSource flood)
+    private static async Task<string> ReadOutputAsync(Stream stream, int maxBytes, TaskCompletionSource flood)
     {
         var (kept, buffer) = (new MemoryStream(), new byte[4096]);
         int read;
         while ((read = await stream.ReadAsync(buffer, CancellationToken.None)) > 0)
         {
-            if (kept.Length + read > mostBytes) flood.TrySetResult();
+            if (kept.Length + read > maxBytes) flood.TrySetResult();
             else kept.Write(buffer, 0, read);
         }
         return Encoding.UTF8.GetString(kept.ToArray());

@@ -1,6 +1,6 @@
 namespace ActorHa.Drivers.Fencing.FenceAgent;
 
-#pragma warning disable CA1001 // Neither the semaphore nor the source holds anything of the system's; a process may come out of the door after the device was given up.
+#pragma warning disable CA1001 // The fields hold no system resources, and a process may release the semaphore at any later time.
 
 /// <summary>
 /// Lets one process at a time use a fence device, because many devices serve only one session. A power command has priority: it cancels the
@@ -8,47 +8,47 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 /// </summary>
 internal sealed class OneAtATime
 {
-    private readonly SemaphoreSlim _door = new(1, 1);
+    private readonly SemaphoreSlim _device = new(1, 1);
     private readonly Lock _lock = new();
-    private CancellationTokenSource _giveWay = new();
+    private CancellationTokenSource _cancelQueries = new();
     private int _switching;
 
     /// <summary>Runs a query. The wait for the device counts towards its timeout.</summary>
-    public async Task<FenceRun> AskAsync(TimeSpan patience, Func<TimeSpan, CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
+    public async Task<FenceRun> AskAsync(TimeSpan timeout, Func<TimeSpan, CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
     {
-        CancellationToken giveWay;
+        CancellationToken preempted;
         lock (_lock)
         {
             if (_switching > 0) return FenceRun.Not("cancelled in favour of a power command");
-            giveWay = _giveWay.Token;
+            preempted = _cancelQueries.Token;
         }
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, giveWay);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, preempted);
         var began = TimeProvider.System.GetTimestamp();
         try
         {
-            if (!await _door.WaitAsync(patience, either.Token))
+            if (!await _device.WaitAsync(timeout, either.Token))
                 return FenceRun.Not("the device has not answered the previous request yet");
         }
         catch (OperationCanceledException)
         {
             return FenceRun.Not(cancel.IsCancellationRequested ? "cancelled" : "cancelled in favour of a power command");
         }
-        return await HoldAsync(() => run(patience - TimeProvider.System.GetElapsedTime(began), either.Token));
+        return await HoldAsync(() => run(timeout - TimeProvider.System.GetElapsedTime(began), either.Token));
     }
 
     /// <summary>Runs a power command.</summary>
-    public async Task<FenceRun> SwitchAsync(TimeSpan patience, Func<CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
+    public async Task<FenceRun> SwitchAsync(TimeSpan timeout, Func<CancellationToken, Task<FenceRun>> run, CancellationToken cancel)
     {
         CancellationTokenSource before;
         lock (_lock)
         {
             _switching++;
-            (before, _giveWay) = (_giveWay, new CancellationTokenSource());
+            (before, _cancelQueries) = (_cancelQueries, new CancellationTokenSource());
         }
         try
         {
             await before.CancelAsync();
-            if (!await _door.WaitAsync(patience, cancel)) return FenceRun.Not("the device has not answered the previous request yet");
+            if (!await _device.WaitAsync(timeout, cancel)) return FenceRun.Not("the device has not answered the previous request yet");
         }
         catch (OperationCanceledException)
         {
@@ -71,8 +71,9 @@ internal sealed class OneAtATime
         finally
         {
             // A process that survives SIGKILL, because it waits for a disk, keeps the device reserved until it is gone.
-            if (done is null || done.Gone.IsCompleted) _door.Release();
-            else _ = done.Gone.ContinueWith(_ => _door.Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            if (done is null || done.Gone.IsCompleted) _device.Release();
+            else _ = done.Gone.ContinueWith(
+                _ => _device.Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         }
     }
 }

@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Fencing.FenceAgent;
 /// </summary>
 internal sealed class Redactor
 {
-    private const int MostText = 200;
+    private const int MaxText = 200;
 
     private readonly ImmutableArray<string> _hidden;
 
@@ -25,7 +25,7 @@ internal sealed class Redactor
     public string LastLine(string text)
     {
         var line = Clean(text).Split('\n').LastOrDefault(l => l.Trim().Length > 0)?.Trim() ?? "";
-        return PlainText.Short(line, MostText);
+        return PlainText.Short(line, MaxText);
     }
 
     private static IEnumerable<string> Forms(string secret)

@@ -73,8 +73,8 @@ public abstract class HttpFenceDevice : IFenceDevice
     }
 
     /// <summary>Why it does not answer or does not accept the password; null if it does.</summary>
-    internal Task<string?> WhyNoAnswerAsync(TimeSpan patience, CancellationToken cancel) =>
-        InTurnAsync(WhyNoAnswerAsync, why => why, patience, cancel);
+    internal Task<string?> WhyNoAnswerAsync(TimeSpan timeout, CancellationToken cancel) =>
+        InTurnAsync(WhyNoAnswerAsync, why => why, timeout, cancel);
 
     private protected virtual async Task<string?> WhyNoAnswerAsync(CancellationToken cancel) =>
         await ReadAsync(cancel) is { Power: Power.Unknown } reading ? reading.Detail : null;
@@ -88,16 +88,16 @@ public abstract class HttpFenceDevice : IFenceDevice
 
     private protected abstract ValueTask CloseAsync();
 
-    private TimeSpan Timeout(TimeSpan patience) => patience > _ownTimeout ? patience : _ownTimeout;
+    private TimeSpan Timeout(TimeSpan timeout) => timeout > _ownTimeout ? timeout : _ownTimeout;
 
     /// <summary>
     /// A device that fails before the command counts as not answering, too. The fencer then goes on to the next level; after "not sent" it
     /// would try this one again.
     /// </summary>
-    private Task<SwitchAnswer> SwitchAsync(bool on, Func<bool> isInTime, TimeSpan patience, CancellationToken cancel)
+    private Task<SwitchAnswer> SwitchAsync(bool on, Func<bool> isInTime, TimeSpan timeout, CancellationToken cancel)
     {
         var late = new SwitchAnswer(SwitchResult.NotSent, $"the stamp is older than {LatestCommand.TotalSeconds:0} s");
-        return isInTime() ? InTurnAsync(SendAsync, why => new(SwitchResult.Unanswered, why), patience, cancel) : Task.FromResult(late);
+        return isInTime() ? InTurnAsync(SendAsync, why => new(SwitchResult.Unanswered, why), timeout, cancel) : Task.FromResult(late);
 
         async Task<SwitchAnswer> SendAsync(CancellationToken limit)
         {
@@ -107,10 +107,10 @@ public abstract class HttpFenceDevice : IFenceDevice
     }
 
     private async Task<T> InTurnAsync<T>(
-        Func<CancellationToken, Task<T>> exchange, Func<string, T> failed, TimeSpan patience, CancellationToken cancel)
+        Func<CancellationToken, Task<T>> exchange, Func<string, T> failed, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Timeout(patience));
+        limit.CancelAfter(Timeout(timeout));
         var hasTurn = false;
         try
         {
@@ -124,7 +124,7 @@ public abstract class HttpFenceDevice : IFenceDevice
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return failed($"{Name}: no answer within {Spans.Of(Timeout(patience))}");
+            return failed($"{Name}: no answer within {Spans.Of(Timeout(timeout))}");
         }
         finally
         {

@@ -22,7 +22,7 @@ internal sealed record JsonAnswer(HttpStatusCode Status, JsonElement Body, HttpR
 /// <summary>A fence device's HTTP server. It uses no proxy, and follows redirects only within its own address and port.</summary>
 internal sealed class JsonEndpoint : IDisposable
 {
-    private const int LargestAnswer = 512 << 10, MostRedirects = 3;
+    private const int MaxAnswerBytes = 512 << 10, MaxRedirects = 3;
 
     private readonly HttpClient _http;
     private readonly DeviceTls? _tls;
@@ -65,13 +65,13 @@ internal sealed class JsonEndpoint : IDisposable
         // Paths come from the device. One that led to another server would leak the session's token.
         if (path is not ['/', not ('/' or '\\'), ..] || !Uri.TryCreate(_http.BaseAddress, path, out var target))
             throw new DeviceException("it names no usable path");
-        for (var redirects = 0; redirects <= MostRedirects; redirects++)
+        for (var redirects = 0; redirects <= MaxRedirects; redirects++)
         {
             var answer = await ExchangeAsync(method, target, body, add, cancel);
             if ((int)answer.Status is not (301 or 302 or 307 or 308) || answer.Headers.Location is not { } location) return answer;
             target = Followed(target, location);
         }
-        throw new DeviceException($"it redirects more than {MostRedirects} times");
+        throw new DeviceException($"it redirects more than {MaxRedirects} times");
     }
 
     public void Dispose() => _http.Dispose();
@@ -120,7 +120,7 @@ internal sealed class JsonEndpoint : IDisposable
     {
         try
         {
-            await answer.Content.LoadIntoBufferAsync(LargestAnswer, cancel);
+            await answer.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancel);
             return await answer.Content.ReadAsByteArrayAsync(cancel);
         }
         catch (HttpRequestException) when (!answer.IsSuccessStatusCode)

@@ -89,22 +89,22 @@ internal sealed class IpmiBmc(IpmiOptions options, string address, string passwo
         return new(isOn ? Power.On : Power.Off, Name, $"{Name}: the power is {(isOn ? "on" : "off")}");
     }
 
-    private async Task<FenceRun> AskAsync(string commands, TimeSpan patience, CancellationToken cancel)
+    private async Task<FenceRun> AskAsync(string commands, TimeSpan timeout, CancellationToken cancel)
     {
-        var run = await _sessions.AskAsync(Timeout(patience), (left, limit) => _tool.RunAsync(() => commands, left, limit), cancel);
+        var run = await _sessions.AskAsync(Timeout(timeout), (left, limit) => _tool.RunAsync(() => commands, left, limit), cancel);
         return DeviceTrace.Agent(commands.TrimEnd().Replace("\n", "; ", StringComparison.Ordinal), run);
     }
 
     /// <summary>A failed login counts as unanswered, so that the fencer goes on to the next level.</summary>
-    private async Task<SwitchAnswer> SwitchAsync(Func<string?> command, TimeSpan patience, CancellationToken cancel)
+    private async Task<SwitchAnswer> SwitchAsync(Func<string?> command, TimeSpan timeout, CancellationToken cancel)
     {
-        var timeout = Timeout(patience);
-        var run = await _sessions.SwitchAsync(timeout, limit => _tool.RunAsync(command, timeout, limit), cancel);
+        var sessionTimeout = Timeout(timeout);
+        var run = await _sessions.SwitchAsync(sessionTimeout, limit => _tool.RunAsync(command, sessionTimeout, limit), cancel);
         var isAnswered = run.End == RunEnd.Exited && (run.ExitCode == 0 || IpmiTool.Says(run, NotInPresentState));
         if (isAnswered) return new(SwitchResult.Answered, $"{Name}: the BMC has answered the command");
         return new(run.End == RunEnd.NotStarted ? SwitchResult.NotSent : SwitchResult.Unanswered, $"{Name}: {_tool.WhyFailed(run)}");
     }
 
-    private TimeSpan Timeout(TimeSpan patience) =>
-        TimeSpan.FromTicks(Math.Clamp(patience.Ticks, options.Timeout.Ticks, FenceAgentStamp.LongestLife.Ticks));
+    private TimeSpan Timeout(TimeSpan timeout) =>
+        TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, options.Timeout.Ticks, FenceAgentStamp.LongestLife.Ticks));
 }

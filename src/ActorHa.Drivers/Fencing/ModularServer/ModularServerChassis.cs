@@ -9,7 +9,7 @@ public sealed class ModularServerChassis : IAsyncDisposable
     /// <summary>Slots of a chassis (MFSYS25, MFSYS35).</summary>
     public const int Slots = 6;
 
-    private readonly SnmpManager manager;
+    private readonly SnmpManager _manager;
 
     /// <param name="options">The chassis' address and SNMP user.</param>
     /// <param name="password">The user's password, at least 8 octets.</param>
@@ -22,7 +22,8 @@ public sealed class ModularServerChassis : IAsyncDisposable
         Options = options;
         Hint = new([password, privacyPassword]);
         Time = time ?? BootClock.Instance;
-        manager = new SnmpManager(options.Address, new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword), time: Time);
+        _manager = new SnmpManager(
+            options.Address, new UsmUser(options.User, options.Auth, password, options.Priv, privacyPassword), time: Time);
     }
 
     /// <summary>The chassis' address and SNMP user.</summary>
@@ -32,12 +33,12 @@ public sealed class ModularServerChassis : IAsyncDisposable
     /// How often the chassis' SNMP clock has gone back, which deserves an alarm. Such a chassis forgets its boot counter at a restart, so a
     /// captured power-off command could be replayed.
     /// </summary>
-    public int ClockWentBack => manager.ClockWentBack;
+    public int ClockWentBack => _manager.ClockWentBack;
 
     /// <summary>Counts the datagrams that were rejected.</summary>
-    public DropCounters Dropped => manager.Dropped;
+    public DropCounters Dropped => _manager.Dropped;
 
-    internal SnmpManager Manager => manager;
+    internal SnmpManager Manager => _manager;
 
     internal TimeProvider Time { get; }
 
@@ -56,5 +57,5 @@ public sealed class ModularServerChassis : IAsyncDisposable
         : throw new FormatException($"a chassis has slots 1 to {Slots}, not {slot}");
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => manager.DisposeAsync();
+    public ValueTask DisposeAsync() => _manager.DisposeAsync();
 }

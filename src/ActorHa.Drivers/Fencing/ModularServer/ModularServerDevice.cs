@@ -15,19 +15,19 @@ public sealed record ModularServerStamp(EngineMoment Moment, long TakenAt) : Swi
 /// <summary>One slot of an Intel Modular Server, switched over SNMPv3.</summary>
 public sealed class ModularServerDevice : IFenceDevice
 {
-    private readonly ModularServerChassis chassis;
-    private readonly SlotCheck check;
-    private readonly int slot;
+    private readonly ModularServerChassis _chassis;
+    private readonly SlotCheck _check;
+    private readonly int _slot;
 
     internal ModularServerDevice(ModularServerChassis chassis, int slot)
     {
-        this.chassis = chassis;
-        this.slot = slot;
-        check = new SlotCheck(chassis, slot, ReadAsync);
+        _chassis = chassis;
+        _slot = slot;
+        _check = new SlotCheck(chassis, slot, ReadAsync);
     }
 
     /// <inheritdoc/>
-    public string Name => $"modular-server {chassis.Options.Address.Address} blade {slot}";
+    public string Name => $"modular-server {_chassis.Options.Address.Address} blade {_slot}";
 
     /// <summary>
     /// Reads presence, power LED and chassis serial in one request, so that they are consistent. Only an authenticated answer with presence
@@ -35,18 +35,18 @@ public sealed class ModularServerDevice : IFenceDevice
     /// </summary>
     public async Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
-        var asked = new[] { ChassisObjects.Presence(slot), ChassisObjects.PowerLed(slot), ChassisObjects.Serial };
-        var answer = await chassis.Manager.GetAsync(asked, patience, cancel);
+        var objects = new[] { ChassisObjects.Presence(_slot), ChassisObjects.PowerLed(_slot), ChassisObjects.Serial };
+        var answer = await _chassis.Manager.GetAsync(objects, patience, cancel);
         if (answer is SnmpAnswer.Response response) DeviceTrace.Snmp(response.Binds);
-        return ChassisObjects.Read(answer, chassis.Options.Serial);
+        return ChassisObjects.Read(answer, _chassis.Options.Serial);
     }
 
     /// <inheritdoc/>
     public SwitchStamp? Stamp()
     {
         // Read the local clock first. If this thread is frozen between the two readings, the stamp then counts as old.
-        var takenAt = chassis.Time.GetTimestamp();
-        return chassis.Manager.Now is { } now ? new ModularServerStamp(now, takenAt) : null;
+        var takenAt = _chassis.Time.GetTimestamp();
+        return _chassis.Manager.Now is { } now ? new ModularServerStamp(now, takenAt) : null;
     }
 
     /// <summary>Sends "forced off" in a single datagram that carries the stamp's time. To retry, call again with the same stamp.</summary>
@@ -60,16 +60,16 @@ public sealed class ModularServerDevice : IFenceDevice
     /// </remarks>
     public Task<SwitchAnswer> ForceOffAsync(SwitchStamp? stamp, TimeSpan patience, CancellationToken cancel)
     {
-        var called = chassis.Time.GetTimestamp();
+        var calledAt = _chassis.Time.GetTimestamp();
         // Without a stamp, nothing would limit how long this command can still take effect.
         if (stamp is null) return NotSent("no stamp: the chassis has not been heard yet");
         if (stamp is not ModularServerStamp(var moment, var takenAt))
             throw new ArgumentException($"a stamp of another driver: {stamp.GetType().Name}", nameof(stamp));
-        if (TooOld(takenAt) is { } why) return NotSent(why);
+        if (WhyStampExpired(takenAt) is { } why) return NotSent(why);
 
         return SwitchAsync(ChassisObjects.SwitchOff, moment, patience, WhyNotSend, cancel);
 
-        string? WhyNotSend() => TooOld(takenAt) ?? Late(called, patience);
+        string? WhyNotSend() => WhyStampExpired(takenAt) ?? WhyTimedOut(calledAt, patience);
 
         static Task<SwitchAnswer> NotSent(string reason) => Task.FromResult(new SwitchAnswer(SwitchResult.NotSent, reason));
     }
@@ -83,30 +83,30 @@ public sealed class ModularServerDevice : IFenceDevice
     /// Only a drill shows that the user may also switch the power.
     /// </summary>
     public async Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
-        chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: true, patience, cancel));
+        _chassis.Hint.AddTo(await _check.RunAsync(hostMacs, mayWrite: true, patience, cancel));
 
     /// <inheritdoc/>
     public async Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
-        chassis.Hint.AddTo(await check.RunAsync(hostMacs, mayWrite: false, patience, cancel));
+        _chassis.Hint.AddTo(await _check.RunAsync(hostMacs, mayWrite: false, patience, cancel));
 
     /// <summary>Does nothing: all slots share the chassis, which its creator disposes of.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private string? TooOld(long takenAt) => chassis.Time.GetElapsedTime(takenAt).TotalSeconds > EngineMoment.WindowSeconds
+    private string? WhyStampExpired(long takenAt) => _chassis.Time.GetElapsedTime(takenAt).TotalSeconds > EngineMoment.WindowSeconds
         ? $"the stamp is older than {EngineMoment.WindowSeconds} s"
         : null;
 
     /// <summary>
     /// Refuses a command that has been queued beyond its timeout. The fence may have been withdrawn since, so the caller must decide again.
     /// </summary>
-    private string? Late(long called, TimeSpan patience) =>
-        chassis.Time.GetElapsedTime(called) > patience ? $"its {patience.TotalSeconds:0.###} s timeout expired while it was queued" : null;
+    private string? WhyTimedOut(long calledAt, TimeSpan timeout) =>
+        _chassis.Time.GetElapsedTime(calledAt) > timeout ? $"its {timeout.TotalSeconds:0.###} s timeout expired while it was queued" : null;
 
     private async Task<SwitchAnswer> SwitchAsync(
-        int value, EngineMoment? at, TimeSpan patience, Func<string?>? whyNot, CancellationToken cancel)
+        int value, EngineMoment? at, TimeSpan timeout, Func<string?>? whyNot, CancellationToken cancel)
     {
-        var bind = new VarBind(ChassisObjects.PowerLed(slot), new SnmpValue.Integer(value));
-        var answer = await chassis.Manager.SetAsync([bind], at, patience, whyNot, cancel);
+        var bind = new VarBind(ChassisObjects.PowerLed(_slot), new SnmpValue.Integer(value));
+        var answer = await _chassis.Manager.SetAsync([bind], at, timeout, whyNot, cancel);
         return answer switch
         {
             SnmpAnswer.Response { Error: SnmpError.None } => new SwitchAnswer(SwitchResult.Answered, "acknowledged"),

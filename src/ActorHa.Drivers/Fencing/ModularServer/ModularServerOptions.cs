@@ -43,7 +43,8 @@ public sealed record ModularServerOptions(
     public static ModularServerOptions Parse(IReadOnlyDictionary<string, string> options)
     {
         if (options.Keys.FirstOrDefault(Unsigned.Contains) is { } open)
-            throw new FormatException($"modular-server has no option '{open}': it speaks SNMPv3 only, because answers by v1 and v2c prove nothing");
+            throw new FormatException(
+                $"modular-server has no option '{open}': it speaks SNMPv3 only, because answers by v1 and v2c prove nothing");
         if (options.Keys.FirstOrDefault(key => !Known.Contains(key)) is { } unknown)
             throw new FormatException($"modular-server has no option '{unknown}'; it has {string.Join(", ", Known)}");
 
@@ -60,7 +61,8 @@ public sealed record ModularServerOptions(
             "AUTHNOPRIV" => PrivProtocol.None,
             "AUTHPRIV" => Privacy(Option("privacy") ?? "AES"),
             "NOAUTHNOPRIV" => throw new FormatException(
-                $"modular-server does not offer level '{level}', only authNoPriv and authPriv: a reading that is not signed proves nothing"),
+                $"modular-server does not offer level '{level}', only authNoPriv and authPriv: "
+                + "a reading that is not signed proves nothing"),
             _ => throw new FormatException($"'{level}' is not a security level; there are authNoPriv and authPriv"),
         };
         return new ModularServerOptions(

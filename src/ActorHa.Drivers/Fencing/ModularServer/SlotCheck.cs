@@ -13,25 +13,25 @@ internal sealed class SlotCheck(
     ModularServerChassis chassis, int slot, Func<TimeSpan, CancellationToken, Task<PowerReading>> readAsync)
 {
     /// <summary>Rows of the NIC table that are read at most: six slots hold far fewer.</summary>
-    private const int MostNics = 128;
+    private const int MaxNics = 128;
 
-    private readonly WriteCheck write = new(chassis, slot);
-    private EngineMoment? known;
-    private int wentBack;
+    private readonly WriteCheck _writeCheck = new(chassis, slot);
+    private EngineMoment? _lastClock;
+    private int _clockSetbacks;
 
-    public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, bool mayWrite, TimeSpan patience, CancellationToken cancel)
+    public async Task<ProtectionCheck> RunAsync(IReadOnlyList<string> hostMacs, bool mayWrite, TimeSpan timeout, CancellationToken cancel)
     {
         var began = chassis.Time.GetTimestamp();
-        var reading = await readAsync(patience, cancel);
+        var reading = await readAsync(timeout, cancel);
         var roundTrip = chassis.Time.GetElapsedTime(began);
         ProtectionCheck Not(string why) => new(false, why, roundTrip);
-        TimeSpan Left() => patience - chassis.Time.GetElapsedTime(began);
+        TimeSpan Left() => timeout - chassis.Time.GetElapsedTime(began);
 
         if (reading.Power == Power.Unknown) return Not($"the power of slot {slot} cannot be read: {reading.Detail}");
         // Check an empty slot too. If the host is in another slot, a blade that is inserted here later would report power off for it.
         var empty = reading.Power == Power.Absent ? $"slot {slot} is empty ({reading.Detail})" : null;
 
-        var (rows, fault) = await chassis.Manager.WalkAsync(ChassisObjects.Nics, MostNics, Left(), cancel);
+        var (rows, fault) = await chassis.Manager.WalkAsync(ChassisObjects.Nics, MaxNics, Left(), cancel);
         DeviceTrace.Snmp(rows);
         if (fault is not null) return Not(empty ?? $"the network addresses cannot be read: {ChassisObjects.Why(fault)}");
         if (rows.FirstOrDefault(row => ChassisObjects.Nic(row) is null) is { } odd)
@@ -42,12 +42,13 @@ internal sealed class SlotCheck(
             return Not(empty is null ? mapping.Why : mapping.Wrong ? $"{empty}; {mapping.Why}" : empty) with { Wrong = mapping.Wrong };
 
         var (may, said) = mayWrite
-            ? await write.RunAsync(Left(), cancel)
+            ? await _writeCheck.RunAsync(Left(), cancel)
             : (MayWrite.NotKnown, "whether the user may write is not checked in observe mode");
         if (may == MayWrite.No) return Not(said);
         if (Changed() is { } changed) return Not(changed);
         string[] notes = [.. said.Length > 0 ? new[] { said } : [], .. Notes()];
-        return new ProtectionCheck(true, string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]), roundTrip);
+        return new ProtectionCheck(
+            true, string.Join("; ", [$"{reading.Detail}; slot {slot} has the host's network addresses", .. notes]), roundTrip);
     }
 
     /// <summary>
@@ -56,11 +57,12 @@ internal sealed class SlotCheck(
     /// </summary>
     private string? Changed()
     {
-        var (before, now, backBefore) = (known, chassis.Manager.Now, wentBack);
-        (known, wentBack) = (now, chassis.ClockWentBack);
+        var (before, now, backBefore) = (_lastClock, chassis.Manager.Now, _clockSetbacks);
+        (_lastClock, _clockSetbacks) = (now, chassis.ClockWentBack);
         if (before is not null && now is not null && !before.Engine.Equals(now.Engine))
-            return $"the chassis' engine id has changed from {before.Engine} to {now.Engine}: has its management module been replaced or reset?";
-        return wentBack > backBefore
+            return $"the chassis' engine id has changed from {before.Engine} to {now.Engine}: "
+                + "has its management module been replaced or reset?";
+        return _clockSetbacks > backBefore
             ? $"the chassis' clock went back ({before?.ToString() ?? "not heard before"}, now {now}): "
                 + "it does not keep its SNMP boot counter, so a captured command could be replayed"
             : null;
@@ -68,7 +70,8 @@ internal sealed class SlotCheck(
 
     private IEnumerable<string> Notes()
     {
-        if (wentBack > 0) yield return $"warning: the chassis' clock went back {wentBack} times, it does not keep its SNMP boot counter";
+        if (_clockSetbacks > 0)
+            yield return $"warning: the chassis' clock went back {_clockSetbacks} times, it does not keep its SNMP boot counter";
         foreach (var weak in chassis.Options.Warnings) yield return $"warning: {weak}";
     }
 
@@ -86,9 +89,11 @@ internal sealed class SlotCheck(
             var here = nics[slot].Any(own.Contains) ? "not only" : "not";
             return ($"wrong slot: the host's network addresses are in slot {string.Join(" and ", others)}, {here} in {slot}", true);
         }
-        if (!nics.Contains(slot)) return ($"the chassis shows no network addresses in slot {slot} (has the blade been on since it was inserted?)", false);
+        if (!nics.Contains(slot))
+            return ($"the chassis shows no network addresses in slot {slot} (has the blade been on since it was inserted?)", false);
         return nics[slot].Any(own.Contains)
             ? null
-            : ($"slot {slot} has none of the host's network addresses: {string.Join(", ", nics[slot])}, the host has {string.Join(", ", own.Order())}", true);
+            : ($"slot {slot} has none of the host's network addresses: {string.Join(", ", nics[slot])}, "
+                + $"the host has {string.Join(", ", own.Order())}", true);
     }
 }

@@ -21,15 +21,16 @@ internal enum MayWrite
 /// </summary>
 internal sealed class WriteCheck(ModularServerChassis chassis, int slot)
 {
-    public async Task<(MayWrite May, string Said)> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<(MayWrite May, string Said)> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         var began = chassis.Time.GetTimestamp();
         var lamp = ChassisObjects.IdentifyLamp(slot);
-        var read = await chassis.Manager.GetAsync([lamp], patience, cancel);
+        var read = await chassis.Manager.GetAsync([lamp], timeout, cancel);
         // Write only if the lamp is off. A lamp that somebody has lit stays lit, and an unexpected value is not sent back.
         if (read is not SnmpAnswer.Response { Error: SnmpError.None, Binds: [{ Value: SnmpValue.Integer { Number: 0 } off }] })
             return (MayWrite.NotKnown, "whether the user may write is not known");
-        var answer = await chassis.Manager.SetAsync([new VarBind(lamp, off)], null, patience - chassis.Time.GetElapsedTime(began), cancel: cancel);
+        var answer =
+            await chassis.Manager.SetAsync([new VarBind(lamp, off)], null, timeout - chassis.Time.GetElapsedTime(began), cancel: cancel);
         return answer switch
         {
             SnmpAnswer.Response { Error: SnmpError.None } => (MayWrite.Yes, ""),

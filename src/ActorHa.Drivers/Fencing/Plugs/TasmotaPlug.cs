@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Fencing.Plugs;
 /// <summary>A relay of a device with the Tasmota firmware, by its commands over HTTP.</summary>
 public sealed class TasmotaPlug : SmartPlug
 {
-    private const int MostRelays = 32, Rules = 3;
+    private const int MaxRelays = 32, Rules = 3;
 
     private readonly JsonEndpoint _endpoint;
     private readonly string _login;
@@ -23,7 +23,7 @@ public sealed class TasmotaPlug : SmartPlug
         : base(options, password, time)
     {
         // Power0 would switch all relays.
-        _relay = int.Parse(plug) is >= 1 and <= MostRelays and var relay ? relay : throw new FormatException($"there is no relay {plug}");
+        _relay = int.Parse(plug) is >= 1 and <= MaxRelays and var relay ? relay : throw new FormatException($"there is no relay {plug}");
         _login = password is null ? "" : $"user=admin&password={Uri.EscapeDataString(password)}&";
         _endpoint = new(Address, options);
     }

@@ -13,7 +13,7 @@ internal sealed record RedfishSystem(string Path, IReadOnlyList<string> Chassis)
     /// <summary>The plug for a BMC with one system.</summary>
     public const string OnlyOne = "-";
 
-    private const int MostChassis = 8;
+    private const int MaxChassis = 8;
 
     /// <exception cref="DeviceException">There is no such system.</exception>
     public static async Task<RedfishSystem> FindAsync(RedfishSession session, string plug, CancellationToken cancel)
@@ -23,7 +23,7 @@ internal sealed record RedfishSystem(string Path, IReadOnlyList<string> Chassis)
         if (all.Where(path => plug == OnlyOne || IdOf(path) == plug).ToList() is not [var own])
             throw new DeviceException($"its systems are [{string.Join(", ", all.Select(IdOf))}]: the plug must be one of them");
         List<string> chassis = [];
-        foreach (var path in Paths((await session.GetAsync(own, cancel)).At("Links", "Chassis")).Take(MostChassis))
+        foreach (var path in Paths((await session.GetAsync(own, cancel)).At("Links", "Chassis")).Take(MaxChassis))
         {
             var found = await session.GetAsync(path, cancel);
             var isOwn = all.Count == 1 || (Paths(found.At("Links", "ComputerSystems")) is [var only] && IdOf(only) == IdOf(own));

@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Fencing.Watchdog;
 public sealed class LinuxWatchdog : IWatchdogDevice
 {
     // Writing any character feeds the watchdog. A V just before closing stops the timer, if the driver allows that.
-    private static readonly byte[] Food = "k"u8.ToArray();
+    private static readonly byte[] KeepAlive = "k"u8.ToArray();
     private static readonly byte[] Magic = "V"u8.ToArray();
 
     private readonly string _device;
@@ -49,7 +49,8 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new WatchdogException($"{_device} cannot be opened (another program may hold it: systemd's RuntimeWatchdogSec, watchdog-mux): {e.Message}", e);
+            throw new WatchdogException(
+                $"{_device} cannot be opened (another program may hold it: systemd's RuntimeWatchdogSec, watchdog-mux): {e.Message}", e);
         }
         var (options, identity) = Ask(d => _calls.GetSupport(d));
         var magic = (options & WatchdogCalls.MagicClose) != 0;
@@ -72,7 +73,7 @@ public sealed class LinuxWatchdog : IWatchdogDevice
     }
 
     /// <inheritdoc/>
-    public void Feed() => Write(Food);
+    public void Feed() => Write(KeepAlive);
 
     /// <inheritdoc/>
     public bool Release()
@@ -84,7 +85,9 @@ public sealed class LinuxWatchdog : IWatchdogDevice
         return true;
     }
 
-    /// <summary>Closes the device. Without <see cref="Release"/> the timer runs on; the kernel restarts it once more at the closing.</summary>
+    /// <summary>
+    /// Closes the device. Without <see cref="Release"/> the timer runs on; the kernel restarts it once more at the closing.
+    /// </summary>
     public void Dispose()
     {
         _open?.Dispose();

@@ -76,7 +76,8 @@ internal sealed class WatchdogCalls : IWatchdogCalls
     /// <summary>Reads a struct watchdog_info.</summary>
     public static (uint Options, string Identity) Parse(ReadOnlySpan<byte> info)
     {
-        var options = BitConverter.IsLittleEndian ? BinaryPrimitives.ReadUInt32LittleEndian(info) : BinaryPrimitives.ReadUInt32BigEndian(info);
+        var options =
+            BitConverter.IsLittleEndian ? BinaryPrimitives.ReadUInt32LittleEndian(info) : BinaryPrimitives.ReadUInt32BigEndian(info);
         var identity = info[8..InfoSize];
         var end = identity.IndexOf((byte)0);
         return (options, Encoding.ASCII.GetString(end < 0 ? identity : identity[..end]));

@@ -26,7 +26,7 @@ internal interface IGuestLifecycle
     /// <exception cref="IOException">
     /// The VM did not start; the message says why. Other exceptions from files and programs mean the same.
     /// </exception>
-    Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn);
+    Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart);
 
     /// <summary>Presses the guest's power button, without waiting for its exit. False if that fails: the VM is then killed.</summary>
     Task<bool> PressPowerButtonAsync(WatchedVm vm, CancellationToken cancel);

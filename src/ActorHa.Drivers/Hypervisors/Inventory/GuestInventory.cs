@@ -12,7 +12,7 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
     private const string PlainQemu = "qemu";
 
     /// <summary>Anybody on the host can give a process any arguments, and the list goes into the journal.</summary>
-    private const int LongestName = 128, LongestDisk = 1024, MostDisks = 64;
+    private const int MaxNameLength = 128, MaxDiskLength = 1024, MaxDisks = 64;
 
     private readonly ImmutableArray<HypervisorGuests> _files = [.. backends.Select(backend => new HypervisorGuests(backend))];
     private readonly GuestDiskIds _diskIds = new(new StorageSystem());
@@ -54,12 +54,12 @@ internal sealed class GuestInventory(IReadOnlyList<IGuestInventory> backends)
     {
         if (process.Name is null && process.Disks.IsEmpty) return null;
         if (process.Claimed is { IsLauncher: true }) return null;
-        var name = Cut(process.Name is { Length: > 0 } given ? given : $"pid {process.Pid}", LongestName);
+        var name = Cut(process.Name is { Length: > 0 } given ? given : $"pid {process.Pid}", MaxNameLength);
         return new HostGuest(process.Claimed?.Driver ?? PlainQemu, process.Claimed?.Id ?? name, name)
         {
             Identity = process.Claimed?.Identity ?? "",
             MemoryMb = process.MemoryMb,
-            Disks = new(process.Disks.Names.Take(MostDisks).Select(disk => Cut(disk, LongestDisk))),
+            Disks = new(process.Disks.Names.Take(MaxDisks).Select(disk => Cut(disk, MaxDiskLength))),
         };
     }
 

@@ -84,7 +84,7 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
         if (PlaceOf(vm).IsHere) _arrived.TryRemove(vm, out _);
         else if (HasArrived(vm)) return "";
         var kept = new KeptDefinition(domain.Definition());
-        if (definedAs != ids.NameFor(connection, vm)) return SayChanged(definedAs, "under another name");
+        if (definedAs != ids.NameFor(connection, vm)) return IgnoredEditMessage(definedAs, "under another name");
         var isCurrent = kept.IsMadeOf(Wanted(vm, definition, definedAs));
         if (IsChangedByPerson(vm, kept, definition)) return PassOn(vm, kept, definition, definedAs, isCurrent);
         if (IsGuarded(vm) && !PlaceOf(vm).IsSettled) return "";
@@ -156,19 +156,19 @@ internal sealed class DefinitionKeeper(LibvirtOptions options, MemberName host, 
         if (Overlays.Over(DomainText.Read(definition, vm, host, Epoch.None), kept.Domain) is { } overlay)
             return $"a snapshot that was taken on {host} while it was stopped has given it the image {overlay}, which the cluster "
                 + $"does not know yet: start it there with \"virsh start {definedAs}\", and on no other host";
-        if (!IsToKeep(vm)) return SayChanged(definedAs, "on a host where it does not belong, or without the hook");
+        if (!IsToKeep(vm)) return IgnoredEditMessage(definedAs, "on a host where it does not belong, or without the hook");
         var earlier = _passedOn.GetValueOrDefault(vm, []);
         // Adopting an edit of an old definition would undo what the cluster has changed since.
         if (!isCurrent && !earlier.Contains(definition.Trim()))
-            return SayChanged(definedAs, "from a text that is not the cluster's newest");
+            return IgnoredEditMessage(definedAs, "from a text that is not the cluster's newest");
         var edited = DomainEdits.ForConfiguration(kept.Domain, vm, host);
-        if (DomainEdits.WhyNotFollow(definition, edited) is { } why) return SayChanged(definedAs, why);
+        if (DomainEdits.WhyNotFollow(definition, edited) is { } why) return IgnoredEditMessage(definedAs, why);
         _passedOn[vm] = [.. earlier.Union([edited]).TakeLast(8)];
         if (PlaceOf(vm).IsSettled) _edits[vm] = new(definition, edited);
         return "";
     }
 
-    private string SayChanged(string definedAs, string how) =>
+    private string IgnoredEditMessage(string definedAs, string how) =>
         $"it was defined or edited in libvirt on {host} (virsh edit, virsh define) {how}, so ActorHa's own starts ignore that: "
         + $"change the cluster's configuration instead, then type \"virsh undefine --keep-nvram {definedAs}\" there";
 

@@ -92,26 +92,26 @@ internal sealed class DomainDefinitionManager(
         // Read the snapshot records first: once a domain has no definition, libvirt drops them when it stops.
         follower.SyncRecords(connection);
         var defined = connection.Defined();
-        var said = new List<VmDescription>();
+        var descriptions = new List<VmDescription>();
         foreach (var (vm, definition) in Vms)
         {
             if (namesakes.Exists(vm))
             {
-                said.Add(Describe(vm, NoteObstacle(vm, NamesakeDomains.Obstacle(vm))));
+                descriptions.Add(Describe(vm, NoteObstacle(vm, NamesakeDomains.Obstacle(vm))));
                 continue;
             }
 
             var ofDefinition = Look(connection, vm, definition, ids.DefinedAs(vm, defined));
             string[] troubles = [ofDefinition, WhyNoStart(connection, vm, definition), follower.TroubleOf(vm)];
             var trouble = string.Join("; ", troubles.Where(one => one.Length > 0));
-            said.Add(Describe(vm, trouble) with { Origin = OriginOf(vm), Edit = _keeper.TakeEdit(vm) });
+            descriptions.Add(Describe(vm, trouble) with { Origin = OriginOf(vm), Edit = _keeper.TakeEdit(vm) });
         }
 
         foreach (var vm in Taken)
             if (IsSurelyManaged(vm, false)) GiveBack(connection, vm);
-        said.AddRange(Due().Where(vm => vm.IsDone && !Vms.ContainsKey(vm.Vm))
+        descriptions.AddRange(Due().Where(vm => vm.IsDone && !Vms.ContainsKey(vm.Vm))
             .Select(vm => new VmDescription(vm.Vm, 0, null, "") { IsDefinedAgain = true }));
-        return said;
+        return descriptions;
     }
 
     /// <summary>Describes every VM as unable to start here, for the same reason.</summary>

@@ -38,9 +38,9 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
         _pressedByOthers.TryGetValue(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < shutdownTimeout;
 
     /// <summary>Applies one of libvirt's events.</summary>
-    internal void Hear(VmName vm, DomainEvent told)
+    internal void Hear(VmName vm, DomainEvent domainEvent)
     {
-        switch (told.Kind)
+        switch (domainEvent.Kind)
         {
             case DomainEventKind.PowerButton:
                 var isOurs = _pressedByUs.TryRemove(vm, out var pressed) && Stopwatch.GetElapsedTime(pressed) < OwnPressWithin;
@@ -53,7 +53,7 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
             case DomainEventKind.Suspended:
                 Of(vm).IsPaused = true;
                 break;
-            case DomainEventKind.Shutdown when told.Detail == ShutDownByHost:
+            case DomainEventKind.Shutdown when domainEvent.Detail == ShutDownByHost:
                 Of(vm).Why.TrySetResult("host-signal");
                 break;
             case DomainEventKind.Shutdown:
@@ -62,14 +62,15 @@ internal sealed class DomainExitReasons(TimeSpan shutdownTimeout)
                 Of(vm).By.TrySetResult(IsShuttingDown(vm) ? OperationKind.Stop : null);
                 break;
             case DomainEventKind.Stopped:
-                Of(vm).Why.TrySetResult(WhyStopped(told.Detail));
+                Of(vm).Why.TrySetResult(WhyStopped(domainEvent.Detail));
                 // A migration pauses the guest before the target takes it over. Whatever ends the process then, the copy may live.
-                Of(vm).Moved.TrySetResult(told.Detail == Migrated || Of(vm).IsPaused);
-                Of(vm).By.TrySetResult(TaskThatStopped(told.Detail));
+                Of(vm).Moved.TrySetResult(domainEvent.Detail == Migrated || Of(vm).IsPaused);
+                Of(vm).By.TrySetResult(TaskThatStopped(domainEvent.Detail));
                 break;
         }
 
-        if (told.Kind is DomainEventKind.Started or DomainEventKind.Stopped or DomainEventKind.Reset) _pressedByOthers.TryRemove(vm, out _);
+        if (domainEvent.Kind is DomainEventKind.Started or DomainEventKind.Stopped or DomainEventKind.Reset)
+            _pressedByOthers.TryRemove(vm, out _);
     }
 
     /// <summary>Why the present run ended. Completes when libvirt reports the exit, which may be never.</summary>

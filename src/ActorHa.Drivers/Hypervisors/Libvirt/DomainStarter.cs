@@ -7,16 +7,16 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// <summary>ActorHa's own start of a domain: from the cluster's definition, or from a managed save.</summary>
 internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Permits permits, DomainFollower follower)
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Starts the domain. Returns null when it runs, or else the reason why a person has to act.</summary>
     /// <exception cref="IOException">The domain did not start.</exception>
-    internal string? Start(LibvirtConnection connection, StartOrder order, string name, string xml, CancellationToken mayGoOn)
+    internal string? Start(LibvirtConnection connection, StartOrder order, string name, string xml, CancellationToken cancelStart)
     {
         using var permit = permits.Lay("libvirt", name, order.Epoch);
         using var found = connection.Find(name);
         // The lookup may have blocked for long, while libvirt called the hook for somebody else's start.
-        if (mayGoOn.IsCancellationRequested) throw new IOException("the start was cancelled");
+        if (cancelStart.IsCancellationRequested) throw new IOException("the start was cancelled");
         if (found is { IsActive: false, IsPersistent: true } domain)
         {
             var kept = new KeptDefinition(domain.Definition());
@@ -76,7 +76,7 @@ internal sealed class DomainStarter(LibvirtOptions options, MemberName host, Per
     private void Create(LibvirtConnection connection, string xml)
     {
         // libvirt's calls block, so a start has a thread of its own, which may sleep.
-        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(Soon))
+        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryInterval))
         {
             try
             {

@@ -115,21 +115,21 @@ internal static class DomainText
         // The definition may have been copied from a domain that ActorHa had started or defined.
         KeptDefinition.RemoveMark(WithoutEntries(domain, EpochEntry, KeptEntry, VmEntry));
         domain.SetElementValue("name", vm.Value);
-        if (domain.Element("uuid") is null) domain.Add(new XElement("uuid", new Guid(Invented(vm, "uuid").AsSpan(0, 16))));
+        if (domain.Element("uuid") is null) domain.Add(new XElement("uuid", new Guid(DerivedBytes(vm, "uuid").AsSpan(0, 16))));
         var card = 0;
         foreach (var network in domain.Elements("devices").Elements("interface"))
         {
             card++;
             // 52:54:00 is QEMU's own.
             if (network.Element("mac") is not null) continue;
-            var address = $"52:54:00:{Octets(Invented(vm, $"mac {card}"))}";
+            var address = $"52:54:00:{Octets(DerivedBytes(vm, $"mac {card}"))}";
             network.Add(new XElement("mac", new XAttribute("address", address)));
         }
 
         return domain;
     }
 
-    private static byte[] Invented(VmName vm, string what) => SHA256.HashData(Encoding.UTF8.GetBytes($"{what} of {vm}"));
+    private static byte[] DerivedBytes(VmName vm, string what) => SHA256.HashData(Encoding.UTF8.GetBytes($"{what} of {vm}"));
 
     private static string Octets(byte[] hash) => $"{hash[0]:x2}:{hash[1]:x2}:{hash[2]:x2}";
 

@@ -10,17 +10,17 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 /// <param name="folder">Where the hook leaves its markers.</param>
 /// <param name="options">The libvirt driver's settings.</param>
-/// <param name="line">This host's libvirt.</param>
+/// <param name="client">This host's libvirt.</param>
 /// <param name="ids">Which VM a domain is.</param>
-internal sealed class GrantedStarts(string folder, LibvirtOptions options, LibvirtClient line, DomainIds ids)
+internal sealed class GrantedStarts(string folder, LibvirtOptions options, LibvirtClient client, DomainIds ids)
 {
     private const string Extension = ".starting";
 
     /// <summary>The hook gives up before this. Later, its process id may be another program's.</summary>
-    private static readonly TimeSpan LongestHook = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxHookTime = TimeSpan.FromMinutes(1);
 
     // The markers of starts that have finished. Their files stay, because the hook may be replacing one at any moment.
-    private readonly ConcurrentDictionary<string, Marker> _over = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Marker> _finished = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SingleFlightWorker<bool>> _questions = new(StringComparer.Ordinal);
 
     /// <summary>The VMs for which a process may still appear. A daemon that does not answer in time leaves its starts open.</summary>
@@ -34,18 +34,18 @@ internal sealed class GrantedStarts(string folder, LibvirtOptions options, Libvi
 
     private async Task<bool> IsOpenAsync(string name, TimeSpan timeout)
     {
-        if (Read(name) is not { } marker || _over.GetValueOrDefault(name) == marker) return false;
+        if (Read(name) is not { } marker || _finished.GetValueOrDefault(name) == marker) return false;
         // libvirt holds the domain's lock while the hook runs, so a question would only wait.
         if (marker.IsAsking) return true;
         var question = _questions.GetOrAdd(name, _ => new SingleFlightWorker<bool>(() => Ask(name))).Ask();
         await Task.WhenAny(question, Task.Delay(timeout));
-        return _over.GetValueOrDefault(name) != Read(name);
+        return _finished.GetValueOrDefault(name) != Read(name);
     }
 
     private bool Ask(string name)
     {
         if (Read(name) is not { IsAsking: false } marker || !IsOver(name)) return false;
-        _over[name] = marker;
+        _finished[name] = marker;
         return true;
     }
 
@@ -53,7 +53,7 @@ internal sealed class GrantedStarts(string folder, LibvirtOptions options, Libvi
     {
         try
         {
-            return line.Ask(connection =>
+            return client.Ask(connection =>
             {
                 // A domain is active from before the hook is called.
                 using var domain = connection.Find(name);
@@ -83,6 +83,6 @@ internal sealed class GrantedStarts(string folder, LibvirtOptions options, Libvi
 
     private sealed record Marker(DateTime Written, string Pid)
     {
-        internal bool IsAsking => Pid.Length > 0 && DateTime.UtcNow - Written < LongestHook && Directory.Exists($"/proc/{Pid}");
+        internal bool IsAsking => Pid.Length > 0 && DateTime.UtcNow - Written < MaxHookTime && Directory.Exists($"/proc/{Pid}");
     }
 }

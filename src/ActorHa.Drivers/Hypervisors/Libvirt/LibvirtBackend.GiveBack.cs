@@ -12,11 +12,11 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public async Task<string?> GiveBackAsync(IReadOnlyList<VmName> autostart, CancellationToken cancel)
     {
-        if (!_keeper.IsIdle) await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
-        if (_keeper.Taken is { Count: > 0 } left) return $"libvirt has not taken back the definition of {string.Join(", ", left)} yet";
+        if (!_definitions.IsIdle) await _look.Ask().WaitAsync(_options.Patience * 4, cancel);
+        if (_definitions.Taken is { Count: > 0 } left) return $"libvirt has not taken back the definition of {string.Join(", ", left)} yet";
         if (autostart.Count == 0) return null;
         _autostart = autostart;
-        _autostarter ??= new(() => _line.Ask(connection => _keeper.RestoreAutostart(connection, _autostart)));
+        _autostarter ??= new(() => _client.Ask(connection => _definitions.RestoreAutostart(connection, _autostart)));
         var isDone = await _autostarter.Ask().WaitAsync(_options.Patience * 4, cancel);
         return isDone ? null : "autostart is not turned on without quorum";
     }
@@ -25,9 +25,9 @@ internal sealed partial class LibvirtBackend
     public void KnowGivenBack(IReadOnlyDictionary<VmName, GivenBackVm> givenBack)
     {
         _ids.KnowReleased(givenBack.Where(vm => vm.Value.Release is not null).Select(vm => vm.Key));
-        _keeper.Know(givenBack);
+        _definitions.Know(givenBack);
     }
 
     /// <inheritdoc/>
-    public bool HadAutostart(VmName vm) => _keeper.HadAutostart(vm);
+    public bool HadAutostart(VmName vm) => _definitions.HadAutostart(vm);
 }

@@ -29,7 +29,7 @@ internal sealed partial class LibvirtBackend
         }
         catch (TimeoutException)
         {
-            return new(ProbeOutcome.Unknown, Silent);
+            return new(ProbeOutcome.Unknown, NoAnswerMessage);
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed partial class LibvirtBackend
     {
         var name = vm.Process.Vm;
         if (_resumes.GetValueOrDefault(name) is { IsCompleted: false }) return false;
-        return await (_resumes[name] = LibvirtClient.OnThread(() => _line.Ask(Resume))).WaitAsync(cancel);
+        return await (_resumes[name] = LibvirtClient.OnThread(() => _client.Ask(Resume))).WaitAsync(cancel);
 
         bool Resume(LibvirtConnection connection)
         {
@@ -57,7 +57,7 @@ internal sealed partial class LibvirtBackend
     {
         try
         {
-            return _line.Ask(connection =>
+            return _client.Ask(connection =>
             {
                 using var domain = connection.Find(name);
                 domain?.PingGuestAgent((int)Math.Ceiling(timeout.TotalSeconds));

@@ -16,7 +16,7 @@ internal sealed partial class LibvirtBackend
     {
         var byUuid = Guid.TryParse(guest.Identity, out var uuid) ? _ids.VmOf(uuid) : null;
         var named = new VmName(guest.Id);
-        if (!_keeper.Vms.ContainsKey(named)) return byUuid;
+        if (!_definitions.Vms.ContainsKey(named)) return byUuid;
         return byUuid is null && _namesakes.Exists(named) ? null : named;
     }
 
@@ -29,5 +29,5 @@ internal sealed partial class LibvirtBackend
     /// <inheritdoc/>
     public string? WhyNoStart(VmName vm, string definition) => _namesakes.Exists(vm)
         ? NamesakeDomains.Obstacle(vm)
-        : _line.Ask(connection => new LibvirtPreflight(_host).WhyNot(connection, vm, definition));
+        : _client.Ask(connection => new LibvirtPreflight(_host).WhyNot(connection, vm, definition));
 }

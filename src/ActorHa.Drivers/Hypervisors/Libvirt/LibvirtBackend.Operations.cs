@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed partial class LibvirtBackend
 {
     /// <summary>How long a scan waits for the daemon to say whether a start has finished.</summary>
-    private static readonly TimeSpan StartQuestion = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan StartQueryTimeout = TimeSpan.FromMilliseconds(200);
 
     private volatile IReadOnlyDictionary<VmName, VmPlace> _places = new Dictionary<VmName, VmPlace>();
 
@@ -21,15 +21,15 @@ internal sealed partial class LibvirtBackend
     public void KnowPlaces(IReadOnlyDictionary<VmName, VmPlace> places)
     {
         _places = places;
-        if (_keeper.Know(places)) _ = DescribeAsync(CancellationToken.None);
+        if (_definitions.Know(places)) _ = DescribeAsync(CancellationToken.None);
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<VmName, VmActivity>> ActivitiesAsync(TimeSpan readTimeout)
     {
         // Check the pending starts first: one that has finished by now has written its status file.
-        var starting = await _granted.OpenAsync(StartQuestion);
-        return _keeper.Vms.Keys.ToDictionary(vm => vm, vm => ActivityOf(vm, starting.Contains(vm) || _starts.IsOpen(vm)));
+        var starting = await _granted.OpenAsync(StartQueryTimeout);
+        return _definitions.Vms.Keys.ToDictionary(vm => vm, vm => ActivityOf(vm, starting.Contains(vm) || _starts.IsOpen(vm)));
     }
 
     private VmActivity ActivityOf(VmName vm, bool isStarting)
@@ -40,7 +40,7 @@ internal sealed partial class LibvirtBackend
         if (status is null || !Directory.Exists($"/proc/{status.Pid}"))
             return new VmActivity { IsBusy = isStarting, EndedBy = status is null ? Hibernation(vm) : null, WasMigrated = HasLeft(vm) };
         var task = _migration.IsSending(vm) ? null : LibvirtTasks.OfJob(status.Job);
-        if (_ends.IsShuttingDown(vm)) task ??= LibvirtTasks.Of(OperationKind.Stop);
+        if (_exitReasons.IsShuttingDown(vm)) task ??= LibvirtTasks.Of(OperationKind.Stop);
         return new VmActivity { Task = task, IsBusy = isStarting || task is not null || status.Job.Length > 0 };
     }
 
@@ -51,7 +51,7 @@ internal sealed partial class LibvirtBackend
     private bool HasLeft(VmName vm)
     {
         var hasLeft = _migrated.HasLeft(vm);
-        if (_keeper.IsCurrent && _places.GetValueOrDefault(vm) is { IsHere: false, IsSettled: true }) _migrated.Forget(vm);
+        if (_definitions.IsCurrent && _places.GetValueOrDefault(vm) is { IsHere: false, IsSettled: true }) _migrated.Forget(vm);
         return hasLeft;
     }
 
@@ -66,8 +66,8 @@ internal sealed partial class LibvirtBackend
     public async Task<HypervisorTask?> EndedByAsync(VmProcess process)
     {
         if (_migration.IsConfirmed(process)) return null;
-        if (!_line.Hears) return Hibernation(process.Vm);
-        return await _ends.TaskAsync(process.Vm) is { } kind ? LibvirtTasks.Of(kind) : null;
+        if (!_client.Hears) return Hibernation(process.Vm);
+        return await _exitReasons.TaskAsync(process.Vm) is { } kind ? LibvirtTasks.Of(kind) : null;
     }
 
     /// <inheritdoc/>

@@ -17,24 +17,24 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// The daemon may still hold a start request of an agent that has died. It has read that request before its first answer to this agent,
     /// and the start becomes visible well within this time.
     /// </summary>
-    private static readonly TimeSpan Leftover = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeftoverStartWindow = TimeSpan.FromSeconds(1);
 
-    private const string Silent = "libvirt does not answer (\"systemctl restart libvirtd\" leaves its VMs running)";
+    private const string NoAnswerMessage = "libvirt does not answer (\"systemctl restart libvirtd\" leaves its VMs running)";
 
-    private static readonly TimeSpan Again = TimeSpan.FromMilliseconds(300);
-    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PressRetryInterval = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly LibvirtOptions _options;
     private readonly MemberName _host;
     private readonly Permits _permits;
-    private readonly LibvirtClient _line;
+    private readonly LibvirtClient _client;
     private readonly DomainIds _ids = new();
     private readonly NamesakeDomains _namesakes;
     private readonly DomainFiles _files;
     private readonly MigratedDomains _migrated;
-    private readonly DomainDefinitionManager _keeper;
+    private readonly DomainDefinitionManager _definitions;
     private readonly DomainFollower _follower;
-    private readonly DomainExitReasons _ends;
+    private readonly DomainExitReasons _exitReasons;
     private readonly DomainStarter _starter;
     private readonly GrantedStarts _granted;
     private readonly LibvirtMigration _migration;
@@ -52,18 +52,18 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         _options = options;
         _host = host;
         _permits = new Permits(runtimeDirectory);
-        _ends = new DomainExitReasons(options.ShutdownTimeout);
-        _line = new LibvirtClient(options.Uri, Hear);
+        _exitReasons = new DomainExitReasons(options.ShutdownTimeout);
+        _client = new LibvirtClient(options.Uri, OnDomainEvent);
         _follower = new DomainFollower(
-            new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _line, (vm, news) => _processes.Tell(vm, news)));
+            new FollowingParts(host, options.RuntimeDirectory, runtimeDirectory, _client, (vm, news) => _processes.Tell(vm, news)));
         _namesakes = new NamesakeDomains(options, _ids);
         _files = new DomainFiles(options, Driver);
         _migrated = new MigratedDomains(options.LogDirectory, Path.Combine(runtimeDirectory, Permits.Folder, Driver));
-        _keeper = new DomainDefinitionManager(options, host, _ids, _namesakes, _follower);
+        _definitions = new DomainDefinitionManager(options, host, _ids, _namesakes, _follower);
         _starter = new DomainStarter(options, host, _permits, _follower);
-        _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _line, _ids);
-        _migration = new LibvirtMigration(options, _line, _follower, _namesakes, _ids);
-        _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _line.Ask(_keeper.Look));
+        _granted = new GrantedStarts(Path.Combine(runtimeDirectory, Permits.Folder, Driver), options, _client, _ids);
+        _migration = new LibvirtMigration(options, _client, _follower, _namesakes, _ids);
+        _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(() => _client.Ask(_definitions.Look));
     }
 
     /// <inheritdoc/>
@@ -83,14 +83,14 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         foreach (var vm in definitions.Keys) _ours[vm] = true;
         _ids.Know(definitions);
         _follower.Know(definitions);
-        _keeper.Know(definitions);
+        _definitions.Know(definitions);
     }
 
     /// <inheritdoc/>
     public void KnowNames(IReadOnlyDictionary<VmName, string> names) => _ids.KnowNames(names);
 
     /// <inheritdoc/>
-    public void Confirm(bool isCurrent) => _keeper.Confirm(isCurrent);
+    public void Confirm(bool isCurrent) => _definitions.Confirm(isCurrent);
 
     /// <inheritdoc/>
     public LiveDisks? DisksOf(VmName vm) => _follower.Of(vm)?.Disks;
@@ -136,7 +136,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     }
 
     /// <inheritdoc/>
-    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart)
     {
         _ours[order.Vm] = true;
         var xml = DomainText.ForStart(order.Definition, order.Vm, _host, order.Epoch);
@@ -145,18 +145,18 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         string? Start(LibvirtConnection connection)
         {
             // Connecting may have hung for long. Do not start the VM if the caller has given up meanwhile.
-            if (mayGoOn.IsCancellationRequested) return "the start was cancelled";
+            if (cancelStart.IsCancellationRequested) return "the start was cancelled";
             if (Stopwatch.GetElapsedTime(asked) >= _options.StartPatience) return "libvirt did not answer in time";
             // A failure, and not a wait: another host can run the VM.
             if (_namesakes.Exists(order.Vm)) return NamesakeDomains.Obstacle(order.Vm);
-            _ends.Begin(order.Vm);
+            _exitReasons.Begin(order.Vm);
             _migrated.Forget(order.Vm);
             var name = _ids.NameFor(connection, order.Vm);
-            blocked = _starter.Start(connection, order, name, xml, mayGoOn);
+            blocked = _starter.Start(connection, order, name, xml, cancelStart);
             return blocked;
         }
 
-        var answer = await _starts.RunAsync(order, () => _line.Ask(Start), mayGoOn);
+        var answer = await _starts.RunAsync(order, () => _client.Ask(Start), cancelStart);
         if (blocked is not null) return answer with { IsBlocked = true };
         if (!answer.Started) return ImageLocks.Judge(answer);
         // The guest runs: a failover does not wait for its records.
@@ -172,7 +172,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
             var name = vm.Process.Id ?? vm.Process.Vm.Value;
             if (await LibvirtClient.OnThread(() => Press(vm.Process.Vm, name, cancel)).WaitAsync(cancel) is { } known) return known;
             // libvirt's daemon may only be restarting. Keep trying during the grace period.
-            await Task.Delay(Again, cancel);
+            await Task.Delay(PressRetryInterval, cancel);
         }
     }
 
@@ -181,14 +181,14 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         try
         {
-            return _line.Ask<bool?>(connection =>
+            return _client.Ask<bool?>(connection =>
             {
                 using var domain = connection.Find(name);
                 if (domain is null) return false;
                 // After a cancellation, the press might reach a later run of the VM.
                 if (cancel.IsCancellationRequested) return true;
                 Wake(domain, name);
-                _ends.ExpectPress(vm);
+                _exitReasons.ExpectPress(vm);
                 domain.PressPowerButton();
                 return true;
             });
@@ -213,7 +213,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     {
         // libvirt's event would come only after the target has taken the guest over.
         if (_migration.IsConfirmed(process)) return Task.FromResult<string?>(DomainExitReasons.WasMigrated);
-        return _line.Hears ? _ends.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
+        return _client.Hears ? _exitReasons.WhyAsync(process.Vm) : Task.FromResult<string?>(null);
     }
 
     /// <inheritdoc/>
@@ -230,7 +230,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         if (_migration.IsConfirmed(process) || _migrated.LogSaysMigrated(process.Id ?? process.Vm.Value)) return Departure.Migrated;
         if (status is { MayBeMoving: true }) return Departure.Possible;
         if (isFinal) return Departure.None;
-        return !_line.Hears || await _ends.MayHaveMovedAsync(process.Vm) ? Departure.Possible : Departure.None;
+        return !_client.Hears || await _exitReasons.MayHaveMovedAsync(process.Vm) ? Departure.Possible : Departure.None;
     }
 
     /// <inheritdoc/>
@@ -252,7 +252,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         }
         catch (TimeoutException)
         {
-            return Silent;
+            return NoAnswerMessage;
         }
     }
 
@@ -263,7 +263,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         if (_namesakes.Exists(vm)) return null;
         try
         {
-            return _line.Ask(connection => WhyHeld(connection, vm));
+            return _client.Ask(connection => WhyHeld(connection, vm));
         }
         catch (IOException e)
         {
@@ -280,9 +280,9 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
 
     private string? WhyHeld(LibvirtConnection connection, VmName vm)
     {
-        if (_line.Answers < Leftover) Thread.Sleep(Leftover - _line.Answers);
+        if (_client.Answers < LeftoverStartWindow) Thread.Sleep(LeftoverStartWindow - _client.Answers);
         // libvirt normally cleans up after a dead process within milliseconds.
-        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(Soon))
+        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < _options.Patience; Thread.Sleep(PollInterval))
         {
             if (!IsActive(NameOf(vm)) && !IsActive(_ids.NameFor(connection, vm))) return null;
         }
@@ -299,7 +299,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     /// <inheritdoc/>
     public async Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel)
     {
-        if (_keeper.IsIdle) return [];
+        if (_definitions.IsIdle) return [];
         try
         {
             // The timeout is long: no start waits for this call, and libvirt's first probe of a QEMU binary takes seconds.
@@ -307,11 +307,11 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
         }
         catch (TimeoutException)
         {
-            return _keeper.DescribeAll(Silent, isDaemonHung: true);
+            return _definitions.DescribeAll(NoAnswerMessage, isDaemonHung: true);
         }
         catch (IOException e)
         {
-            return _keeper.DescribeAll(e.Message, isDaemonHung: false);
+            return _definitions.DescribeAll(e.Message, isDaemonHung: false);
         }
     }
 
@@ -319,7 +319,7 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     public string Lacks(VmName vm, string definition)
     {
         var needs = new HostNeeds { IsProvidedAtStart = _processes.IsProvidedAtStart };
-        var (obstacle, isDaemonHung) = _keeper.ObstacleTo(vm);
+        var (obstacle, isDaemonHung) = _definitions.ObstacleTo(vm);
         LibvirtConnection? connection = null;
         try
         {
@@ -340,24 +340,25 @@ internal sealed partial class LibvirtBackend : IHypervisorBackend
     }
 
     /// <summary>Handles a domain's event, on the thread of libvirt's event loop.</summary>
-    private void Hear(DomainEvent told)
+    private void OnDomainEvent(DomainEvent domainEvent)
     {
-        var vm = _ids.VmOf(told.Domain);
-        if (!_ours.ContainsKey(vm) || (told.Domain == vm.Value && _namesakes.Exists(vm))) return;
-        if (told.Kind == DomainEventKind.Reset && _follower.Of(vm)?.Resets.IsNews() == true)
-            _processes.Tell(vm, GuestNews.Reset(byGuest: told.Detail == 1));
-        if (told.Kind == DomainEventKind.PowerButton && DomainStatus.Read(_options.RuntimeDirectory, told.Domain) is { IsRebooting: true })
-            told = told with { Kind = DomainEventKind.Reset };
-        if (told.Kind == DomainEventKind.IoError) _processes.Tell(vm, new(VmNoticeKind.IoError, $"I/O error on {told.Text}"));
-        else _follower.Changed(told.Domain);
-        _ends.Hear(vm, told);
+        var vm = _ids.VmOf(domainEvent.Domain);
+        if (!_ours.ContainsKey(vm) || (domainEvent.Domain == vm.Value && _namesakes.Exists(vm))) return;
+        if (domainEvent.Kind == DomainEventKind.Reset && _follower.Of(vm)?.Resets.IsNews() == true)
+            _processes.Tell(vm, GuestNews.Reset(byGuest: domainEvent.Detail == 1));
+        if (domainEvent.Kind == DomainEventKind.PowerButton
+            && DomainStatus.Read(_options.RuntimeDirectory, domainEvent.Domain) is { IsRebooting: true })
+            domainEvent = domainEvent with { Kind = DomainEventKind.Reset };
+        if (domainEvent.Kind == DomainEventKind.IoError) _processes.Tell(vm, new(VmNoticeKind.IoError, $"I/O error on {domainEvent.Text}"));
+        else _follower.Changed(domainEvent.Domain);
+        _exitReasons.Hear(vm, domainEvent);
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
         _follower.Dispose();
-        _line.Close();
+        _client.Close();
         return ValueTask.CompletedTask;
     }
 }

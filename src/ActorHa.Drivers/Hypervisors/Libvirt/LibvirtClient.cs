@@ -6,18 +6,18 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// The client of this host's libvirt. It opens a connection for each request, and keeps one for events, which it reopens when it is lost.
 /// Requests block while the daemon hangs, so make them with <see cref="OnThread"/>.
 /// </summary>
-internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
+internal sealed class LibvirtClient(string uri, Action<DomainEvent> onEvent)
 {
     private readonly Lock _opening = new();
     private LibvirtConnection? _events;
-    private long _answered;
+    private long _firstConnectedAt;
     private volatile bool _closed;
 
     /// <summary>Whether the connection for events is alive.</summary>
     internal bool Hears => Volatile.Read(ref _events)?.IsAlive == true;
 
     /// <summary>The time since this agent first connected to libvirt's daemon. A restart of the daemon does not reset it.</summary>
-    internal TimeSpan Answers => Stopwatch.GetElapsedTime(Interlocked.Read(ref _answered));
+    internal TimeSpan Answers => Stopwatch.GetElapsedTime(Interlocked.Read(ref _firstConnectedAt));
 
     /// <summary>Runs a request on a new connection.</summary>
     /// <exception cref="IOException">libvirt cannot be reached, or refuses; the message says why.</exception>
@@ -53,7 +53,7 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         // Closing calls the daemon, which may hang, so it has its own thread. The lock makes it wait for a connection that is being opened.
         _ = OnThread(() =>
         {
-            lock (_opening) GiveUp();
+            lock (_opening) CloseEventConnection();
             return true;
         });
     }
@@ -65,13 +65,13 @@ internal sealed class LibvirtClient(string uri, Action<DomainEvent> hear)
         {
             if (_closed) throw new IOException("the agent is stopping");
             if (_events is { IsAlive: true }) return;
-            GiveUp();
+            CloseEventConnection();
             var events = LibvirtConnection.Open(uri);
-            Interlocked.CompareExchange(ref _answered, Stopwatch.GetTimestamp(), 0);
+            Interlocked.CompareExchange(ref _firstConnectedAt, Stopwatch.GetTimestamp(), 0);
             Volatile.Write(ref _events, events);
-            events.Hear(hear);
+            events.Hear(onEvent);
         }
     }
 
-    private void GiveUp() => Interlocked.Exchange(ref _events, null)?.Dispose();
+    private void CloseEventConnection() => Interlocked.Exchange(ref _events, null)?.Dispose();
 }

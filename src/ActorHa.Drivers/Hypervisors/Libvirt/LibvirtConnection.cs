@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed partial class LibvirtConnection : IDisposable
 {
     private readonly ConnectionHandle _handle;
-    private IDisposable? _hearing;
+    private IDisposable? _subscription;
 
     private LibvirtConnection(ConnectionHandle handle) => _handle = handle;
 
@@ -51,7 +51,7 @@ internal sealed partial class LibvirtConnection : IDisposable
     }
 
     /// <summary>Subscribes to the events of all domains. The handler runs on libvirt's thread, and must not block.</summary>
-    internal void Hear(Action<DomainEvent> hear) => _hearing = LibvirtEvents.Hear(_handle, hear);
+    internal void Hear(Action<DomainEvent> onEvent) => _subscription = LibvirtEvents.Hear(_handle, onEvent);
 
     /// <summary>Starts a domain that libvirt forgets when it ends. Returns when it runs.</summary>
     internal void Create(string xml)
@@ -117,7 +117,7 @@ internal sealed partial class LibvirtConnection : IDisposable
     /// <summary>Closes the connection.</summary>
     public void Dispose()
     {
-        _hearing?.Dispose();
+        _subscription?.Dispose();
         _handle.Dispose();
     }
 }

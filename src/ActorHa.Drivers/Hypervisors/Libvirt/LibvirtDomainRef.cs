@@ -95,14 +95,14 @@ internal sealed partial class LibvirtDomainRef(DomainHandle handle) : IDisposabl
     {
         var records = withRecords ? LibvirtCalls.SnapshotRecords | LibvirtCalls.CheckpointRecords : 0;
         // An older libvirt, or one of its drivers, may not know these flags. Without flags it refuses if data would be lost.
-        uint[] words = hasTpm
+        uint[] flagSets = hasTpm
             ? [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm]
             : [LibvirtCalls.KeepNvram | LibvirtCalls.KeepTpm, LibvirtCalls.KeepNvram, 0];
-        foreach (var flags in words)
+        foreach (var flags in flagSets)
         {
             if (LibvirtCalls.virDomainUndefineFlags(handle, flags | records) == 0) return;
             var error = LibvirtException.Last();
-            if (flags == words[^1] || error.Code != LibvirtCalls.InvalidArgument) throw error;
+            if (flags == flagSets[^1] || error.Code != LibvirtCalls.InvalidArgument) throw error;
         }
     }
 

@@ -45,7 +45,7 @@ internal static unsafe class LibvirtEvents
     private const int TickMilliseconds = 1000;
 
     private static readonly Lazy<bool> Loop = new(Begin);
-    private static readonly ConcurrentDictionary<nint, Action<DomainEvent>> Hearers = new();
+    private static readonly ConcurrentDictionary<nint, Action<DomainEvent>> Handlers = new();
     private static long _last;
 
     /// <summary>Begins the loop; must come before the first connection is opened.</summary>
@@ -54,18 +54,18 @@ internal static unsafe class LibvirtEvents
 
     /// <summary>Subscribes to a connection's events until the result is disposed of.</summary>
     /// <exception cref="LibvirtException">libvirt refuses the subscription.</exception>
-    internal static IDisposable Hear(ConnectionHandle connection, Action<DomainEvent> hearer)
+    internal static IDisposable Hear(ConnectionHandle connection, Action<DomainEvent> handler)
     {
         var id = (nint)Interlocked.Increment(ref _last);
-        Hearers[id] = hearer;
-        var hearing = new Hearing(connection, id);
-        delegate* unmanaged[Cdecl]<nint, nint, int, int, nint, int> life = &OnLife;
+        Handlers[id] = handler;
+        var subscription = new Subscription(connection, id);
+        delegate* unmanaged[Cdecl]<nint, nint, int, int, nint, int> lifecycle = &OnLifecycle;
         delegate* unmanaged[Cdecl]<nint, nint, nint, nint, int, nint, nint, void> ioError = &OnIoError;
         delegate* unmanaged[Cdecl]<nint, nint, nint, int, int, nint, void> blockJob = &OnBlockJob;
         delegate* unmanaged[Cdecl]<nint, nint, nint, nint, void> device = &OnDevice;
         (int, nint)[] callbacks =
         [
-            (Lifecycle, (nint)life), (IoErrorWithReason, (nint)ioError), (BlockJob, (nint)blockJob),
+            (Lifecycle, (nint)lifecycle), (IoErrorWithReason, (nint)ioError), (BlockJob, (nint)blockJob),
             (DeviceAdded, (nint)device), (DeviceRemoved, (nint)device),
         ];
         foreach (var (kind, callback) in callbacks)
@@ -73,20 +73,20 @@ internal static unsafe class LibvirtEvents
             var number = LibvirtCalls.virConnectDomainEventRegisterAny(connection, 0, kind, callback, id, 0);
             if (number >= 0)
             {
-                hearing.Callbacks.Add(number);
+                subscription.Callbacks.Add(number);
                 continue;
             }
 
             var error = LibvirtException.Last();
-            hearing.Dispose();
+            subscription.Dispose();
             throw error;
         }
 
         // libvirt has no event for "virsh shutdown", so QEMU's is used. If this subscription is refused, the others still work.
         delegate* unmanaged[Cdecl]<nint, nint, nint, long, uint, nint, nint, void> monitor = &OnMonitor;
-        hearing.Monitor =
+        subscription.Monitor =
             LibvirtCalls.virConnectDomainQemuMonitorEventRegister(connection, 0, "^(POWERDOWN|RESET)$", (nint)monitor, id, 0, ByPattern);
-        return hearing;
+        return subscription;
     }
 
     private static bool Begin()
@@ -96,24 +96,24 @@ internal static unsafe class LibvirtEvents
         if (LibvirtCalls.virEventRegisterDefaultImpl() != 0) throw LibvirtException.Last();
         // The loop sleeps for ever once its last connection went, and a new one from another thread need not wake it.
         if (LibvirtCalls.virEventAddTimeout(TickMilliseconds, &OnTick, 0, 0) < 0) throw LibvirtException.Last();
-        new Thread(Turn) { IsBackground = true, Name = "libvirt" }.Start();
+        new Thread(RunLoop) { IsBackground = true, Name = "libvirt" }.Start();
         return true;
     }
 
-    private static void Turn()
+    private static void RunLoop()
     {
         while (true)
             // The call blocks until there is an event. After a failure, pause to avoid a busy loop.
             if (LibvirtCalls.virEventRunDefaultImpl() != 0) Thread.Sleep(TickMilliseconds);
     }
 
-    private static void Tell(nint hearer, nint domain, DomainEventKind kind, int detail, string text = "")
+    private static void Dispatch(nint handler, nint domain, DomainEventKind kind, int detail, string text = "")
     {
-        if (!Hearers.TryGetValue(hearer, out var tell)) return;
+        if (!Handlers.TryGetValue(handler, out var handle)) return;
         if (Marshal.PtrToStringUTF8(LibvirtCalls.virDomainGetName(domain)) is not { } name) return;
         try
         {
-            tell(new DomainEvent(name, kind, detail, text));
+            handle(new DomainEvent(name, kind, detail, text));
         }
         catch (Exception)
         {
@@ -132,33 +132,35 @@ internal static unsafe class LibvirtEvents
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnLife(nint connection, nint domain, int kind, int detail, nint hearer)
+    private static int OnLifecycle(nint connection, nint domain, int kind, int detail, nint handler)
     {
-        Tell(hearer, domain, (DomainEventKind)kind, detail);
+        Dispatch(handler, domain, (DomainEventKind)kind, detail);
         return 0;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void OnIoError(nint connection, nint domain, nint path, nint alias, int action, nint reason, nint hearer) =>
-        Tell(hearer, domain, DomainEventKind.IoError, action, $"{Marshal.PtrToStringUTF8(path)} {Marshal.PtrToStringUTF8(reason)}".Trim());
+    private static void OnIoError(nint connection, nint domain, nint path, nint alias, int action, nint reason, nint handler) =>
+        Dispatch(
+            handler, domain, DomainEventKind.IoError, action, $"{Marshal.PtrToStringUTF8(path)} {Marshal.PtrToStringUTF8(reason)}".Trim());
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void OnBlockJob(nint connection, nint domain, nint disk, int type, int status, nint hearer) =>
-        Tell(hearer, domain, DomainEventKind.BlockJob, status);
+    private static void OnBlockJob(nint connection, nint domain, nint disk, int type, int status, nint handler) =>
+        Dispatch(handler, domain, DomainEventKind.BlockJob, status);
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void OnDevice(nint connection, nint domain, nint alias, nint hearer) => Tell(hearer, domain, DomainEventKind.Device, 0);
+    private static void OnDevice(nint connection, nint domain, nint alias, nint handler) =>
+        Dispatch(handler, domain, DomainEventKind.Device, 0);
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void OnMonitor(nint connection, nint domain, nint name, long seconds, uint microseconds, nint details, nint hearer)
+    private static void OnMonitor(nint connection, nint domain, nint name, long seconds, uint microseconds, nint details, nint handler)
     {
         // libvirt passes the event's data on as compact JSON.
         var byGuest = Marshal.PtrToStringUTF8(details)?.Contains("\"guest\":true", StringComparison.Ordinal) == true;
         var kind = Marshal.PtrToStringUTF8(name) == "POWERDOWN" ? DomainEventKind.PowerButton : DomainEventKind.Reset;
-        Tell(hearer, domain, kind, byGuest ? 1 : 0);
+        Dispatch(handler, domain, kind, byGuest ? 1 : 0);
     }
 
-    private sealed class Hearing(ConnectionHandle connection, nint id) : IDisposable
+    private sealed class Subscription(ConnectionHandle connection, nint id) : IDisposable
     {
         internal List<int> Callbacks { get; } = [];
 
@@ -166,7 +168,7 @@ internal static unsafe class LibvirtEvents
 
         public void Dispose()
         {
-            Hearers.TryRemove(id, out _);
+            Handlers.TryRemove(id, out _);
             // Each callback holds a reference to the connection, even to one that is lost.
             foreach (var callback in Callbacks) _ = LibvirtCalls.virConnectDomainEventDeregisterAny(connection, callback);
             if (Monitor >= 0) _ = LibvirtCalls.virConnectDomainQemuMonitorEventDeregister(connection, Monitor);

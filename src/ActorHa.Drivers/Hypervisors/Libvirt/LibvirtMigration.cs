@@ -12,7 +12,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// connection. The target's guest stays paused until the source's daemon has confirmed the migration, and so can only end its process.
 /// </summary>
 internal sealed class LibvirtMigration(
-    LibvirtOptions options, LibvirtClient line, DomainFollower follower, NamesakeDomains namesakes, DomainIds ids)
+    LibvirtOptions options, LibvirtClient client, DomainFollower follower, NamesakeDomains namesakes, DomainIds ids)
     : IMigrationBackend
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
@@ -69,7 +69,7 @@ internal sealed class LibvirtMigration(
 
     /// <inheritdoc/>
     public Task<MigrationAnswer> ReceiveAsync(VmName vm, MigrationOrder order, string machine, CancellationToken cancel) =>
-        LibvirtClient.OnThread(() => line.Ask(connection =>
+        LibvirtClient.OnThread(() => client.Ask(connection =>
         {
             if (namesakes.Exists(vm)) return new MigrationAnswer(MigrationOutcome.Failed, NamesakeDomains.Obstacle(vm));
             using var domain = connection.Find(ids.NameFor(connection, vm));
@@ -126,7 +126,7 @@ internal sealed class LibvirtMigration(
 
     /// <inheritdoc/>
     public Task ResumeAsync(WatchedVm vm) =>
-        LibvirtClient.OnThread(() => line.AskAtOnce(connection => With(connection, vm, domain => ResumeIf(domain, DomainPause.ByUser))));
+        LibvirtClient.OnThread(() => client.AskAtOnce(connection => With(connection, vm, domain => ResumeIf(domain, DomainPause.ByUser))));
 
     /// <inheritdoc/>
     public async Task AbortAsync(WatchedVm vm, bool mayResume)
@@ -272,7 +272,7 @@ internal sealed class LibvirtMigration(
 
     private Task<T> WithAsync<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => LibvirtClient.OnThread(() => With(vm, ask));
 
-    private T With<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => line.Ask(connection => With(connection, vm, ask));
+    private T With<T>(WatchedVm vm, Func<LibvirtDomainRef, T> ask) => client.Ask(connection => With(connection, vm, ask));
 
     private static T With<T>(LibvirtConnection connection, WatchedVm vm, Func<LibvirtDomainRef, T> ask)
     {

@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 internal sealed class LibvirtPreflight(MemberName host)
 {
     /// <summary>How often a passed check is repeated: libvirt has to probe QEMU again after an upgrade.</summary>
-    private static readonly TimeSpan Again = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<VmName, (string Definition, long At)> _passed = [];
 
@@ -18,7 +18,7 @@ internal sealed class LibvirtPreflight(MemberName host)
     internal string? WhyNot(LibvirtConnection connection, VmName vm, string definition)
     {
         var hasPassed = _passed.TryGetValue(vm, out var last) && last.Definition == definition;
-        if (hasPassed && Stopwatch.GetElapsedTime(last.At) < Again) return null;
+        if (hasPassed && Stopwatch.GetElapsedTime(last.At) < RecheckInterval) return null;
         try
         {
             connection.Rehearse(DomainText.ForStart(definition, vm, host, Epoch.None));

@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Hypervisors.Libvirt;
 /// </summary>
 internal static class Overlays
 {
-    private const int LongestChain = 200, LongestName = 1023;
+    private const int MaxChainDepth = 200, MaxNameLength = 1023;
 
     private static ReadOnlySpan<byte> Magic => [(byte)'Q', (byte)'F', (byte)'I', 0xfb];
 
@@ -30,7 +30,7 @@ internal static class Overlays
 
     private static IEnumerable<string> Below(string image)
     {
-        for (var depth = 0; depth < LongestChain && BackingOf(image) is { } backing; depth++) yield return image = backing;
+        for (var depth = 0; depth < MaxChainDepth && BackingOf(image) is { } backing; depth++) yield return image = backing;
     }
 
     private static string? BackingOf(string image)
@@ -41,7 +41,7 @@ internal static class Overlays
             Span<byte> header = stackalloc byte[20];
             file.ReadExactly(header);
             var (offset, length) = (BinaryPrimitives.ReadInt64BigEndian(header[8..]), BinaryPrimitives.ReadInt32BigEndian(header[16..]));
-            if (!header.StartsWith(Magic) || offset <= 0 || length is <= 0 or > LongestName) return null;
+            if (!header.StartsWith(Magic) || offset <= 0 || length is <= 0 or > MaxNameLength) return null;
             var name = new byte[length];
             file.Position = offset;
             file.ReadExactly(name);

@@ -12,35 +12,35 @@ internal static class DirectResume
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The source's side. Returns whether the source has given the guest up.</summary>
-    /// <param name="line">The connection to the target.</param>
+    /// <param name="connection">The connection to the target.</param>
     /// <param name="giveUp">Makes sure that the guest never runs here again; false = it may have run since the copy.</param>
-    internal static async Task<bool> AskAsync(Task<Stream> line, Func<bool> giveUp)
+    internal static async Task<bool> AskAsync(Task<Stream> connection, Func<bool> giveUp)
     {
-        if (!await AskAsync(line, IsComplete) || !giveUp()) return false;
-        await AskAsync(line, Resume);
+        if (!await AskAsync(connection, IsComplete) || !giveUp()) return false;
+        await AskAsync(connection, Resume);
         return true;
     }
 
     /// <summary>The target's side: confirms that the copy is complete, and resumes the guest on request.</summary>
-    /// <param name="line">The connection from the source.</param>
+    /// <param name="connection">The connection from the source.</param>
     /// <param name="isComplete">Waits a while for the whole guest.</param>
     /// <param name="resume">Resumes the guest.</param>
     /// <param name="cancel">The migration is over.</param>
-    internal static async Task ServeAsync(Stream line, Func<Task<bool>> isComplete, Func<Task> resume, CancellationToken cancel)
+    internal static async Task ServeAsync(Stream connection, Func<Task<bool>> isComplete, Func<Task> resume, CancellationToken cancel)
     {
-        if (await ReadAsync(line, cancel) != IsComplete || !await isComplete()) return;
-        await line.WriteAsync(new[] { IsComplete }, cancel);
-        if (await ReadAsync(line, cancel) != Resume) return;
+        if (await ReadAsync(connection, cancel) != IsComplete || !await isComplete()) return;
+        await connection.WriteAsync(new[] { IsComplete }, cancel);
+        if (await ReadAsync(connection, cancel) != Resume) return;
         await resume();
-        await line.WriteAsync(new[] { Resume }, cancel);
+        await connection.WriteAsync(new[] { Resume }, cancel);
     }
 
-    private static async Task<bool> AskAsync(Task<Stream> line, byte question)
+    private static async Task<bool> AskAsync(Task<Stream> connection, byte question)
     {
         using var limit = new CancellationTokenSource(AnswerWithin);
         try
         {
-            var stream = await line.WaitAsync(limit.Token);
+            var stream = await connection.WaitAsync(limit.Token);
             await stream.WriteAsync(new[] { question }, limit.Token);
             return await ReadAsync(stream, limit.Token) == question;
         }
@@ -50,9 +50,9 @@ internal static class DirectResume
         }
     }
 
-    private static async Task<int> ReadAsync(Stream line, CancellationToken cancel)
+    private static async Task<int> ReadAsync(Stream connection, CancellationToken cancel)
     {
         var one = new byte[1];
-        return await line.ReadAsync(one, cancel) == 1 ? one[0] : -1;
+        return await connection.ReadAsync(one, cancel) == 1 ? one[0] : -1;
     }
 }

@@ -111,8 +111,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
         var answer = await backend.ReceiveAsync(vm, order, offer.Machine, cancel);
         if (answer.HasFailed || !backend.UsesTunnel) return answer;
         var tunnel = session.OpenTunnel();
-        tunnel.ServeAgent = (line, closing) => DirectResume.ServeAsync(
-            line, async () => !(await AwaitAsync(vm, LastBytesWithin, backend)).HasFailed, () => ResumeAsync(vm, backend), closing);
+        tunnel.ServeAgent = (connection, closing) => DirectResume.ServeAsync(
+            connection, async () => !(await AwaitAsync(vm, LastBytesWithin, backend)).HasFailed, () => ResumeAsync(vm, backend), closing);
         var port = tunnel.Receive(options.Address, offer.Fingerprint, answer.Text);
         var isAny = options.Address.Equals(IPAddress.Any) || options.Address.Equals(IPAddress.IPv6Any);
         var endpoint = new Endpoint(isAny ? "" : $"{options.Address}", port, tunnel.Fingerprint, backend.WaitsAtSwitchover);
@@ -159,8 +159,8 @@ internal sealed class LiveMigrations(MigrationOptions options, string runtimeDir
     {
         var process = await ProcessOfAsync(vm);
         var answer = await backend.FinishAsync(process);
-        if (answer.HasFailed || session.Agent is not { } line) return answer;
-        return answer with { HasLeft = await DirectResume.AskAsync(line, () => session.GiveUp(process.Kill)) };
+        if (answer.HasFailed || session.Agent is not { } connection) return answer;
+        return answer with { HasLeft = await DirectResume.AskAsync(connection, () => session.GiveUp(process.Kill)) };
     }
 
     private async Task<MigrationAnswer> AwaitAsync(VmName vm, TimeSpan limit, IMigrationBackend backend)

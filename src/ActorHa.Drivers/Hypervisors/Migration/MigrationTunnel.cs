@@ -17,7 +17,7 @@ internal sealed class MigrationTunnel : IDisposable
     internal const int FirstPort = 49152, LastPort = 49215;
 
     /// <summary>The limit for all connections, whether they are authenticated yet or not.</summary>
-    private const int MostConnections = 16;
+    private const int MaxConnections = 16;
 
     private const int BufferSize = 64 * 1024;
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
@@ -93,7 +93,7 @@ internal sealed class MigrationTunnel : IDisposable
         File.Delete(_socketFile = socket);
         var listener = _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(socket));
-        listener.Listen(MostConnections);
+        listener.Listen(MaxConnections);
         var options = ClientOptions(targetFingerprint);
         _ = AcceptAsync(listener, async (local, handshake) =>
         {
@@ -138,7 +138,7 @@ internal sealed class MigrationTunnel : IDisposable
             try
             {
                 listener.Bind(new IPEndPoint(address, port));
-                listener.Listen(MostConnections);
+                listener.Listen(MaxConnections);
                 return listener;
             }
             catch (SocketException e)
@@ -173,7 +173,7 @@ internal sealed class MigrationTunnel : IDisposable
             while (true)
             {
                 var accepted = await listener.AcceptAsync(closing);
-                if (Volatile.Read(ref _connections) >= MostConnections) accepted.Dispose();
+                if (Volatile.Read(ref _connections) >= MaxConnections) accepted.Dispose();
                 else _ = ServeAsync(accepted, serve, closing);
             }
         }

@@ -31,9 +31,12 @@ internal static class Arguments
             var value = arguments[i + 1];
             switch (arguments[i])
             {
-                case "-name": name ??= Options(value).Select(o => o.Key is "guest" or "" ? o.Value : null).FirstOrDefault(n => n is not null); break;
+                case "-name":
+                    name ??= Options(value).Select(o => o.Key is "guest" or "" ? o.Value : null).FirstOrDefault(n => n is not null);
+                    break;
                 case "-qmp" when value.StartsWith("unix:", StringComparison.Ordinal): qmp ??= Options(value[5..]).First().Value; break;
-                case "-fw_cfg" when value.StartsWith(EpochMark, StringComparison.Ordinal) && long.TryParse(value.AsSpan(EpochMark.Length), out var n):
+                case "-fw_cfg" when value.StartsWith(EpochMark, StringComparison.Ordinal)
+                    && long.TryParse(value.AsSpan(EpochMark.Length), out var n):
                     epoch ??= new Epoch(n);
                     break;
             }
@@ -94,7 +97,7 @@ internal static class Arguments
         try
         {
             using var json = JsonDocument.Parse(text);
-            Walk(json.RootElement);
+            Visit(json.RootElement);
         }
         catch (JsonException)
         {
@@ -103,13 +106,13 @@ internal static class Arguments
 
         return found;
 
-        void Walk(JsonElement e)
+        void Visit(JsonElement e)
         {
             if (e.ValueKind != JsonValueKind.Object) return;
             foreach (var p in e.EnumerateObject())
             {
                 if (p.Name is "filename" && p.Value.ValueKind == JsonValueKind.String) found.Add(p.Value.GetString()!);
-                else Walk(p.Value);
+                else Visit(p.Value);
             }
         }
     }

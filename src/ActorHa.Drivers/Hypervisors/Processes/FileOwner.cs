@@ -14,7 +14,7 @@ internal static class FileOwner
     private const int CurrentDirectory = -100;
     private const uint BasicFields = 0x7ff, BirthField = 0x800;
     private const int TypeBits = 0xf000, RegularFile = 0x8000;
-    private const int Invalid = 22, SetFlags = 4, LongestPath = 4096;
+    private const int Invalid = 22, SetFlags = 4, MaxPath = 4096;
 
     private static int Direct => RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000;
 
@@ -37,7 +37,7 @@ internal static class FileOwner
     /// <summary>A path without symbolic links; null if there is no such file, or it cannot be seen.</summary>
     internal static string? Resolve(string path)
     {
-        var buffer = new byte[LongestPath];
+        var buffer = new byte[MaxPath];
         if (Call(path, () => RealPath(path, buffer) == 0 ? -1 : 0, out _) < 0) return null;
         return Encoding.UTF8.GetString(buffer, 0, Array.IndexOf(buffer, (byte)0));
     }

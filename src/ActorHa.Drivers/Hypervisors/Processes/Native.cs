@@ -116,7 +116,8 @@ internal static class Native
     internal static extern int Kill(int pid, int signal);
 
     [DllImport("libc", EntryPoint = "posix_spawn")]
-    internal static extern int PosixSpawn(out int pid, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint fileActions, nint attributes, nint[] argv, nint[] envp);
+    internal static extern int PosixSpawn(
+        out int pid, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint fileActions, nint attributes, nint[] argv, nint[] envp);
 
     [DllImport("libc", EntryPoint = "posix_spawnattr_init")]
     internal static extern int AttrInit(nint attr);

@@ -13,7 +13,10 @@ internal static class PageCache
     /// <summary>DRBD's answer on a Secondary, which holds no writes: it cannot be demoted while anything has it open for writing.</summary>
     private const int WrongMediumType = 124;
 
-    /// <summary>Flushes each file or disk; null when all are flushed, else what went wrong. Files that are gone need none; one that only cannot be reached is not gone.</summary>
+    /// <summary>
+    /// Flushes each file or disk; null when all are flushed, else what went wrong. Files that are gone need none; one that only cannot be
+    /// reached is not gone.
+    /// </summary>
     internal static string? Flush(IEnumerable<string> images)
     {
         foreach (var image in images)

@@ -56,7 +56,11 @@ internal sealed class ProcessExitMonitor : IDisposable
         {
             Native.PollFd[] fds;
             lock (_watched)
-                fds = [new() { Fd = _wake, Events = Native.PollIn }, .. _watched.Keys.Select(fd => new Native.PollFd { Fd = fd, Events = Native.PollIn })];
+                fds =
+                [
+                    new() { Fd = _wake, Events = Native.PollIn },
+                    .. _watched.Keys.Select(fd => new Native.PollFd { Fd = fd, Events = Native.PollIn }),
+                ];
             if (Native.Poll(fds, (nuint)fds.Length, -1) <= 0) continue;
             if (fds[0].Returned != 0) _ = Native.Read(_wake, drain, 8);
             foreach (var ready in fds.AsSpan(1))

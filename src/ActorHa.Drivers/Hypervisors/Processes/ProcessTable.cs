@@ -9,8 +9,8 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// <summary>The VM processes of this process namespace, read from <c>/proc</c> (proc(5)).</summary>
 /// <param name="read">Reads a small file; null where it is not there.</param>
 /// <param name="runtimeDirectory">Where the VMs that we execute ourselves have their pid files.</param>
-/// <param name="backend">The backends that may claim a process. An unclaimed process belongs to no driver.</param>
-internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backend)
+/// <param name="backends">The backends that may claim a process. An unclaimed process belongs to no driver.</param>
+internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDirectory, IReadOnlyList<IGuestInventory> backends)
     : IGuestRuntime
 {
     private const int NoEntry = 2, NoProcess = 3, NoAccess = 13;
@@ -154,7 +154,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
     /// <summary>Recognises a QEMU that has kept its default process name by its hypervisor's pid file.</summary>
     private VmProcess? ByPidFile(int pid)
     {
-        foreach (var one in backend)
+        foreach (var one in backends)
             if (one.OwnerOf(pid) is { } vm) return new VmProcess(vm, null, pid, null, []) { Driver = one.Driver };
         return null;
     }
@@ -184,7 +184,7 @@ internal sealed class ProcessTable(Func<string, byte[]?> read, string runtimeDir
 
     private VmProcess Claim(VmProcess process, IReadOnlyList<string> arguments)
     {
-        foreach (var one in backend)
+        foreach (var one in backends)
             if (one.Claim(process, arguments) is { } claimed)
                 return one.IsOtherGuest(claimed) ? claimed with { IsNobodys = true } : claimed;
         return process;

@@ -6,31 +6,31 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// </summary>
 /// <param name="all">Looks at every process.</param>
 /// <param name="likely">The fallback: reads only likely candidates, which it chooses by data that never blocks.</param>
-/// <param name="patience">
+/// <param name="timeout">
 /// For both scans together. The full scan gets a quarter, so that a hung program does not make the host unhealthy.
 /// </param>
-internal sealed class Search<T>(Func<List<T>> all, Func<List<T>> likely, TimeSpan patience)
+internal sealed class Search<T>(Func<List<T>> all, Func<List<T>> likely, TimeSpan timeout)
 {
     private readonly SingleFlightWorker<List<T>> _all = new(all), _likely = new(likely);
-    private volatile Task _held = Task.CompletedTask;
+    private volatile Task _stuckScan = Task.CompletedTask;
 
     /// <exception cref="TimeoutException">A likely candidate hangs too, so the result is unknown.</exception>
     internal async Task<List<T>> AskAsync(CancellationToken cancel)
     {
         // Skip the full scan while an earlier one hangs. That one ends as soon as the stuck process can be read.
-        if (_held.IsCompleted)
+        if (_stuckScan.IsCompleted)
         {
             var search = _all.Ask();
             try
             {
-                return await search.WaitAsync(patience / 4, cancel);
+                return await search.WaitAsync(timeout / 4, cancel);
             }
             catch (TimeoutException)
             {
-                _held = search;
+                _stuckScan = search;
             }
         }
 
-        return await _likely.Ask().WaitAsync(patience * 3 / 4, cancel);
+        return await _likely.Ask().WaitAsync(timeout * 3 / 4, cancel);
     }
 }

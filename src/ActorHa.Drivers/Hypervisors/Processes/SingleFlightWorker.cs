@@ -7,7 +7,7 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 internal sealed class SingleFlightWorker<T>(Func<T> work)
 {
     private readonly Lock _gate = new();
-    private Task<T>? _atWork;
+    private Task<T>? _running;
     private Task<T>? _next;
 
     internal Task<T> Ask()
@@ -15,14 +15,14 @@ internal sealed class SingleFlightWorker<T>(Func<T> work)
         lock (_gate)
         {
             if (_next is not null) return _next;
-            if (_atWork is { IsCompleted: false })
+            if (_running is { IsCompleted: false })
             {
-                _next = AfterAsync(_atWork);
+                _next = AfterAsync(_running);
                 return _next;
             }
 
-            _atWork = Begin();
-            return _atWork;
+            _running = Begin();
+            return _running;
         }
     }
 
@@ -31,15 +31,15 @@ internal sealed class SingleFlightWorker<T>(Func<T> work)
         // Do not continue synchronously: the caller still holds the lock, and has to store this task first.
         await Task.Yield();
         await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Task<T> mine;
+        Task<T> run;
         lock (_gate)
         {
             // Clear this first, so that the next caller tries again if no thread can be created now.
             _next = null;
-            mine = _atWork = Begin();
+            run = _running = Begin();
         }
 
-        return await mine;
+        return await run;
     }
 
     private Task<T> Begin() => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -16,7 +16,7 @@ internal static class Spawn
     private const short SetSigDef = 0x04, SetSigMask = 0x08, SetScheduler = 0x20, SetSid = 0x80;
 
     /// <summary>Room for glibc's and musl's structures (the largest, posix_spawnattr_t, has 336 bytes).</summary>
-    private const int Opaque = 1024;
+    private const int StructBytes = 1024;
 
     /// <exception cref="Win32Exception">The program could not be executed; its code is errno.</exception>
     internal static int Start(string program, IReadOnlyList<string> arguments, string logFile) => Start(program, arguments, logFile, []);
@@ -24,14 +24,14 @@ internal static class Spawn
     /// <param name="program">Its path.</param>
     /// <param name="arguments">The program's arguments.</param>
     /// <param name="logFile">The file for its standard output and error.</param>
-    /// <param name="surroundings">Variables of its environment, <c>NAME=value</c>, beside those that every program gets.</param>
+    /// <param name="environment">Variables of its environment, <c>NAME=value</c>, beside those that every program gets.</param>
     /// <exception cref="Win32Exception">The program could not be executed; its code is errno.</exception>
-    internal static int Start(string program, IReadOnlyList<string> arguments, string logFile, IReadOnlyList<string> surroundings)
+    internal static int Start(string program, IReadOnlyList<string> arguments, string logFile, IReadOnlyList<string> environment)
     {
-        var attributes = Marshal.AllocHGlobal(Opaque);
-        var actions = Marshal.AllocHGlobal(Opaque);
-        var argv = Texts([program, .. arguments]);
-        var envp = Texts([.. Surroundings(), .. surroundings]);
+        var attributes = Marshal.AllocHGlobal(StructBytes);
+        var actions = Marshal.AllocHGlobal(StructBytes);
+        var argv = NativeStrings([program, .. arguments]);
+        var envp = NativeStrings([.. BasicEnvironment(), .. environment]);
         try
         {
             _ = Native.AttrInit(attributes);
@@ -48,7 +48,7 @@ internal static class Spawn
             Check(Native.ActionsOpen(actions, 1, logFile, Native.OWriteOnly | Native.OCreate | Native.OAppend, 0x180));
             Check(Native.ActionsDup2(actions, 1, 2));
             Check(Native.PosixSpawn(out var pid, program, actions, attributes, argv, envp));
-            Ordinary(pid);
+            ResetPriority(pid);
             return pid;
         }
         finally
@@ -65,7 +65,7 @@ internal static class Spawn
     /// <summary>
     /// Keeps guests from inheriting the agent's raised priority. Failures are ignored, because safety does not depend on it.
     /// </summary>
-    private static void Ordinary(int pid)
+    private static void ResetPriority(int pid)
     {
         _ = Native.SetPriority(0, pid, 0);
         try
@@ -77,7 +77,7 @@ internal static class Spawn
         }
     }
 
-    private static List<string> Surroundings()
+    private static List<string> BasicEnvironment()
     {
         // Pass on only basic variables. The others may hold passwords of fence devices, or are meant for the agent alone (systemd's
         // NOTIFY_SOCKET).
@@ -92,7 +92,7 @@ internal static class Spawn
             || name.StartsWith("QEMU_", StringComparison.Ordinal);
     }
 
-    private static nint[] Texts(IEnumerable<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
+    private static nint[] NativeStrings(IEnumerable<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
 
     private static void Check(int error)
     {

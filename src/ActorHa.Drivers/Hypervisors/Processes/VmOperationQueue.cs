@@ -12,15 +12,15 @@ internal sealed class VmOperationQueue
     /// <summary>How long a stop waits to learn whether an exit was a migration. That normally takes two seconds at most.</summary>
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _learning = new();
-    private readonly Lock _voiding = new();
+    private readonly Lock _stateLock = new();
+    private readonly Lock _cancelLock = new();
     private readonly SingleFlightWorker<string?> _flush;
     private readonly Dictionary<int, Task> _listings = [];
     private readonly SemaphoreSlim _turn = new(1);
-    private long _asked;
-    private long _voidUpTo;
+    private long _newestStart;
+    private long _cancelledUpTo;
     private CancellationTokenSource? _starting;
-    private CancellationTokenSource? _waiting;
+    private CancellationTokenSource? _grace;
     private int _kills;
     private Task<Departure>[] _ends = [];
 
@@ -32,19 +32,19 @@ internal sealed class VmOperationQueue
     /// <summary>Replaces the known images with those of a new process.</summary>
     internal void Begin(IReadOnlyCollection<string> images)
     {
-        lock (_learning) Images = images;
+        lock (_stateLock) Images = images;
     }
 
     /// <summary>Adds images that the next stop must flush.</summary>
     internal void Learn(IEnumerable<string> images)
     {
-        lock (_learning) Images = new HashSet<string>([.. Images, .. images]);
+        lock (_stateLock) Images = new HashSet<string>([.. Images, .. images]);
     }
 
     /// <summary>A process of the VM has ended; <paramref name="departure"/> says whether by a migration.</summary>
     internal void NoteEnd(Task<Departure> departure)
     {
-        lock (_learning)
+        lock (_stateLock)
         {
             var highest = _ends.Where(end => end.IsCompletedSuccessfully).OrderBy(end => end.Result).TakeLast(1);
             // Collect the pending tasks first: one that completes in between is then kept twice instead of being lost.
@@ -55,7 +55,7 @@ internal sealed class VmOperationQueue
     /// <summary>Forgets earlier exits when a start begins. The cluster has dealt with them before it ordered the start.</summary>
     internal void ForgetEnds()
     {
-        lock (_learning) _ends = [];
+        lock (_stateLock) _ends = [];
     }
 
     /// <summary>Whether a process has ended by a migration since the last start. Every stop repeats it.</summary>
@@ -76,7 +76,8 @@ internal sealed class VmOperationQueue
     internal Task ListAsync(int pid, Func<int, List<string>> list)
     {
         if (!_listings.TryGetValue(pid, out var listing) || listing.IsCompleted)
-            _listings[pid] = listing = Task.Factory.StartNew(() => Learn(list(pid)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            _listings[pid] = listing = Task.Factory.StartNew(
+                () => Learn(list(pid)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return listing;
     }
 
@@ -88,21 +89,23 @@ internal sealed class VmOperationQueue
         return [.. _listings.Keys];
     }
 
-    /// <summary>Queues a start. If a stop is requested before it runs, returns the result of <paramref name="voided"/> instead.</summary>
-    internal async Task<T> StartAsync<T>(Func<CancellationToken, Task<T>> start, Func<T> voided, CancellationToken cancel)
+    /// <summary>
+    /// Queues a start. If a stop is requested before it runs, returns the result of <paramref name="whenOvertaken"/> instead.
+    /// </summary>
+    internal async Task<T> StartAsync<T>(Func<CancellationToken, Task<T>> start, Func<T> whenOvertaken, CancellationToken cancel)
     {
-        var number = Interlocked.Increment(ref _asked);
+        var number = Interlocked.Increment(ref _newestStart);
         await _turn.WaitAsync(cancel);
         try
         {
-            using var mayGoOn = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            using var cancelStart = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             // Both sides use full memory barriers: either the stop sees this start and cancels it, or this start sees the stop.
-            Interlocked.Exchange(ref _starting, mayGoOn);
+            Interlocked.Exchange(ref _starting, cancelStart);
             try
             {
-                var isOvertakenByStop = number <= Interlocked.Read(ref _voidUpTo);
-                if (isOvertakenByStop) return voided();
-                return await Task.Run(() => start(mayGoOn.Token), CancellationToken.None);
+                var isOvertakenByStop = number <= Interlocked.Read(ref _cancelledUpTo);
+                if (isOvertakenByStop) return whenOvertaken();
+                return await Task.Run(() => start(cancelStart.Token), CancellationToken.None);
             }
             finally
             {
@@ -125,18 +128,18 @@ internal sealed class VmOperationQueue
         // 1. Stop A reads the number of the newest start.
         // 2. Another start is queued, and stop B cancels it by writing its number.
         // 3. Stop A writes the older number, and the cancelled start is valid again.
-        lock (_voiding) Interlocked.Exchange(ref _voidUpTo, Interlocked.Read(ref _asked));
-        CallOff(ref _starting);
+        lock (_cancelLock) Interlocked.Exchange(ref _cancelledUpTo, Interlocked.Read(ref _newestStart));
+        Cancel(ref _starting);
         if (kill) Interlocked.Increment(ref _kills);
         try
         {
-            if (kill) CallOff(ref _waiting);
+            if (kill) Cancel(ref _grace);
             await _turn.WaitAsync(cancel);
             try
             {
                 using var grace = new CancellationTokenSource();
                 // Both sides use full memory barriers: either the kill sees this stop and ends its grace, or this stop sees the kill.
-                Interlocked.Exchange(ref _waiting, grace);
+                Interlocked.Exchange(ref _grace, grace);
                 if (Volatile.Read(ref _kills) > 0) await grace.CancelAsync();
                 try
                 {
@@ -144,7 +147,7 @@ internal sealed class VmOperationQueue
                 }
                 finally
                 {
-                    Interlocked.Exchange(ref _waiting, null);
+                    Interlocked.Exchange(ref _grace, null);
                 }
             }
             finally
@@ -158,11 +161,11 @@ internal sealed class VmOperationQueue
         }
     }
 
-    private static void CallOff(ref CancellationTokenSource? what)
+    private static void Cancel(ref CancellationTokenSource? source)
     {
         try
         {
-            Interlocked.CompareExchange(ref what, null, null)?.Cancel();
+            Interlocked.CompareExchange(ref source, null, null)?.Cancel();
         }
         catch (ObjectDisposedException)
         {

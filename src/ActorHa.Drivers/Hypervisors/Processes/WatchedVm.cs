@@ -10,40 +10,40 @@ namespace ActorHa.Drivers.Hypervisors.Processes;
 /// <summary>Monitors one started or adopted VM process: its events by QMP, and its exit by a pidfd.</summary>
 internal sealed class WatchedVm : IDisposable
 {
-    private static readonly TimeSpan AgainAfter = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IoErrorInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LastEventsTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>libvirt says who has ended a process only when that has been reaped and cleared away, which may take seconds.</summary>
     private static readonly TimeSpan TaskWithin = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan Young = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan Old = TimeSpan.FromSeconds(1);
-    private readonly Func<VmNotice, Task> _tell;
+    private static readonly TimeSpan SpawnedRetryInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan AdoptedRetryInterval = TimeSpan.FromSeconds(1);
+    private readonly Func<VmNotice, Task> _publish;
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<Qmp?> _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Qmp?> _qmpReady = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _startResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Departure> _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _stopMonitoring = new();
     private readonly MigrationSigns _signs = new();
     private readonly ResetLimit _resets = new();
     private Task _listening = Task.CompletedTask;
-    private volatile Qmp? _line;
-    private string? _shutdown;
+    private volatile Qmp? _qmp;
+    private string? _shutdownReason;
     private readonly Dictionary<string, long> _ioErrors = [];
-    private bool _stands;
-    private volatile int _resumed;
-    private volatile bool _ordered;
+    private bool _isPauseReported;
+    private volatile int _resumeCount;
+    private volatile bool _isExitIntended;
 
     /// <param name="process">The process.</param>
     /// <param name="handle">Kills the process and reports its exit.</param>
     /// <param name="backend">The backend whose hypervisor created the process; null if none claims it.</param>
-    /// <param name="tell">Publishes the process's events.</param>
-    internal WatchedVm(VmProcess process, IGuestHandle handle, IHypervisorBackend? backend, Func<VmNotice, Task> tell)
+    /// <param name="publish">Publishes the process's events.</param>
+    internal WatchedVm(VmProcess process, IGuestHandle handle, IHypervisorBackend? backend, Func<VmNotice, Task> publish)
     {
         Process = process;
         Backend = backend;
         Handle = handle;
-        _tell = tell;
+        _publish = publish;
     }
 
     internal IGuestHandle Handle { get; }
@@ -77,13 +77,13 @@ internal sealed class WatchedVm : IDisposable
     internal event Action<string>? Heard;
 
     /// <summary>Completes with the QMP connection when QEMU has answered its first command, or with null if it never does.</summary>
-    internal Task<Qmp?> Greeted => _greeted.Task;
+    internal Task<Qmp?> Greeted => _qmpReady.Task;
 
     /// <summary>Notes the result of the start. The process's exit is reported only if the start has succeeded.</summary>
-    internal void Answer(bool started) => _answered.TrySetResult(started);
+    internal void Answer(bool started) => _startResult.TrySetResult(started);
 
     /// <summary>Marks the coming exit as intended, so that it is not reported.</summary>
-    internal void Order() => _ordered = true;
+    internal void Order() => _isExitIntended = true;
 
     internal bool Kill() => Handle.Kill();
 
@@ -91,39 +91,39 @@ internal sealed class WatchedVm : IDisposable
     internal void End(string? how)
     {
         _ended.TrySetResult(how);
-        _over.Cancel();
+        _stopMonitoring.Cancel();
     }
 
     /// <summary>
-    /// Follows the process until it exits, and reports its events. A process that was just executed (<paramref name="young"/>) has no QMP
-    /// socket yet, so connecting is retried every 2 ms, bounded by the start's timeout. For an adopted process it is retried every second:
-    /// that may have been executed just before the last agent died. If another client is using the socket, the connection waits.
+    /// Follows the process until it exits, and reports its events. A process that was just spawned has no QMP socket yet, so connecting
+    /// is retried every 2 ms, bounded by the start's timeout. For an adopted process it is retried every second: that may have been
+    /// spawned just before the last agent died. If another client is using the socket, the connection waits.
     /// </summary>
-    internal async Task FollowAsync(bool young)
+    internal async Task FollowAsync(bool isJustSpawned)
     {
-        if (Process.QmpSocket is { } path) await GreetAsync(path, young);
-        if (!young) _greeted.TrySetResult(null);
+        if (Process.QmpSocket is { } path) await ConnectQmpAsync(path, isJustSpawned);
+        if (!isJustSpawned) _qmpReady.TrySetResult(null);
         var how = await Ended;
-        _greeted.TrySetResult(null);
+        _qmpReady.TrySetResult(null);
         // QEMU's last events explain the exit, and may still be in the socket. The connection closes with the process, unless a child of
         // QEMU has inherited it.
-        await Task.WhenAny(_listening, Task.Delay(LastWords));
+        await Task.WhenAny(_listening, Task.Delay(LastEventsTimeout));
         var reason = Process.QmpSocket is null && Backend is not null ? AskAsync(() => Backend.WhyEndedAsync(Process), null) : null;
         var task = Process.QmpSocket is null && Backend is not null
             ? AskAsync(() => Backend.EndedByAsync(Process), null, TaskWithin)
             : null;
-        var moved = await AskWhetherMovedAsync(young);
+        var moved = await AskWhetherMovedAsync(isJustSpawned);
         _moved.TrySetResult(moved);
         // The exit after a failed start is reported in that start's answer, and an intended exit is not reported.
-        if ((young && !await _answered.Task) || _ordered) return;
-        if (reason is not null) _shutdown = await reason;
-        var (kind, why) = _shutdown switch
+        if ((isJustSpawned && !await _startResult.Task) || _isExitIntended) return;
+        if (reason is not null) _shutdownReason = await reason;
+        var (kind, why) = _shutdownReason switch
         {
             "guest-shutdown" => (VmNoticeKind.GuestShutdown, "the guest shut itself down"),
             null => (VmNoticeKind.Exited, how ?? "the process has ended"),
             var s => (VmNoticeKind.Exited, $"QEMU ended: {s}"),
         };
-        await _tell(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why)
+        await _publish(new VmNotice(Process.Vm, Process.Epoch, Process.Pid, kind, why)
         {
             MayHaveMoved = moved >= Departure.Possible,
             WasMigrated = moved == Departure.Migrated,
@@ -131,10 +131,10 @@ internal sealed class WatchedVm : IDisposable
         });
     }
 
-    private async Task<Departure> AskWhetherMovedAsync(bool young)
+    private async Task<Departure> AskWhetherMovedAsync(bool isJustSpawned)
     {
         // Our own child that never answered had no guest to migrate.
-        if (young && Greeted.Result is null) return Departure.None;
+        if (isJustSpawned && Greeted.Result is null) return Departure.None;
         if (WasMigrated) return Departure.Migrated;
         if (Process.QmpSocket is not null) return _signs.MayHaveMoved ? Departure.Possible : Departure.None;
         return Backend is null ? Departure.Possible : await AskAsync(() => Backend.DepartureAsync(Process), Departure.Possible);
@@ -144,23 +144,23 @@ internal sealed class WatchedVm : IDisposable
     private static async Task<T> AskAsync<T>(Func<Task<T>> ask, T unknown, TimeSpan? timeout = null)
     {
         var answer = Task.Run(ask);
-        await Task.WhenAny(answer, Task.Delay(timeout ?? LastWords));
+        await Task.WhenAny(answer, Task.Delay(timeout ?? LastEventsTimeout));
         return answer.IsCompletedSuccessfully ? answer.Result : unknown;
     }
 
-    private async Task GreetAsync(string path, bool young)
+    private async Task ConnectQmpAsync(string path, bool isJustSpawned)
     {
-        while (!_over.IsCancellationRequested)
+        while (!_stopMonitoring.IsCancellationRequested)
         {
             try
             {
-                var qmp = await Qmp.ConnectAsync(path, _over.Token);
-                _line = qmp;
-                if (young) _signs.HearFromStart();
+                var qmp = await Qmp.ConnectAsync(path, _stopMonitoring.Token);
+                _qmp = qmp;
+                if (isJustSpawned) _signs.HearFromStart();
                 _listening = ListenAsync(qmp);
                 // The greeting comes from QEMU's monitor thread while its disks are still being opened. The first command
                 // is carried out by the main loop: only its reply says that the machine is there.
-                if (await qmp.AskAsync("qmp_capabilities", _over.Token) is not null) _greeted.TrySetResult(qmp);
+                if (await qmp.AskAsync("qmp_capabilities", _stopMonitoring.Token) is not null) _qmpReady.TrySetResult(qmp);
                 return;
             }
             catch (Exception e) when (e is SocketException or IOException)
@@ -172,17 +172,17 @@ internal sealed class WatchedVm : IDisposable
                 return;
             }
 
-            await Task.WhenAny(Ended, Task.Delay(young ? Young : Old));
+            await Task.WhenAny(Ended, Task.Delay(isJustSpawned ? SpawnedRetryInterval : AdoptedRetryInterval));
         }
     }
 
     private async Task ListenAsync(Qmp qmp)
     {
         using var _ = qmp;
-        var listening = qmp.ListenAsync(Hear);
+        var listening = qmp.ListenAsync(OnQmpEvent);
         try
         {
-            await Greeted.WaitAsync(_over.Token);
+            await Greeted.WaitAsync(_stopMonitoring.Token);
             // An adopted VM's earlier events are lost, so query the state that they have led to.
             await AskStateAsync(qmp);
         }
@@ -193,36 +193,36 @@ internal sealed class WatchedVm : IDisposable
 
         await listening;
         // If the connection closes long before the process exits, events may be missing.
-        if (await Task.WhenAny(Ended, Task.Delay(LastWords)) != Ended) _signs.LoseLine();
+        if (await Task.WhenAny(Ended, Task.Delay(LastEventsTimeout)) != Ended) _signs.LoseLine();
     }
 
     /// <summary>Queries and reports the guest's run state. For some causes of a pause, QEMU sends only a plain STOP event.</summary>
     private async Task AskStateAsync(Qmp qmp)
     {
-        var (before, resumes) = (_resumed, _signs.Resumes);
-        if (await qmp.AskAsync("query-status", _over.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
+        var (before, resumes) = (_resumeCount, _signs.Resumes);
+        if (await qmp.AskAsync("query-status", _stopMonitoring.Token) is not { } s || !s.TryGetProperty("status", out var status)) return;
         _signs.HearStatus(status.GetString(), resumes);
         // No event tells the end of a migration that somebody else has begun.
-        if (status.GetString() == "finish-migrate") _ = AskAgainAsync(qmp, LastWords / 20);
+        if (status.GetString() == "finish-migrate") _ = AskAgainAsync(qmp, LastEventsTimeout / 20);
         switch (status.GetString())
         {
             case "guest-panicked":
-                Stand(VmNoticeKind.GuestPanicked, "the guest panicked", before);
+                ReportPause(VmNoticeKind.GuestPanicked, "the guest panicked", before);
                 break;
             case "io-error":
-                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: I/O error on a disk", before, isIoError: true);
+                ReportPause(VmNoticeKind.Stopped, "QEMU has stopped the guest: I/O error on a disk", before, isIoError: true);
                 break;
             case "internal-error":
-                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: internal error", before);
+                ReportPause(VmNoticeKind.Stopped, "QEMU has stopped the guest: internal error", before);
                 break;
             case "watchdog":
-                Stand(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog expired", before);
+                ReportPause(VmNoticeKind.Stopped, "QEMU has stopped the guest: its watchdog expired", before);
                 break;
             case "paused":
-                Stand(VmNoticeKind.Paused, "it was paused on a QEMU monitor (cont lets it continue)", before);
+                ReportPause(VmNoticeKind.Paused, "it was paused on a QEMU monitor (cont lets it continue)", before);
                 break;
             case "postmigrate" or "finish-migrate" or "save-vm":
-                Stand(VmNoticeKind.Paused, "QEMU has paused it for a migration or a snapshot", before);
+                ReportPause(VmNoticeKind.Paused, "QEMU has paused it for a migration or a snapshot", before);
                 break;
         }
     }
@@ -231,7 +231,7 @@ internal sealed class WatchedVm : IDisposable
     {
         try
         {
-            await Task.Delay(after, _over.Token);
+            await Task.Delay(after, _stopMonitoring.Token);
             await AskStateAsync(qmp);
         }
         catch (OperationCanceledException)
@@ -243,18 +243,18 @@ internal sealed class WatchedVm : IDisposable
     /// <summary>
     /// Reports a paused guest, once until it resumes. A state from before the last resume is dropped: nothing would clear it.
     /// </summary>
-    private void Stand(VmNoticeKind kind, string why, int resumed, bool isIoError = false)
+    private void ReportPause(VmNoticeKind kind, string why, int resumed, bool isIoError = false)
     {
         lock (_ioErrors)
         {
-            if (_stands) return;
-            if (resumed != _resumed) return;
-            _stands = true;
+            if (_isPauseReported) return;
+            if (resumed != _resumeCount) return;
+            _isPauseReported = true;
         }
-        Tell(new(kind, why, isIoError));
+        Publish(new(kind, why, isIoError));
     }
 
-    private void HearIoError(JsonElement data)
+    private void OnIoError(JsonElement data)
     {
         string? Of(string key)
         {
@@ -266,38 +266,38 @@ internal sealed class WatchedVm : IDisposable
         lock (_ioErrors)
         {
             // I/O errors come in bursts, so each disk is reported at most once a minute.
-            if (_ioErrors.TryGetValue(disk, out var told) && Stopwatch.GetElapsedTime(told) < AgainAfter) return;
+            if (_ioErrors.TryGetValue(disk, out var reportedAt) && Stopwatch.GetElapsedTime(reportedAt) < IoErrorInterval) return;
             _ioErrors[disk] = Stopwatch.GetTimestamp();
         }
-        Tell(new(VmNoticeKind.IoError, $"I/O error on {disk}{(Of("reason") is { } why ? $": {why}" : "")}"));
+        Publish(new(VmNoticeKind.IoError, $"I/O error on {disk}{(Of("reason") is { } why ? $": {why}" : "")}"));
     }
 
-    private void Hear(string name, JsonElement data)
+    private void OnQmpEvent(string name, JsonElement data)
     {
         _signs.HearEvent(name, data);
         Heard?.Invoke(name);
         switch (name)
         {
             case "SHUTDOWN" when data.ValueKind == JsonValueKind.Object:
-                _shutdown = data.TryGetProperty("reason", out var reason) ? reason.GetString() : "shutdown";
+                _shutdownReason = data.TryGetProperty("reason", out var reason) ? reason.GetString() : "shutdown";
                 break;
             case "GUEST_PANICKED":
-                Stand(VmNoticeKind.GuestPanicked, "the guest panicked", _resumed);
+                ReportPause(VmNoticeKind.GuestPanicked, "the guest panicked", _resumeCount);
                 break;
             case "BLOCK_IO_ERROR":
-                HearIoError(data);
+                OnIoError(data);
                 break;
-            case "STOP" when _line is { } qmp:
+            case "STOP" when _qmp is { } qmp:
                 _ = AskAgainAsync(qmp);
                 break;
             case "RESUME":
-                _shutdown = null;
-                GoOn();
+                _shutdownReason = null;
+                NoteResume();
                 break;
             case "RESET":
                 // A guest that QEMU lets run after its panic reboots by itself, and nothing is resumed.
-                if (IsGuestsOwn(data)) GoOn();
-                if (_resets.IsNews()) Tell(GuestNews.Reset(IsGuestsOwn(data)));
+                if (IsGuestsOwn(data)) NoteResume();
+                if (_resets.IsNews()) Publish(GuestNews.Reset(IsGuestsOwn(data)));
                 break;
         }
     }
@@ -305,24 +305,24 @@ internal sealed class WatchedVm : IDisposable
     private static bool IsGuestsOwn(JsonElement data) =>
         data.ValueKind == JsonValueKind.Object && data.TryGetProperty("guest", out var guest) && guest.ValueKind == JsonValueKind.True;
 
-    private void GoOn()
+    private void NoteResume()
     {
-        bool stood;
+        bool wasPauseReported;
         lock (_ioErrors)
         {
-            (stood, _stands) = (_stands, false);
-            _resumed++;
+            (wasPauseReported, _isPauseReported) = (_isPauseReported, false);
+            _resumeCount++;
             _ioErrors.Clear();
         }
-        if (stood) Tell(GuestNews.Resumed);
+        if (wasPauseReported) Publish(GuestNews.Resumed);
     }
 
-    private void Tell(GuestNews news) => _ = _tell(news.About(Process));
+    private void Publish(GuestNews news) => _ = _publish(news.About(Process));
 
     /// <summary>Stops monitoring, and closes the QMP connection so that the next agent can use it. The process keeps running.</summary>
     public void Dispose()
     {
-        _over.Cancel();
-        _line?.Dispose();
+        _stopMonitoring.Cancel();
+        _qmp?.Dispose();
     }
 }

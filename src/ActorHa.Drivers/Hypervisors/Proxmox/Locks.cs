@@ -10,8 +10,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="worker">Finds the task that is working on a VM on this host; null if there is none.</param>
 /// <param name="unlock"><c>qm unlock</c>; null, or what is wrong.</param>
 /// <param name="timeout">How long a start waits for <c>qm cleanup</c>.</param>
-/// <param name="say">Logs each lock that is removed.</param>
-internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> say)
+/// <param name="log">Logs each lock that is removed.</param>
+internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, string?> unlock, TimeSpan timeout, Action<string> log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -63,7 +63,7 @@ internal sealed class Locks(Func<string, VmFile, PveTask?> worker, Func<string, 
         if (worker(id, file) is { } work) return Busy(id, file, work);
         if (NeedsAPerson(held)) return new StartRefusal(WayOut(id, file));
         if (unlock(id) is { } why) return new StartRefusal($"Proxmox has locked VM {id} ({held}), and does not unlock it: {why}");
-        say($"VM {id} was locked ({held}) by {holder}, where no task is working on it any more: unlocked");
+        log($"VM {id} was locked ({held}) by {holder}, where no task is working on it any more: unlocked");
         return null;
     }
 

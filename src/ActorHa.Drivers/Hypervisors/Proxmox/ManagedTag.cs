@@ -15,7 +15,7 @@ internal sealed class ManagedTag(ClusterFiles files, VmNumbers numbers, Func<str
     internal const string Name = "actorha";
 
     /// <summary>Each call takes a second or more, and the VMs' descriptions wait for it.</summary>
-    private const int MostPerLook = 2;
+    private const int MaxPerLook = 2;
 
     /// <summary>The IDs of the VMs that have a note. Read it before their tags: a tag is removed before its note.</summary>
     internal static HashSet<string> Noted(ClusterFiles files) => Directory.Exists(files.TagNotes)
@@ -45,7 +45,7 @@ internal sealed class ManagedTag(ClusterFiles files, VmNumbers numbers, Func<str
                 File.WriteAllText(note, file.Identity);
             }
 
-            var isRight = file.HasTag(Name) == isManaged || (calls++ < MostPerLook && Set(id, file, isManaged) is null);
+            var isRight = file.HasTag(Name) == isManaged || (calls++ < MaxPerLook && Set(id, file, isManaged) is null);
             if (isRight && !isManaged) File.Delete(note);
         }
     }

@@ -12,18 +12,18 @@ internal sealed class NodeNames(string folder)
     /// <summary>The member name of a node; the node's own name if there is no unique match.</summary>
     internal MemberName MemberOf(string node)
     {
-        var small = node.ToLowerInvariant();
-        return new MemberName(small != node && LikeIt(node) is [var only] && only == node ? small : node);
+        var lowercase = node.ToLowerInvariant();
+        return new MemberName(lowercase != node && NodesIgnoringCase(node) is [var only] && only == node ? lowercase : node);
     }
 
     /// <summary>The node name of a member; the member's own name if there is no unique match.</summary>
     internal string NodeOf(MemberName member)
     {
         if (Directory.Exists(Path.Combine(folder, member.Value))) return member.Value;
-        return LikeIt(member.Value) is [var only] ? only : member.Value;
+        return NodesIgnoringCase(member.Value) is [var only] ? only : member.Value;
     }
 
-    private string[] LikeIt(string name)
+    private string[] NodesIgnoringCase(string name)
     {
         if (!Directory.Exists(folder)) return [];
         var nodes = Directory.EnumerateDirectories(folder).Select(d => Path.GetFileName(d));

@@ -11,8 +11,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="files">Where the notes lie.</param>
 /// <param name="numbers">Which VMs are managed. Nothing is changed while that is not confirmed.</param>
 /// <param name="set"><c>qm set ID --onboot</c>; null, or what is wrong.</param>
-/// <param name="say">Logs each change.</param>
-internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> say)
+/// <param name="log">Logs each change.</param>
+internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func<string, bool, string?> set, Action<string> log)
 {
     /// <summary>The VMs whose onboot a person has set while they were managed.</summary>
     internal UndoneChanges Undone { get; } = new();
@@ -35,7 +35,7 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         if (set(id, false) is { } why) return $"Proxmox starts VM {id} at boot, too, and its onboot could not be set to 0: {why}";
         if (file.HasTag(ManagedTag.Name))
             Undone.Note(vm, $"\"Start at boot\" was set for {vm}, and ActorHa has cleared it: the cluster starts the guest itself");
-        say($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
+        log($"VM {id} is now managed by ActorHa as {vm}: its onboot was set to 0, and is restored when it leaves");
         return null;
     }
 
@@ -44,13 +44,13 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
         Directory.Exists(files.Notes) ? Directory.GetFiles(files.Notes).Select(f => Path.GetFileName(f)) : [];
 
     /// <summary>Restores <c>onboot</c> of this node's VMs that have left the cluster.</summary>
-    internal void GiveBack(Func<string, bool> standsHere)
+    internal void GiveBack(Func<string, bool> isOnThisNode)
     {
         if (!Directory.Exists(files.Notes)) return;
         foreach (var note in Directory.EnumerateFiles(files.Notes))
         {
             var id = Path.GetFileName(note);
-            if (numbers.IsManaged(id) != false || !standsHere(id)) continue;
+            if (numbers.IsManaged(id) != false || !isOnThisNode(id)) continue;
             // Without an identity, a locked configuration may be that of a VM that is being created.
             if (files.Find(id) is not { } file || file is { Identity: null, Lock: not null }) continue;
             if (ProxmoxIdentity.Differ(IdentityIn(note), file.Identity))
@@ -61,11 +61,11 @@ internal sealed class OnbootOverride(ClusterFiles files, VmNumbers numbers, Func
 
             if (set(id, true) is { } why)
             {
-                say($"VM {id} has left ActorHa, and its onboot could not be set to 1 again: {why}");
+                log($"VM {id} has left ActorHa, and its onboot could not be set to 1 again: {why}");
                 continue;
             }
             File.Delete(note);
-            say($"VM {id} has left ActorHa: its onboot is 1 again");
+            log($"VM {id} has left ActorHa: its onboot is 1 again");
         }
     }
 

@@ -21,18 +21,18 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
         if (NumberOf(arguments) is not { } id) return null;
         var smbios = Arguments.ValuesOf(arguments, "-smbios").FirstOrDefault(t => t.StartsWith("type=1,", StringComparison.Ordinal));
         process = process with { Id = id, Driver = ProxmoxKind.Vm.Driver, Identity = ProxmoxIdentity.Of(smbios, null) };
-        var nobodys = process with { IsNobodys = true };
-        if (arguments.Contains("-daemonize") && IsOnItsWay(process.Pid)) return nobodys with { IsLauncher = true };
-        var ours = OurOwn(process.Pid);
+        var unmanaged = process with { IsNobodys = true };
+        if (arguments.Contains("-daemonize") && IsDaemonizing(process.Pid)) return unmanaged with { IsLauncher = true };
+        var ours = StartMarksOf(process.Pid);
         // The ID comes first, because it determines the disks, whatever the VM is called now. The name in the environment serves for a VM
         // that an earlier agent started, and that has left the cluster since.
-        if ((numbers.VmOf(id, process.Pid) ?? ours?.Vm) is not { } vm) return nobodys;
+        if ((numbers.VmOf(id, process.Pid) ?? ours?.Vm) is not { } vm) return unmanaged;
         numbers.Learn(id, vm, process.Pid);
         return process with { Vm = vm, Epoch = ours?.Epoch, QmpSocket = null };
     }
 
     /// <summary>Whether ActorHa has started a process.</summary>
-    internal static bool IsOurs(int pid) => OurOwn(pid) is not null;
+    internal static bool IsOurs(int pid) => StartMarksOf(pid) is not null;
 
     /// <summary>Whether a process is that number's VM, whoever started it.</summary>
     internal static bool IsVm(int pid, string id) =>
@@ -49,7 +49,7 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
     /// Whether a process only launches the VM. With <c>-daemonize</c>, QEMU runs the VM in a grandchild and waits for it, and all have the
     /// same arguments meanwhile. The VM's own process is the one whose session leader has exited.
     /// </summary>
-    private static bool IsOnItsWay(int pid)
+    private static bool IsDaemonizing(int pid)
     {
         if (Stat(pid) is not { } own) return false;
         var session = int.Parse(own[3], CultureInfo.InvariantCulture);
@@ -65,16 +65,16 @@ internal sealed class ProcessClaimer(VmNumbers numbers)
         return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
     }
 
-    private static (VmName? Vm, Epoch Epoch)? OurOwn(int pid)
+    private static (VmName? Vm, Epoch Epoch)? StartMarksOf(int pid)
     {
         // A process that is gone, or whose environment may not be read, does not count as ActorHa's.
         if (ProcessTable.ReadFile($"/proc/{pid}/environ") is not { } bytes) return null;
-        var surroundings = Encoding.UTF8.GetString(bytes).Split('\0');
+        var environment = Encoding.UTF8.GetString(bytes).Split('\0');
         if (!long.TryParse(Value(EpochVariable), NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)) return null;
         var vm = new VmName(Value(VmVariable) ?? "");
         return (HostHypervisor.IsUsable(vm) ? vm : null, new Epoch(epoch));
 
         string? Value(string name) =>
-            Array.Find(surroundings, s => s.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];
+            Array.Find(environment, s => s.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];
     }
 }

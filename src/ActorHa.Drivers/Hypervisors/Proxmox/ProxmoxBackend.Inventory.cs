@@ -28,8 +28,8 @@ internal abstract partial class ProxmoxBackend
     public string? WhyNoStart(VmName vm, string definition)
     {
         if (_files.Find(definition) is not { } file) return $"Proxmox has no configuration of VM {definition}";
-        if (_ways.WhyOther(definition, file) is { } other) return other.Why;
-        if (_ways.WhyNever(definition, file) is { } never) return never;
+        if (_starter.WhyOther(definition, file) is { } other) return other.Why;
+        if (_starter.WhyNever(definition, file) is { } never) return never;
         if (!_files.HasQuorum) return "Proxmox has no quorum on the target";
         return new ReplicatedVm(definition, file, _files).WhyNotMigrate(_self);
     }

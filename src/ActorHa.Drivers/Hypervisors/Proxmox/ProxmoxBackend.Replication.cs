@@ -15,7 +15,7 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
     private readonly ZfsPools _zfs;
     private readonly ReplicationJobs _jobs;
     private readonly KeptCopies _kept;
-    private readonly PoolRoom _room;
+    private readonly PoolRoom _poolSpace;
     private readonly StepWaits _waits;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<ReplicationFacts>> _replicaLooks = new();
     private readonly ConcurrentDictionary<string, Lock> _steps = new();
@@ -65,7 +65,7 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
             Jobs = _jobs.Of(vm),
             Snapshot = vm.CommonSnapshot(_zfs),
             Kept = _kept.Of(vm),
-            LacksRoom = _room.IsLacking(vm),
+            LacksRoom = _poolSpace.IsLacking(vm),
             // The configuration may have moved while zfs was running.
             Home = isCurrent && _files.Find(id)?.Node == vm.File.Node ? vm.File.Node : null,
         };
@@ -109,7 +109,7 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
     {
         MustBeStopped(vm.Id);
         if (WhyNotOn(_self, vm) is { } elsewhere) return elsewhere;
-        if (_ways.WhyNever(vm.Id, vm.File) is { } never) return never;
+        if (_starter.WhyNever(vm.Id, vm.File) is { } never) return never;
         // Without a job, Proxmox would copy the disks and then destroy them here.
         if (vm.WhyNotMigrate(target) is not null) return vm.Unreplicated ?? $"no replication job leads to {target}";
         if (_locks.AwaitIdle(vm.Id, vm.File, cancel) is { } busy) return busy.Why;
@@ -132,7 +132,7 @@ internal abstract partial class ProxmoxBackend : IReplicatesDisks
     protected ReplicatedVm ReplicationOf(string id)
     {
         var file = _files.Find(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
-        return _ways.WhyOther(id, file) is { } other ? throw new IOException(other.Why) : new(id, file, _files);
+        return _starter.WhyOther(id, file) is { } other ? throw new IOException(other.Why) : new(id, file, _files);
     }
 
     private ReplicatedVm CurrentReplicationOf(string id, CancellationToken cancel)

@@ -33,7 +33,7 @@ internal abstract partial class ProxmoxBackend
         if (step.RollbackTarget(common) is { } snapshot)
         {
             foreach (var disk in vm.Disks) _zfs.RollBack(disk.Dataset, snapshot.Name);
-            _say($"the disks of VM {id} were rolled back to {snapshot.Name}");
+            _log($"the disks of VM {id} were rolled back to {snapshot.Name}");
         }
 
         // Cached pages outlast a rollback and a receive (OpenZFS issue 10931). Proxmox mounts the file system again at the start.
@@ -65,7 +65,7 @@ internal abstract partial class ProxmoxBackend
         }
         catch (IOException e)
         {
-            _say($"the cloud-init volume of VM {vm.Id} is left to Proxmox: {e.Message}");
+            _log($"the cloud-init volume of VM {vm.Id} is left to Proxmox: {e.Message}");
         }
     }
 
@@ -89,7 +89,7 @@ internal abstract partial class ProxmoxBackend
     private (ReplicatedVm Vm, ReplicaSnapshot? Common) UsableReplica(string id, ReplicationStep step, CancellationToken cancel)
     {
         var vm = ReplicationOf(id);
-        if ((WhyNotOn(step.Peer, vm) ?? _ways.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
+        if ((WhyNotOn(step.Peer, vm) ?? _starter.WhyNever(id, vm.File) ?? vm.Unreplicated) is { } why) throw new IOException(why);
         if (step.WhyNoStart(MissingForStart(vm, cancel)) is { } lack) throw new IOException(lack);
         MustBeStopped(id);
         _waits.EndReceives(id, cancel);

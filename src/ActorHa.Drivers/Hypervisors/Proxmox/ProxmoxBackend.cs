@@ -20,10 +20,10 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 {
     /// <summary>Both kinds call this hook.</summary>
     private const string Hook = "proxmox";
-    protected static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
+    protected static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How long a VM counts as running here after a scan has found it. Scans come every few seconds.</summary>
-    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan SeenRunningFor = TimeSpan.FromSeconds(12);
 
     protected readonly ProxmoxOptions _options;
     protected readonly MemberName _self;
@@ -33,7 +33,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     protected readonly ClusterFiles _files;
     private readonly PveProgram _programs;
     private readonly VmConfigRelocator _relocator;
-    protected readonly VmStarter _ways;
+    protected readonly VmStarter _starter;
     private readonly VmDescriber _descriptions;
     private readonly Search<PveTask> _work;
     private readonly PveQuorum _quorum;
@@ -42,7 +42,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     private readonly StopNotes _stops;
     protected readonly SavedMemory _memory;
     private readonly VmNetwork _network;
-    protected readonly Action<string> _say;
+    protected readonly Action<string> _log;
     private readonly ConcurrentDictionary<string, SingleFlightWorker<VmFile?>> _readers = new();
     private readonly ConcurrentDictionary<string, Task<ProgramEnd>> _calls = new();
     private readonly ConcurrentDictionary<string, long> _here = new();
@@ -53,7 +53,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     {
         _options = options.Proxmox;
         _self = options.Qemu.Host;
-        _say = options.Say;
+        _log = options.Say;
         _stops = new StopNotes(Path.Combine(options.Qemu.RuntimeDirectory, Permits.Folder, Hook), _options.TaskLogs);
         _permits = new Permits(options.Qemu.RuntimeDirectory);
         _numbers = new VmNumbers(PidOf);
@@ -68,9 +68,10 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         _locks = new Locks(Worker, id => Call("unlock", id), _options.Patience, options.Say);
         _memory = new SavedMemory(_files, id => Call("set", id, "--delete", "vmstate"), options.Say);
         _network = new VmNetwork(_files, _options);
-        _ways = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, _network, options.Say);
-        var boots = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
-        _descriptions = new VmDescriber(_files, _numbers, _hosts, _quorum, _self, _ways, _relocator, boots, RunsHere, IsRunning, _memory)
+        _starter = new VmStarter(_files, _numbers, _hosts, _self, _relocator, _quorum, _locks, _memory, _network, options.Say);
+        var onboot = new OnbootOverride(_files, _numbers, (id, on) => Call("set", id, "--onboot", on ? "1" : "0"), options.Say);
+        _descriptions = new VmDescriber(
+            _files, _numbers, _hosts, _quorum, _self, _starter, _relocator, onboot, RunsHere, IsRunning, _memory)
         {
             RunsByOurStart = RunsByOurStart,
             TroubleOf = TroubleOf,
@@ -81,7 +82,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
         _zfs = new ZfsPools(new StorageSystem(), _options.Zfs);
         _jobs = new ReplicationJobs(_options, _programs, _self, options.Say);
         _kept = new KeptCopies(_files, _zfs, _self, options.Say);
-        _room = new PoolRoom(_options.Directory, _zfs, _kept, _self);
+        _poolSpace = new PoolRoom(_options.Directory, _zfs, _kept, _self);
         _waits = new StepWaits(_options);
     }
 
@@ -107,32 +108,32 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
 
     public void KnowHosts(IReadOnlyDictionary<MemberName, bool> hosts) => _hosts.Know(hosts);
 
-    public virtual async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public virtual async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart)
     {
         StartRefusal? refusal = null;
         string? CallProxmox()
         {
-            refusal = Start(order, mayGoOn);
+            refusal = Start(order, cancelStart);
             return refusal?.Why;
         }
 
-        var answer = await _starts.RunAsync(order, CallProxmox, mayGoOn);
+        var answer = await _starts.RunAsync(order, CallProxmox, cancelStart);
         if (answer.Started || refusal is not { } why) return answer;
         return answer with { IsBlocked = answer.IsBlocked || why.IsBlocked, MayHaveMoved = why.MayHaveMoved };
     }
 
-    protected virtual StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
+    protected virtual StartRefusal? Start(StartOrder order, CancellationToken cancelStart)
     {
         var id = order.Definition;
         if (!id.All(char.IsAsciiDigit)) return new StartRefusal($"'{id}' is not a VM ID");
-        if (_ways.WhyOther(id, _files.Find(id)) is { } other) return other;
+        if (_starter.WhyOther(id, _files.Find(id)) is { } other) return other;
         using var permit = _permits.Lay(Hook, id, order.Epoch);
         // Revoke the permit on cancellation, so that the hook refuses a hung start if that ever continues.
-        using var revoked = mayGoOn.Register(permit.Dispose);
+        using var revoked = cancelStart.Register(permit.Dispose);
         CancelReboot(id);
         AwaitCleanupAsync(id, CancellationToken.None).GetAwaiter().GetResult();
-        var request = new StartRequest(id, order.ClearHosts, words => Run(order, ["start", id, .. words]), mayGoOn);
-        var why = _ways.Start(request with { RestoresMemory = order.RestoresMemory });
+        var request = new StartRequest(id, order.ClearHosts, words => Run(order, ["start", id, .. words]), cancelStart);
+        var why = _starter.Start(request with { RestoresMemory = order.RestoresMemory });
         if (why is null) _here[id] = Stopwatch.GetTimestamp();
         return why;
     }
@@ -140,9 +141,9 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     protected virtual string? Run(StartOrder order, string[] words)
     {
         var epoch = order.Epoch.Number.ToString(CultureInfo.InvariantCulture);
-        string[] surroundings = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
+        string[] environment = [$"{ProcessClaimer.EpochVariable}={epoch}", $"{ProcessClaimer.VmVariable}={order.Vm}"];
         _stops.Clear(order.Definition);
-        var why = Wait(_programs.RunAsync(Program, $"{order.Definition}.start", words, surroundings));
+        var why = Wait(_programs.RunAsync(Program, $"{order.Definition}.start", words, environment));
         if (why is not null && IsRunning(order.Definition)) _memory.Outdate(order.Definition);
         return why;
     }
@@ -223,7 +224,7 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// </summary>
     private async Task<string?> WhyBusyAsync(string id, VmFile? file, CancellationToken cancel)
     {
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain, cancel))
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval, cancel))
         {
             CancelReboot(id);
             if (await WorkerAsync(id, file, cancel) is not { } work) return null;
@@ -290,7 +291,8 @@ internal abstract partial class ProxmoxBackend : IAsyncDisposable
     /// <summary>
     /// Whether a VM that ActorHa started still runs here. If it has moved away, its configuration must not be fetched back.
     /// </summary>
-    private bool RunsHere(string id) => _here.TryGetValue(id, out var seen) && Stopwatch.GetElapsedTime(seen) < Lately && IsRunning(id);
+    private bool RunsHere(string id) =>
+        _here.TryGetValue(id, out var seen) && Stopwatch.GetElapsedTime(seen) < SeenRunningFor && IsRunning(id);
 
     /// <summary>Starts that lack quorum ask at the same time, and share one call.</summary>
     private string? Pvecm(string[] words) => Bounded(() =>

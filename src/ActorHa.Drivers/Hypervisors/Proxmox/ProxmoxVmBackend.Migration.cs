@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 internal sealed partial class ProxmoxVmBackend : IMigrationBackend
 {
     private const int Terminate = 15;
-    private const int MostUnlocks = 5;
+    private const int MaxUnlocks = 5;
 
     /// <summary>datacenter.cfg may allow an unencrypted stream.</summary>
     protected override string[] MigrationOptions => ["--migration_type", "secure"];
@@ -44,7 +44,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
 
         var file = await ReadAsync(id) ?? throw new IOException($"Proxmox has no configuration of VM {id}");
         if (file.Node != _self) throw new IOException($"Proxmox still has its configuration on {file.Node}");
-        if (_ways.WhyOther(id, file) is { } other) throw new IOException(other.Why);
+        if (_starter.WhyOther(id, file) is { } other) throw new IOException(other.Why);
         if (file.Lock is { } held) throw new IOException($"Proxmox has locked it ({held}): if no task is running, run qm unlock {id}");
         if (MigrationObstacles.Of(id, file, _files, order.Peer) is { } obstacle) return new(obstacle);
         // Proxmox's own daemons use the monitor too, and one missed answer should not cost a reboot.
@@ -66,11 +66,11 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
         var replication = await HostStorage.OnThread(() => ReplicationOf(id));
         string[] disks = replication.IsSentTo(order.Peer) ? ["--with-local-disks", "1"] : [];
         var call = MigrateAsync(replication, order.Peer, ["--online", .. state, .. disks], abort);
-        for (var isTold = false; await Task.WhenAny(call, Task.Delay(ProgressEvery, CancellationToken.None)) != call;)
+        for (var isInterrupted = false; await Task.WhenAny(call, Task.Delay(ProgressEvery, CancellationToken.None)) != call;)
         {
             if (MigrationLogOf(id).Percent is { } percent) progress(percent);
             // qm may still be loading, and has no task yet.
-            if (abort.IsCancellationRequested && !isTold) isTold = await InterruptAsync(id);
+            if (abort.IsCancellationRequested && !isInterrupted) isInterrupted = await InterruptAsync(id);
         }
 
         var end = await call;
@@ -104,17 +104,17 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
     public async Task AbortAsync(WatchedVm vm, bool mayResume)
     {
         var id = IdOf(vm);
-        var isTold = false;
+        var isInterrupted = false;
         for (var began = Stopwatch.GetTimestamp(); await IsMigratingAsync(id); await Task.Delay(ProgressEvery))
         {
-            if (!isTold) isTold = await InterruptAsync(id);
+            if (!isInterrupted) isInterrupted = await InterruptAsync(id);
             if (Stopwatch.GetElapsedTime(began) > _options.Patience) throw new IOException("Proxmox's migration task does not end");
         }
 
         // Finish the cleanup that a killed task has left undone. If the configuration is still here, the target was never resumed.
         if (!mayResume || await ReadAsync(id) is not { IsMigrating: true } file || file.Node != _self) return;
         await _guests.AskAsync(id, "migrate_cancel");
-        while (await StatusAsync(id) == "finish-migrate") await Task.Delay(LookAgain);
+        while (await StatusAsync(id) == "finish-migrate") await Task.Delay(PollInterval);
         if (await StatusAsync(id) == "postmigrate") await CallAsync("resume", id, "--skiplock");
         await UnlockAsync(id);
     }
@@ -138,7 +138,7 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
     private async Task UnlockAsync(string id)
     {
         string? why = null;
-        for (var tries = 0; tries < MostUnlocks; tries++, await Task.Delay(PressAgain))
+        for (var tries = 0; tries < MaxUnlocks; tries++, await Task.Delay(PressAgain))
         {
             try
             {
@@ -152,6 +152,6 @@ internal sealed partial class ProxmoxVmBackend : IMigrationBackend
             }
         }
 
-        _say($"VM {id} is still locked after its migration ({why}): run qm unlock {id}");
+        _log($"VM {id} is still locked after its migration ({why}): run qm unlock {id}");
     }
 }

@@ -14,7 +14,7 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     private static readonly TimeSpan PressAgain = TimeSpan.FromSeconds(5);
 
     /// <summary>Within this time Proxmox has begun to clear up after a VM.</summary>
-    private static readonly TimeSpan Told = TimeSpan.FromSeconds(0.9);
+    private static readonly TimeSpan CleanupBeginsWithin = TimeSpan.FromSeconds(0.9);
 
     /// <summary>The configuration only adds to what the tasks say, so a file system that hangs is not waited for.</summary>
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromMilliseconds(200);
@@ -90,11 +90,11 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// </summary>
     public async Task<string?> WhyEndedAsync(VmProcess process)
     {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain))
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < CleanupBeginsWithin; await Task.Delay(PollInterval))
         {
-            var told =
+            var guestShutDown =
                 (await WorkAsync(CancellationToken.None)).Select(w => w.GuestShutDown(process.Id!)).FirstOrDefault(t => t is not null);
-            if (told is not null) return told.Value ? "guest-shutdown" : null;
+            if (guestShutDown is not null) return guestShutDown.Value ? "guest-shutdown" : null;
         }
         return null;
     }
@@ -103,13 +103,13 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     public async Task<HypervisorTask?> EndedByAsync(VmProcess process)
     {
         if (process.Id is not { } id) return null;
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain))
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval))
         {
             var work = await WorkAsync(CancellationToken.None);
             var hibernation = NoteHibernation(id, work);
             var by = StoppedBy(id, work) ?? HibernatedBy(id, work, await TryReadAsync(id, ConfigTimeout, CancellationToken.None));
             // A hibernation changes its lock only after QEMU has quit. One whose QEMU has crashed never does.
-            if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > Told - ConfigTimeout) return by;
+            if (by is not null || hibernation is null || Stopwatch.GetElapsedTime(began) > CleanupBeginsWithin - ConfigTimeout) return by;
         }
     }
 
@@ -149,7 +149,9 @@ internal sealed partial class ProxmoxVmBackend : ProxmoxBackend, IHypervisorBack
     /// </summary>
     protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
     {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < Told; await Task.Delay(LookAgain, cancel))
+        for (var began = Stopwatch.GetTimestamp();
+            Stopwatch.GetElapsedTime(began) < CleanupBeginsWithin;
+            await Task.Delay(PollInterval, cancel))
             if (PidOf(id) is null || (await WorkAsync(cancel)).Exists(w => w.IsCleanup(id))) return;
     }
 

@@ -15,17 +15,18 @@ internal sealed record ProgramEnd(bool Done, string Said);
 /// <param name="folder">The folder for their output, with one file for each kind of call.</param>
 internal sealed class PveProgram(string folder) : IDisposable
 {
-    private readonly Lazy<ProcessExitMonitor> _ends = new(() => new ProcessExitMonitor());
+    private readonly Lazy<ProcessExitMonitor> _exitMonitor = new(() => new ProcessExitMonitor());
     private readonly ConcurrentDictionary<TaskCompletionSource<ProcessExitStatus?>, byte> _running = new();
 
     /// <summary>Runs a program until it exits, without a timeout.</summary>
     /// <param name="program">Its name, or its path.</param>
     /// <param name="call">A name for the call, which becomes the name of its output file.</param>
-    /// <param name="words">Its arguments.</param>
-    /// <param name="surroundings">Further variables of its environment.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <param name="environment">Further variables of its environment.</param>
     /// <exception cref="IOException">The program is not installed, or could not be watched.</exception>
     /// <exception cref="System.ComponentModel.Win32Exception">The program could not be executed.</exception>
-    internal async Task<ProgramEnd> RunAsync(string program, string call, IReadOnlyList<string> words, IReadOnlyList<string> surroundings)
+    internal async Task<ProgramEnd> RunAsync(
+        string program, string call, IReadOnlyList<string> arguments, IReadOnlyList<string> environment)
     {
         var path = Programs.OnPath(program) ?? throw new IOException($"{program} is not installed: this is not a Proxmox VE host");
         Directory.CreateDirectory(folder);
@@ -33,15 +34,15 @@ internal sealed class PveProgram(string folder) : IDisposable
         VmLog.Begin(log);
         var end = new TaskCompletionSource<ProcessExitStatus?>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Our own child cannot vanish before we reap it.
-        var pid = Spawn.Start(path, words, log, surroundings);
+        var pid = Spawn.Start(path, arguments, log, environment);
         var fd = PidFd.Open(pid) ?? throw new IOException($"{program} cannot be monitored: out of file descriptors");
         _running[end] = 0;
-        _ends.Value.Add(fd, reap: true, how => end.TrySetResult(how));
+        _exitMonitor.Value.Add(fd, reap: true, how => end.TrySetResult(how));
         var how = await end.Task;
         _running.TryRemove(end, out _);
         var done = how is { IsSuccess: true };
-        var said = VmLog.LastLines(log);
-        return new ProgramEnd(done, done || said.Length > 0 ? said : $"{Path.GetFileName(program)} exited with {how}");
+        var output = VmLog.LastLines(log);
+        return new ProgramEnd(done, done || output.Length > 0 ? output : $"{Path.GetFileName(program)} exited with {how}");
     }
 
     /// <summary>The file with the output of the latest call of this name.</summary>
@@ -50,7 +51,7 @@ internal sealed class PveProgram(string folder) : IDisposable
     /// <summary>Cancels the waiting. The programs keep running.</summary>
     public void Dispose()
     {
-        if (_ends.IsValueCreated) _ends.Value.Dispose();
+        if (_exitMonitor.IsValueCreated) _exitMonitor.Value.Dispose();
         foreach (var end in _running.Keys) end.TrySetCanceled();
     }
 }

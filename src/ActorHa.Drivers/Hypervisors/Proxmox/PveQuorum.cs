@@ -12,9 +12,9 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="self">This host.</param>
 /// <param name="timeout">How long quorum may take to return.</param>
 /// <param name="pvecm">Runs <c>pvecm</c> with these arguments; null, or its error.</param>
-/// <param name="say">The log.</param>
+/// <param name="log">The log.</param>
 internal sealed class PveQuorum(
-    ClusterFiles files, ClusterHosts hosts, MemberName self, TimeSpan timeout, Func<string[], string?> pvecm, Action<string> say)
+    ClusterFiles files, ClusterHosts hosts, MemberName self, TimeSpan timeout, Func<string[], string?> pvecm, Action<string> log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -47,7 +47,7 @@ internal sealed class PveQuorum(
     {
         var warn = files.Corosync().NeedsBothNodes;
         if (warn && !_hasWarned)
-            say("Proxmox has two votes and no QDevice: while one host is off, no VM starts on the other until ActorHa has proven it off. "
+            log("Proxmox has two votes and no QDevice: while one host is off, no VM starts on the other until ActorHa has proven it off. "
                 + "To avoid that delay, add a QDevice on the witness (pvecm qdevice setup)");
         _hasWarned = warn;
     }
@@ -61,7 +61,7 @@ internal sealed class PveQuorum(
         var error = pvecm(["expected", "1"]);
         if (SaysCorosyncIsDown(error)) return CorosyncDown;
         var refused = error is null ? "" : $", which failed: {error}";
-        say($"Proxmox has no quorum, and every other host is proven off: running pvecm expected 1{refused}");
+        log($"Proxmox has no quorum, and every other host is proven off: running pvecm expected 1{refused}");
         for (var began = Stopwatch.GetTimestamp(); !HasQuorum(); cancel.WaitHandle.WaitOne(Pause))
         {
             if (cancel.IsCancellationRequested) return StartRefusal.Cancelled;

@@ -9,8 +9,8 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// </summary>
 /// <param name="files">Where the markers are.</param>
 /// <param name="discard"><c>qm set ID --delete vmstate</c>; null, or its error.</param>
-/// <param name="say">Logs each time that saved memory is discarded.</param>
-internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> discard, Action<string> say)
+/// <param name="log">Logs each time that saved memory is discarded.</param>
+internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> discard, Action<string> log)
 {
     private readonly ConcurrentDictionary<string, bool> _outdated = new();
 
@@ -44,7 +44,7 @@ internal sealed class SavedMemory(ClusterFiles files, Func<string, string?> disc
 
         if (discard(id) is { } why) return new StartRefusal($"the saved memory of VM {id} is out of date, and cannot be removed: {why}");
         _outdated.TryRemove(id, out _);
-        say($"the saved memory of VM {id} was incomplete, or the VM may have run since: it was discarded, and the guest boots");
+        log($"the saved memory of VM {id} was incomplete, or the VM may have run since: it was discarded, and the guest boots");
         return null;
     }
 

@@ -12,13 +12,13 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox;
 /// <param name="Links">The nearest first.</param>
 internal sealed record TaskChain(IReadOnlyList<PveTask> Links)
 {
-    private const int MostAncestors = 32;
+    private const int MaxAncestors = 32;
 
     /// <summary>Reads a process's chain; null if the process has exited meanwhile, because its ancestors may have too.</summary>
     internal static TaskChain? Of(int pid)
     {
         var links = new List<PveTask>();
-        for (var (at, count) = (pid, 0); at > 1 && count < MostAncestors; at = ParentOf(at), count++)
+        for (var (at, count) = (pid, 0); at > 1 && count < MaxAncestors; at = ParentOf(at), count++)
             if (PveTask.Of(at) is { } link) links.Add(link);
         return IsAlive(pid) ? new TaskChain(links) : null;
     }

@@ -22,8 +22,8 @@ internal sealed class VmConfigRelocator : IDisposable
     private readonly ClusterFiles _files;
     private readonly PveQuorum _quorum;
     private readonly MemberName _self;
-    private readonly TimeSpan _patience;
-    private readonly Action<string> _say;
+    private readonly TimeSpan _timeout;
+    private readonly Action<string> _log;
     private readonly ConcurrentDictionary<string, Request> _wanted = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly SingleFlightWorker<bool> _work;
@@ -34,11 +34,11 @@ internal sealed class VmConfigRelocator : IDisposable
     /// <param name="files">The cluster file system.</param>
     /// <param name="quorum">Needed for each write.</param>
     /// <param name="self">This host.</param>
-    /// <param name="patience">How long a move that fails is retried.</param>
-    /// <param name="say">Logs each move.</param>
-    internal VmConfigRelocator(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan patience, Action<string> say)
+    /// <param name="timeout">How long a move that fails is retried.</param>
+    /// <param name="log">Logs each move.</param>
+    internal VmConfigRelocator(ClusterFiles files, PveQuorum quorum, MemberName self, TimeSpan timeout, Action<string> log)
     {
-        (_files, _quorum, _self, _patience, _say) = (files, quorum, self, patience, say);
+        (_files, _quorum, _self, _timeout, _log) = (files, quorum, self, timeout, log);
         _work = new SingleFlightWorker<bool>(BringAll);
     }
 
@@ -93,7 +93,7 @@ internal sealed class VmConfigRelocator : IDisposable
             if (file.Node == _self) return null;
             if (whyNot(file) is { } refused) return refused;
             if (Try(id, file.Node) is not { } why) return null;
-            if (Stopwatch.GetElapsedTime(began) > _patience)
+            if (Stopwatch.GetElapsedTime(began) > _timeout)
                 return new StartRefusal($"Proxmox keeps the configuration of VM {id} on {file.Node}: {why}");
         }
 
@@ -106,7 +106,7 @@ internal sealed class VmConfigRelocator : IDisposable
         try
         {
             _files.Bring(id, from);
-            _say($"the configuration of VM {id} was moved from {from} to {_self}");
+            _log($"the configuration of VM {id} was moved from {from} to {_self}");
             return null;
         }
         catch (UnauthorizedAccessException)

@@ -16,7 +16,7 @@ internal sealed class VmDescriber
     private readonly MemberName _self;
     private readonly VmStarter _starts;
     private readonly VmConfigRelocator _relocator;
-    private readonly OnbootOverride _boots;
+    private readonly OnbootOverride _onboot;
     private readonly Func<string, bool> _runsHere;
     private readonly Func<string, bool> _isRunning;
     private readonly SavedMemory _memory;
@@ -30,7 +30,7 @@ internal sealed class VmDescriber
 
     /// <summary>Cached descriptions of guests that need no correction, with their inputs. Reading a file costs a FUSE call.</summary>
     private readonly Dictionary<string, (object Inputs, VmDescription Description, VmFile File)> _settled = [];
-    private object? _surroundings;
+    private object? _sharedInputs;
 
     internal VmDescriber(
         ClusterFiles files,
@@ -40,17 +40,17 @@ internal sealed class VmDescriber
         MemberName self,
         VmStarter starts,
         VmConfigRelocator relocator,
-        OnbootOverride boots,
+        OnbootOverride onboot,
         Func<string, bool> runsHere,
         Func<string, bool> isRunning,
         SavedMemory memory)
     {
-        (_files, _numbers, _self, _starts, _relocator, _boots, _runsHere) = (files, numbers, self, starts, relocator, boots, runsHere);
+        (_files, _numbers, _self, _starts, _relocator, _onboot, _runsHere) = (files, numbers, self, starts, relocator, onboot, runsHere);
         (_hosts, _quorum, _isRunning, _memory) = (hosts, quorum, isRunning, memory);
         _look = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Look);
         _inspection = new SingleFlightWorker<IReadOnlyList<VmDescription>>(Inspect);
         _taken = new SingleFlightWorker<List<string>>(
-            () => [.. _boots.Taken.Union(ManagedTag.Noted(_files)).Where(id => _files.Find(id)?.Node == _self)]);
+            () => [.. _onboot.Taken.Union(ManagedTag.Noted(_files)).Where(id => _files.Find(id)?.Node == _self)]);
     }
 
     /// <summary>Whether the process under a number is one that ActorHa has started.</summary>
@@ -68,18 +68,18 @@ internal sealed class VmDescriber
     /// <summary>Describes and corrects the VMs on a separate thread, because the file system may block.</summary>
     /// <exception cref="TimeoutException">The file system is blocked.</exception>
     /// <exception cref="IOException">Nothing can be read.</exception>
-    internal Task<IReadOnlyList<VmDescription>> AskAsync(TimeSpan patience, CancellationToken cancel) =>
-        _look.Ask().WaitAsync(patience, cancel);
+    internal Task<IReadOnlyList<VmDescription>> AskAsync(TimeSpan timeout, CancellationToken cancel) =>
+        _look.Ask().WaitAsync(timeout, cancel);
 
     /// <summary>Describes the VMs without changing anything.</summary>
-    internal Task<IReadOnlyList<VmDescription>> InspectAsync(TimeSpan patience, CancellationToken cancel) =>
-        _inspection.Ask().WaitAsync(patience, cancel);
+    internal Task<IReadOnlyList<VmDescription>> InspectAsync(TimeSpan timeout, CancellationToken cancel) =>
+        _inspection.Ask().WaitAsync(timeout, cancel);
 
     /// <summary>Looks, and returns the VMs of this node whose onboot or tag is not restored yet.</summary>
-    internal async Task<List<string>> GiveBackAsync(TimeSpan patience, CancellationToken cancel)
+    internal async Task<List<string>> GiveBackAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        await AskAsync(patience, cancel);
-        return await _taken.Ask().WaitAsync(patience, cancel);
+        await AskAsync(timeout, cancel);
+        return await _taken.Ask().WaitAsync(timeout, cancel);
     }
 
     private List<VmDescription> Inspect()
@@ -125,7 +125,7 @@ internal sealed class VmDescriber
         return new VmDescription(vm, file.MemoryMb, file.Node, trouble ?? TroubleOf(id) ?? "")
         {
             Identity = isCurrent && !isChanged ? _numbers.IdentityOf(id, file) : null,
-            Undone = _boots.Undone.Of(vm),
+            Undone = _onboot.Undone.Of(vm),
             Disks = ProxmoxDisks.Exclusive(file),
             SharedDisks = ProxmoxDisks.MarkedShared(file),
             LocalDisk = ProxmoxDisks.WhyLocal(id, file, _files),
@@ -141,15 +141,16 @@ internal sealed class VmDescriber
         var (started, listed) = (_files.StartTime(), _files.Listed());
         var needsOthersOff = managed.Count > 0 && _files.KnowsUs && _quorum.NeedsOthersOff();
         // The dictionary of managed VMs is a new instance after each journal entry, so each entry clears the cache.
-        var surroundings =
+        var sharedInputs =
             (managed, isCurrent, started, _files.Text("storage.cfg"), _files.Text("replication.cfg"), _files.Text("ha/resources.cfg"));
-        if (!surroundings.Equals(_surroundings)) _settled.Clear();
-        _surroundings = surroundings;
-        var told = managed.Select(vm => Describe(vm.Key, vm.Value, listed, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
+        if (!sharedInputs.Equals(_sharedInputs)) _settled.Clear();
+        _sharedInputs = sharedInputs;
+        var descriptions =
+            managed.Select(vm => Describe(vm.Key, vm.Value, listed, isCurrent) with { NeedsOthersOff = needsOthersOff }).ToList();
         if (managed.Count > 0) _quorum.WarnOfTwoVotes();
-        _boots.GiveBack(id => listed.GetValueOrDefault(id).Node == _self);
+        _onboot.GiveBack(id => listed.GetValueOrDefault(id).Node == _self);
         if (isCurrent) Tag.Follow(listed.Where(vm => vm.Value.Node == _self).Select(vm => vm.Key), Changeable);
-        return told;
+        return descriptions;
 
         VmFile? Changeable(string id) =>
             (_settled.GetValueOrDefault(id).File ?? _files.Find(id, _self)) is { Lock: null } file && file.Node == _self ? file : null;
@@ -177,7 +178,7 @@ internal sealed class VmDescriber
         var trouble = _starts.WhyNever(id, file) ?? misplaced;
         // Neither a locked VM nor a node without quorum takes a change. It is made at a later look.
         var isWritable = file.Node == _self && file.Lock is null && _files.HasQuorum;
-        if (trouble is null && isWritable) trouble = _boots.Take(id, vm, file);
+        if (trouble is null && isWritable) trouble = _onboot.Take(id, vm, file);
         if (file.Node == _self && _files.HasQuorum) _memory.Review(id, file, _isRunning(id));
         if (file.Node != _self) _wereElsewhere.Add(id);
         else if (_isRunning(id)) _wereElsewhere.Remove(id);

@@ -29,7 +29,7 @@ internal sealed class VmStarter(
     Locks locks,
     SavedMemory memory,
     VmNetwork network,
-    Action<string> say)
+    Action<string> log)
 {
     /// <summary>Carries out an order; null when the VM was started, else why not.</summary>
     internal StartRefusal? Start(StartRequest start)
@@ -38,11 +38,11 @@ internal sealed class VmStarter(
         if (files.Find(id) is not { } file) return new StartRefusal($"Proxmox has no configuration of VM {id}");
         if (locks.AwaitIdle(id, file, start.Cancel) is { } busy) return busy;
         if (WhyNever(id, file) is { } never) return new StartRefusal(never);
-        if (file.Node == self) return StartAtHome(start, self);
+        if (file.Node == self) return MoveHereAndStart(start, self);
         if (WhyNotFetch(start, file) is { } refused) return refused;
 
         var startsInPlace = hosts.IsOver(file.Node) && MayStartInPlace(id, file);
-        if (!startsInPlace) return StartAtHome(start, file.Node);
+        if (!startsInPlace) return MoveHereAndStart(start, file.Node);
         if (quorum.Ensure(start.Cancel) is { } noQuorum) return noQuorum;
         var why = relocator.WhileReading(() => start.Run(["--migratedfrom", files.NodeOf(file.Node)]));
         if (why is null)
@@ -51,8 +51,8 @@ internal sealed class VmStarter(
             return null;
         }
 
-        say($"VM {id} could not be started from {file.Node}'s folder ({why}): its configuration is moved first");
-        return StartAtHome(start, file.Node);
+        log($"VM {id} could not be started from {file.Node}'s folder ({why}): its configuration is moved first");
+        return MoveHereAndStart(start, file.Node);
     }
 
     /// <summary>Refuses a configuration that is another guest's; null where it is the VM's, or that is not known.</summary>
@@ -110,7 +110,7 @@ internal sealed class VmStarter(
         return !network.NeedsOrdinaryStart(id, file);
     }
 
-    private StartRefusal? StartAtHome(StartRequest start, MemberName from)
+    private StartRefusal? MoveHereAndStart(StartRequest start, MemberName from)
     {
         var id = start.Id;
         StartRefusal? WhyNot(VmFile now)

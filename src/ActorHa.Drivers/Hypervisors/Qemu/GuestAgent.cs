@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 internal static class GuestAgent
 {
     /// <summary>The guest is not trusted: it gets no more of our memory and time than an answer needs.</summary>
-    private const int MostLine = 64 << 10, MostLines = 32;
+    private const int MaxLine = 64 << 10, MaxLines = 32;
 
     /// <summary>
     /// Uses <c>guest-sync</c>, which repeats a number, so that the late answer to an earlier question is not taken for this one.
@@ -52,8 +52,8 @@ internal static class GuestAgent
             // The byte 0xFF makes the agent discard what an earlier client has left unfinished.
             byte[] request = [0xFF, .. Encoding.ASCII.GetBytes($"{{\"execute\":\"guest-sync\",\"arguments\":{{\"id\":{token}}}}}\n")];
             await socket.SendAsync(request, limit.Token);
-            using var lines = new LineReader(new NetworkStream(socket), MostLine);
-            for (var read = 0; read < MostLines && await lines.ReadLineAsync(limit.Token) is { } line; read++)
+            using var lines = new LineReader(new NetworkStream(socket), MaxLine);
+            for (var read = 0; read < MaxLines && await lines.ReadLineAsync(limit.Token) is { } line; read++)
                 if (Repeats(line, token)) return ProbeAnswer.Ok;
             return new(ProbeOutcome.Unknown, "the guest agent's channel gave no usable answer");
         }

@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorHa.Drivers.Hypervisors.Qemu;
 
 /// <summary>Reads lines of limited length from a stream, so that a peer cannot exhaust the agent's memory.</summary>
-internal sealed class LineReader(Stream stream, int mostBytes) : IDisposable
+internal sealed class LineReader(Stream stream, int maxBytes) : IDisposable
 {
     private readonly byte[] _read = new byte[4096];
     private int _at;
@@ -23,7 +23,7 @@ internal sealed class LineReader(Stream stream, int mostBytes) : IDisposable
             }
             var length = Array.IndexOf(_read, (byte)'\n', _at, _end - _at) is var found and >= 0 ? found - _at : _end - _at;
             line.Write(_read, _at, length);
-            if (line.Length > mostBytes) throw new IOException($"a line of more than {mostBytes} bytes");
+            if (line.Length > maxBytes) throw new IOException($"a line of more than {maxBytes} bytes");
             _at += length;
             if (_at == _end) continue;
             _at++;

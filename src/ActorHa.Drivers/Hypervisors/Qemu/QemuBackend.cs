@@ -44,15 +44,15 @@ internal sealed class QemuBackend : IHypervisorBackend
     public Task<bool> IsInertAsync(WatchedVm vm) => QemuMigration.IsInertAsync(vm);
 
     /// <inheritdoc/>
-    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn) => StartAsync(order, [], mayGoOn);
+    public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart) => StartAsync(order, [], cancelStart);
 
-    private async Task<StartAnswer> StartAsync(StartOrder order, IReadOnlyList<string> more, CancellationToken mayGoOn)
+    private async Task<StartAnswer> StartAsync(StartOrder order, IReadOnlyList<string> extraArguments, CancellationToken cancelStart)
     {
-        var asked = Stopwatch.GetTimestamp();
-        if (_binary is null) return No(order, $"{_options.Binary} is not installed");
+        var began = Stopwatch.GetTimestamp();
+        if (_binary is null) return NotStarted(order, $"{_options.Binary} is not installed");
         var plan = PlanOf(order.Vm, order.Epoch);
-        if (plan.QmpSocket.Length > 107) return No(order, $"{plan.QmpSocket} is too long for a socket's path (107)");
-        List<string> arguments = [.. CommandLine.Build(plan, order.Definition), .. more];
+        if (plan.QmpSocket.Length > 107) return NotStarted(order, $"{plan.QmpSocket} is too long for a socket's path (107)");
+        List<string> arguments = [.. CommandLine.Build(plan, order.Definition), .. extraArguments];
         Prepare(plan);
         string program = _binary;
         if (_systemdRun is not null)
@@ -64,34 +64,34 @@ internal sealed class QemuBackend : IHypervisorBackend
             program = _systemdRun;
         }
 
-        if (mayGoOn.IsCancellationRequested) return No(order, "the start was cancelled");
+        if (cancelStart.IsCancellationRequested) return NotStarted(order, "the start was cancelled");
         var vm = _processes.Execute(order.Vm, program, arguments, plan.Log);
-        if (vm is null) return No(order, "the process could not be watched: killed");
+        if (vm is null) return NotStarted(order, "the process could not be watched: killed");
 
-        var answer = await GreetAsync(order, vm, plan, asked, mayGoOn);
+        var answer = await AwaitQmpAsync(order, vm, plan, began, cancelStart);
         return ImageLocks.Judge(answer);
     }
 
-    private async Task<StartAnswer> GreetAsync(StartOrder order, WatchedVm vm, StartPlan plan, long asked, CancellationToken mayGoOn)
+    private async Task<StartAnswer> AwaitQmpAsync(StartOrder order, WatchedVm vm, StartPlan plan, long began, CancellationToken cancelStart)
     {
-        var executed = Stopwatch.GetElapsedTime(asked);
-        var patience = Task.Delay(_options.StartPatience, mayGoOn);
-        await Task.WhenAny(vm.Greeted, vm.Ended, patience);
+        var executed = Stopwatch.GetElapsedTime(began);
+        var timeout = Task.Delay(_options.StartPatience, cancelStart);
+        await Task.WhenAny(vm.Greeted, vm.Ended, timeout);
         var hasAnswered = vm.Greeted.IsCompletedSuccessfully && vm.Greeted.Result is not null;
-        var started = hasAnswered && !vm.Ended.IsCompleted && !mayGoOn.IsCancellationRequested;
+        var started = hasAnswered && !vm.Ended.IsCompleted && !cancelStart.IsCancellationRequested;
         vm.Answer(started);
         if (started)
             return new StartAnswer(order.Vm, order.Epoch, true, vm.Process.Pid,
                 $"executed after {executed.TotalMilliseconds:0.0} ms, "
-                + $"QMP answered after {Stopwatch.GetElapsedTime(asked).TotalMilliseconds:0.0} ms");
+                + $"QMP answered after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0.0} ms");
 
-        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, patience); // QMP has closed, so QEMU is exiting.
-        if (vm.Ended.IsCompleted) return No(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
-        var why = mayGoOn.IsCancellationRequested
+        if (vm.Greeted.IsCompleted) await Task.WhenAny(vm.Ended, timeout); // QMP has closed, so QEMU is exiting.
+        if (vm.Ended.IsCompleted) return NotStarted(order, $"QEMU ended ({vm.Ended.Result ?? "?"}): {VmLog.LastLines(plan.Log)}");
+        var why = cancelStart.IsCancellationRequested
             ? "the start was cancelled"
             : $"no answer by QMP within {_options.StartPatience.TotalSeconds:0.#} s";
         var hasExited = await _processes.KillAsync(vm);
-        return No(order, hasExited ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
+        return NotStarted(order, hasExited ? $"{why}: killed" : $"{why}; pid {vm.Process.Pid} cannot be killed");
     }
 
     /// <inheritdoc/>
@@ -150,7 +150,7 @@ internal sealed class QemuBackend : IHypervisorBackend
         VmLog.Begin(plan.Log);
     }
 
-    private static StartAnswer No(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
+    private static StartAnswer NotStarted(StartOrder order, string why) => new(order.Vm, order.Epoch, false, 0, why);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

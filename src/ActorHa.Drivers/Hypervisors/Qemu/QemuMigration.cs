@@ -42,7 +42,7 @@ internal sealed class QemuMigration(
     /// <inheritdoc/>
     public async Task<MigrationCheck> CheckAsync(WatchedVm vm, MigrationOrder order)
     {
-        var qmp = await LineAsync(vm);
+        var qmp = await QmpOfAsync(vm);
         if (await StatusAsync(qmp, default) != "running") return new("its guest is paused");
         if ((await qmp.ExecuteAsync("query-block-jobs")).GetArrayLength() > 0) throw new IOException("a block job is running on it");
         var arguments = JsonSerializer.Deserialize<string[]>(order.Definition) ?? [];
@@ -78,7 +78,7 @@ internal sealed class QemuMigration(
             return new(outcome, $"its process did not start on the target: {started.Detail}");
         }
 
-        var qmp = await LineAsync(watched(vm) ?? throw new IOException("its process on the target has ended"));
+        var qmp = await QmpOfAsync(watched(vm) ?? throw new IOException("its process on the target has ended"));
         // The target takes the image locks only when its guest runs, because a source that resumes takes them back.
         await EnableAsync(qmp, "late-block-activate");
         await qmp.ExecuteAsync("migrate-incoming", new { Uri = $"unix:{socket}" });
@@ -89,7 +89,7 @@ internal sealed class QemuMigration(
     public async Task<MigrationAnswer> SendAsync(
         WatchedVm vm, MigrationOrder order, string socket, Action<int> progress, CancellationToken abort)
     {
-        var qmp = await LineAsync(vm);
+        var qmp = await QmpOfAsync(vm);
         vm.NoteOwnMigration(isUnderWay: true);
         await EnableAsync(qmp, "events", "auto-converge", "pause-before-switchover");
         // QEMU's own limit is 128 MiB/s, and it throttles a busy guest in small steps.
@@ -103,22 +103,22 @@ internal sealed class QemuMigration(
     /// <inheritdoc/>
     public async Task<MigrationAnswer> FinishAsync(WatchedVm vm)
     {
-        var qmp = await LineAsync(vm);
+        var qmp = await QmpOfAsync(vm);
         await qmp.ExecuteAsync("migrate-continue", new { State = "pre-switchover" });
         var state = await WhileAsync(vm, qmp, _ => { }, "pre-switchover", "device", "cancelling");
         return Text(state, "status") == "completed" ? MigrationAnswer.Done : Failure(state);
     }
 
     /// <inheritdoc/>
-    public async Task<bool> IsCompleteAsync(WatchedVm vm) => await StatusAsync(await LineAsync(vm), default) is "paused" or "running";
+    public async Task<bool> IsCompleteAsync(WatchedVm vm) => await StatusAsync(await QmpOfAsync(vm), default) is "paused" or "running";
 
     /// <inheritdoc/>
-    public async Task ResumeAsync(WatchedVm vm) => await (await LineAsync(vm)).ExecuteAsync("cont");
+    public async Task ResumeAsync(WatchedVm vm) => await (await QmpOfAsync(vm)).ExecuteAsync("cont");
 
     /// <inheritdoc/>
     public async Task AbortAsync(WatchedVm vm, bool mayResume)
     {
-        var qmp = await LineAsync(vm);
+        var qmp = await QmpOfAsync(vm);
         await qmp.ExecuteAsync("migrate_cancel");
         await WhileAsync(vm, qmp, _ => { }, "setup", "active", "wait-unplug", "pre-switchover", "device", "cancelling");
         // The migration's thread sets the guest's state a moment after its own.
@@ -130,7 +130,7 @@ internal sealed class QemuMigration(
         await qmp.ExecuteAsync("migrate-set-capabilities", Capabilities(false, "pause-before-switchover"));
     }
 
-    private static async Task<Qmp> LineAsync(WatchedVm vm) => await vm.Greeted ?? throw new IOException("its QMP monitor does not answer");
+    private static async Task<Qmp> QmpOfAsync(WatchedVm vm) => await vm.Greeted ?? throw new IOException("its QMP monitor does not answer");
 
     private static Task<JsonElement> EnableAsync(Qmp qmp, params string[] names) =>
         qmp.ExecuteAsync("migrate-set-capabilities", Capabilities(true, names));

@@ -11,7 +11,7 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 /// </summary>
 internal sealed class Qmp : IDisposable
 {
-    private const int MostLine = 1 << 20;
+    private const int MaxLine = 1 << 20;
     private static readonly JsonSerializerOptions Names = new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseLower };
     private readonly Socket _socket;
     private readonly LineReader _reader;
@@ -22,7 +22,7 @@ internal sealed class Qmp : IDisposable
     private Qmp(Socket socket)
     {
         _socket = socket;
-        _reader = new LineReader(new NetworkStream(socket, ownsSocket: true), MostLine);
+        _reader = new LineReader(new NetworkStream(socket, ownsSocket: true), MaxLine);
     }
 
     /// <summary>Connects and waits for the greeting. Throws if nothing listens, or the connection closes first.</summary>

@@ -9,8 +9,8 @@ namespace ActorHa.Drivers.Hypervisors.Qemu;
 /// <summary>Manages the size-limited log of QEMU's standard output and error, which has the reason for a failed start.</summary>
 internal static class VmLog
 {
-    private const int MostRead = 4096;
-    private const int MostLine = 200;
+    private const int MaxRead = 4096;
+    private const int MaxLine = 200;
 
     /// <summary>Logs that are kept in memory, by the path that leads there.</summary>
     private static readonly ConcurrentDictionary<string, SafeFileHandle> InMemory = new();
@@ -27,7 +27,7 @@ internal static class VmLog
             old.Dispose();
         }
         if (File.Exists(log)) File.Move(log, log + ".1", overwrite: true);
-        if (Takes(log)) return;
+        if (IsWritable(log)) return;
         File.Delete(log);
         var memory = Native.MemoryFile("qemu.log", Native.MemoryCloseOnExec);
         if (memory.IsInvalid) return;
@@ -36,7 +36,7 @@ internal static class VmLog
         File.CreateSymbolicLink(log, $"/proc/{Environment.ProcessId}/fd/{memory.DangerousGetHandle()}");
     }
 
-    private static bool Takes(string log)
+    private static bool IsWritable(string log)
     {
         try
         {
@@ -71,12 +71,12 @@ internal static class VmLog
         try
         {
             using var file = new FileStream(log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            var from = Math.Max(0, file.Length - MostRead);
+            var from = Math.Max(0, file.Length - MaxRead);
             file.Position = from;
-            var bytes = new byte[MostRead];
-            var end = Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, MostRead, throwOnEndOfStream: false));
+            var bytes = new byte[MaxRead];
+            var end = Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, MaxRead, throwOnEndOfStream: false));
             var lines = end.Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0).TakeLast(3);
-            return string.Join(" | ", lines.Select(l => PlainText.Short(l, MostLine)));
+            return string.Join(" | ", lines.Select(l => PlainText.Short(l, MaxLine)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -15,7 +15,7 @@ internal sealed class EtcdChannel : IDisposable
     private readonly GrpcChannel _channel;
     private readonly CallInvoker _calls;
     /// <summary>The size limit of a response in bytes, so that a wrong length cannot exhaust the agent's memory.</summary>
-    private const int LongestMessage = (EtcdTxns.FirstPage + 1) * Core.JournalCodec.MostBytes;
+    private const int MaxMessage = (EtcdTxns.FirstPage + 1) * Core.JournalCodec.MostBytes;
 
     private Socket? _socket;
 
@@ -42,7 +42,7 @@ internal sealed class EtcdChannel : IDisposable
         {
             HttpHandler = handler,
             DisposeHttpClient = true,
-            MaxReceiveMessageSize = LongestMessage,
+            MaxReceiveMessageSize = MaxMessage,
             MaxSendMessageSize = null,
             // EtcdHedgedCall decides about retries and their member, because a repeated append must be identical.
             MaxRetryAttempts = 1,
@@ -54,58 +54,59 @@ internal sealed class EtcdChannel : IDisposable
     public MemberName Name { get; }
 
     /// <summary>Makes a unary call.</summary>
-    /// <param name="question">The request.</param>
-    /// <param name="patience">Bound of the whole call, connecting included.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">Bound of the whole call, connecting included.</param>
     /// <param name="cancel">Cancels the call.</param>
     /// <exception cref="EtcdCallException">No complete and positive answer in time.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/>.</exception>
-    public async Task<T> CallAsync<T>(EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
+    public async Task<T> CallAsync<T>(EtcdRequest<T> request, TimeSpan timeout, CancellationToken cancel)
         where T : class
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
-            using var call = question.Send(_calls, new CallOptions(cancellationToken: limit.Token));
+            using var call = request.Send(_calls, new CallOptions(cancellationToken: limit.Token));
             return await call.ResponseAsync;
         }
         catch (Exception fault) when (fault is RpcException or OperationCanceledException or ObjectDisposedException)
         {
             cancel.ThrowIfCancellationRequested();
-            throw Explain(fault, limit.IsCancellationRequested, patience);
+            throw Explain(fault, limit.IsCancellationRequested, timeout);
         }
     }
 
     /// <summary>Runs a watch stream: sends the first request, repeats the second periodically, and passes on each response.</summary>
     /// <param name="first">The request that creates the watch.</param>
-    /// <param name="then">The progress request, which shows that the member is alive.</param>
+    /// <param name="progress">The progress request, which shows that the member is alive.</param>
     /// <param name="every">How often.</param>
-    /// <param name="heard">Called for each answer; false ends the call.</param>
-    /// <param name="quiet">Longest silence: without an answer for this long the call ends.</param>
+    /// <param name="onResponse">Called for each answer; false ends the call.</param>
+    /// <param name="maxSilence">Longest silence: without an answer for this long the call ends.</param>
     /// <param name="cancel">Cancels the call.</param>
     /// <exception cref="EtcdCallException">The stream ended; why.</exception>
     public async Task WatchAsync(
-        WatchRequest first, WatchRequest then, TimeSpan every, Func<WatchResponse, bool> heard, TimeSpan quiet, CancellationToken cancel)
+        WatchRequest first, WatchRequest progress, TimeSpan every, Func<WatchResponse, bool> onResponse,
+        TimeSpan maxSilence, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(quiet);
+        limit.CancelAfter(maxSilence);
         // Without this header, a watch on a member that is cut off from the others stays open and silent.
         var options = new CallOptions(new Metadata { { "hasleader", "true" } }, cancellationToken: limit.Token);
         using var call = new Watch.WatchClient(_calls).Watch(options);
-        var asking = AskAsync(call.RequestStream, first, then, every, limit.Token);
+        var asking = AskAsync(call.RequestStream, first, progress, every, limit.Token);
         try
         {
             while (await call.ResponseStream.MoveNext(limit.Token))
             {
-                if (!heard(call.ResponseStream.Current)) return;
-                limit.CancelAfter(quiet);
+                if (!onResponse(call.ResponseStream.Current)) return;
+                limit.CancelAfter(maxSilence);
             }
             throw new EtcdCallException(EtcdCallException.Unavailable, "the member ended the stream");
         }
         catch (Exception fault) when (fault is RpcException or OperationCanceledException or ObjectDisposedException)
         {
             cancel.ThrowIfCancellationRequested();
-            throw Explain(fault, limit.IsCancellationRequested, quiet);
+            throw Explain(fault, limit.IsCancellationRequested, maxSilence);
         }
         finally
         {
@@ -124,13 +125,13 @@ internal sealed class EtcdChannel : IDisposable
     }
 
     private static async Task AskAsync(
-        IClientStreamWriter<WatchRequest> requests, WatchRequest first, WatchRequest then, TimeSpan every, CancellationToken over)
+        IClientStreamWriter<WatchRequest> requests, WatchRequest first, WatchRequest progress, TimeSpan every, CancellationToken over)
     {
         try
         {
             await requests.WriteAsync(first, over);
             using var timer = new PeriodicTimer(every);
-            while (await timer.WaitForNextTickAsync(over)) await requests.WriteAsync(then, over);
+            while (await timer.WaitForNextTickAsync(over)) await requests.WriteAsync(progress, over);
         }
         catch (Exception end) when (end is RpcException or OperationCanceledException or InvalidOperationException)
         {
@@ -138,10 +139,10 @@ internal sealed class EtcdChannel : IDisposable
         }
     }
 
-    private static EtcdCallException Explain(Exception fault, bool late, TimeSpan patience)
+    private static EtcdCallException Explain(Exception fault, bool late, TimeSpan timeout)
     {
         if (late)
-            return new EtcdCallException(EtcdCallException.DeadlineExceeded, $"no answer within {patience.TotalSeconds:0.###} s", fault);
+            return new EtcdCallException(EtcdCallException.DeadlineExceeded, $"no answer within {timeout.TotalSeconds:0.###} s", fault);
         if (fault is not RpcException refusal) return new EtcdCallException(EtcdCallException.Unavailable, fault.Message, fault);
         // For a transport error, the innermost exception is the useful one: "connection refused", not "error starting a call".
         var transport = refusal.Status.DebugException?.GetBaseException();

@@ -12,28 +12,28 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// either, because with a disk that syncs in 0.3 s every answer exceeds the attempt limit. All attempts carry identical bytes, so for a
 /// compare-and-append it does not matter which one takes effect.
 /// </remarks>
-internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> question)
+internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> request)
     where T : class
 {
-    private static readonly TimeSpan LeastRound = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MinRoundTime = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// The pause before the next attempt is the elapsed time divided by this. That gives about twenty attempts in the longest timeout.
     /// </summary>
-    private const int Slower = 8;
+    private const int BackoffDivisor = 8;
 
     private readonly List<Task<Attempt>> _pending = [];
     private readonly EtcdCallException?[] _faults = new EtcdCallException?[members.Channels.Length];
 
     /// <summary>Returns the first answer. Null after the timeout or a cancellation, or if etcd rejects the request itself.</summary>
-    public async Task<T?> AskAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<T?> AskAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        if (patience <= TimeSpan.Zero) return null;
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        leaving.CancelAfter(patience);
-        var answer = await GoRoundAsync(Stopwatch.GetTimestamp(), patience, leaving.Token);
+        if (timeout <= TimeSpan.Zero) return null;
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        stop.CancelAfter(timeout);
+        var answer = await TryMembersAsync(Stopwatch.GetTimestamp(), timeout, stop.Token);
         // Cancel the open attempts. Their proposals may still take effect inside etcd.
-        await leaving.CancelAsync();
+        await stop.CancelAsync();
         if (_pending.Count > 0) await Task.WhenAll(_pending);
         return answer;
     }
@@ -59,18 +59,18 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
         return text.ToString();
     }
 
-    private async Task<T?> GoRoundAsync(long began, TimeSpan patience, CancellationToken leaving)
+    private async Task<T?> TryMembersAsync(long began, TimeSpan timeout, CancellationToken stop)
     {
         var count = members.Channels.Length;
         var member = members.First;
-        var life = members.Options.AttemptLife;
+        var attemptTimeout = members.Options.AttemptLife;
         while (true)
         {
             var roundBegan = Stopwatch.GetTimestamp();
             for (var i = 0; i < count; i++, member = (member + 1) % count)
             {
-                if (leaving.IsCancellationRequested || Stopwatch.GetElapsedTime(began) >= patience) return null;
-                var newest = AttemptAsync(member, life, leaving);
+                if (stop.IsCancellationRequested || Stopwatch.GetElapsedTime(began) >= timeout) return null;
+                var newest = AttemptAsync(member, attemptTimeout, stop);
                 _pending.Add(newest);
                 var pause = Pause(Stopwatch.GetElapsedTime(began));
                 if (await FirstAnswerAsync(newest, pause) is { } answer) return answer;
@@ -80,7 +80,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
 
             if (_faults.All(f => f is { Refused: true })) return null;
             // Avoid a busy loop when all members fail at once, as with a lone member or closed ports.
-            var rest = LeastRound - Stopwatch.GetElapsedTime(roundBegan);
+            var rest = MinRoundTime - Stopwatch.GetElapsedTime(roundBegan);
             if (rest > TimeSpan.Zero && await FirstAnswerAsync(null, rest) is { } late) return late;
         }
     }
@@ -91,7 +91,7 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
     private TimeSpan Pause(TimeSpan waited)
     {
         var least = members.Options.AttemptLimit;
-        return waited / Slower > least ? waited / Slower : least;
+        return waited / BackoffDivisor > least ? waited / BackoffDivisor : least;
     }
 
     /// <summary>Waits until some attempt answers, <paramref name="newest"/> fails, or <paramref name="limit"/> is over.</summary>
@@ -124,11 +124,11 @@ internal sealed class EtcdHedgedCall<T>(EtcdMembers members, EtcdRequest<T> ques
         }
     }
 
-    private async Task<Attempt> AttemptAsync(int member, TimeSpan life, CancellationToken leaving)
+    private async Task<Attempt> AttemptAsync(int member, TimeSpan attemptTimeout, CancellationToken stop)
     {
         try
         {
-            var answer = await members.CallAsync(member, question, life, leaving);
+            var answer = await members.CallAsync(member, request, attemptTimeout, stop);
             return new Attempt(member, answer, null);
         }
         catch (EtcdCallException fault)

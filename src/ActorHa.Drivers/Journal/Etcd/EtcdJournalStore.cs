@@ -17,7 +17,7 @@ public sealed class EtcdJournalStore : IJournalStore
     /// <summary>
     /// The size at which a read stops, and the target limit for one page. A slow network must deliver this much within the timeout.
     /// </summary>
-    private const long MostBytes = 2 * 1024 * 1024;
+    private const long MaxBytes = 2 * 1024 * 1024;
 
     private readonly EtcdMembers _members;
     private readonly EtcdTxns _txns;
@@ -27,7 +27,8 @@ public sealed class EtcdJournalStore : IJournalStore
     /// <exception cref="ArgumentException">The name is empty or has a slash, so its keys could overlap another cluster's.</exception>
     public EtcdJournalStore(EtcdMembers members, string cluster)
     {
-        if (cluster.Length == 0 || cluster.Contains('/')) throw new ArgumentException($"not a name of a cluster: \"{cluster}\"", nameof(cluster));
+        if (cluster.Length == 0 || cluster.Contains('/'))
+            throw new ArgumentException($"not a name of a cluster: \"{cluster}\"", nameof(cluster));
         _members = members;
         _txns = new EtcdTxns(cluster);
     }
@@ -42,9 +43,9 @@ public sealed class EtcdJournalStore : IJournalStore
         AppendVerdict.CheckFollows(expected, next);
         // Build the transaction once, so that every attempt sends identical bytes.
         var transaction = _txns.Append(expected, next, entry);
-        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(transaction));
-        var answer = await round.AskAsync(patience, cancel);
-        if (answer is null) return new AppendUnknown(round.Why()) { Full = round.MetNoSpace };
+        var call = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(transaction));
+        var answer = await call.AskAsync(patience, cancel);
+        if (answer is null) return new AppendUnknown(call.Why()) { Full = call.MetNoSpace };
         return EtcdTxns.Outcome(answer, expected, next, entry);
     }
 
@@ -59,17 +60,18 @@ public sealed class EtcdJournalStore : IJournalStore
         var entries = new List<StoredEntry>();
         var revision = 0L;
         var bytes = 0L;
-        var most = EtcdTxns.FirstPage;
+        var pageSize = EtcdTxns.FirstPage;
         JournalHead? head = null;
         while (true)
         {
             var first = (entries.Count > 0 ? entries[^1].Index : Math.Max(after, 0)) + 1;
-            var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Read(first, most, revision)));
-            var answer = await round.AskAsync(patience - Stopwatch.GetElapsedTime(began), cancel);
+            var call = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Read(first, pageSize, revision)));
+            var answer = await call.AskAsync(patience - Stopwatch.GetElapsedTime(began), cancel);
             cancel.ThrowIfCancellationRequested();
             // Return the pages that have arrived, or a journal that takes longer than one timeout could never be read. A page that is too
             // large, because large entries follow small ones, ends the read in the same way.
-            if (answer is null) return entries.Count > 0 ? new JournalTail(head, entries) : throw new JournalUnavailableException(round.Why());
+            if (answer is null)
+                return entries.Count > 0 ? new JournalTail(head, entries) : throw new JournalUnavailableException(call.Why());
             if (answer.Responses is not [{ ResponseRange: { } headRange }, { ResponseRange: { } page }])
                 throw new JournalUnavailableException("etcd's answer to the read lacks its two ranges");
             if (revision == 0) revision = answer.Header.Revision;
@@ -79,9 +81,9 @@ public sealed class EtcdJournalStore : IJournalStore
                 foreach (var kv in page.Kvs) entries.Add(EtcdTxns.Entry(kv));
                 bytes += page.CalculateSize();
                 var isLastPage = !page.More || page.Kvs.Count == 0;
-                var hasReachedLimit = entries.Count >= MostEntries || bytes >= MostBytes;
+                var hasReachedLimit = entries.Count >= MostEntries || bytes >= MaxBytes;
                 if (isLastPage || hasReachedLimit) return new JournalTail(head, entries);
-                most = (int)Math.Clamp((MostBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTxns.PageSize);
+                pageSize = (int)Math.Clamp((MaxBytes - bytes) * page.Kvs.Count / page.CalculateSize(), 1, EtcdTxns.PageSize);
             }
             catch (FormatException fault)
             {
@@ -93,11 +95,11 @@ public sealed class EtcdJournalStore : IJournalStore
     /// <inheritdoc/>
     public async Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan patience, CancellationToken cancel)
     {
-        var round = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Pulse(member, payload)));
-        if (await round.AskAsync(patience, cancel) is not { } answer)
-            return new PulseOutcome(false, round.Why()) { Full = round.MetNoSpace };
-        var who = _members.Channels[round.AnsweredBy].Name.Value;
-        return new PulseOutcome(true, who, EtcdTxns.PulseHead(answer)) { Pulses = _txns.Pulses(answer) };
+        var call = new EtcdHedgedCall<TxnResponse>(_members, EtcdMethods.Txn(_txns.Pulse(member, payload)));
+        if (await call.AskAsync(patience, cancel) is not { } answer)
+            return new PulseOutcome(false, call.Why()) { Full = call.MetNoSpace };
+        var answeredBy = _members.Channels[call.AnsweredBy].Name.Value;
+        return new PulseOutcome(true, answeredBy, EtcdTxns.PulseHead(answer)) { Pulses = _txns.Pulses(answer) };
     }
 
     /// <inheritdoc/>

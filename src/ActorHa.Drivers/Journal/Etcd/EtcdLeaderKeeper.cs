@@ -9,12 +9,12 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// fastest member instead. Every agent runs this, so it does not depend on a particular one.
 /// </summary>
 /// <param name="leadership">Finds and moves the leader.</param>
-/// <param name="figures">How fast each member's disk is.</param>
+/// <param name="metrics">How fast each member's disk is.</param>
 /// <param name="self">This member.</param>
 /// <param name="isWitness">The leader belongs here.</param>
 /// <param name="moved">Called after each move with the old leader, the new one and the reason.</param>
 public sealed class EtcdLeaderKeeper(
-    EtcdLeadership leadership, EtcdMetrics figures, MemberName self, bool isWitness, Action<MemberName, MemberName, string> moved)
+    EtcdLeadership leadership, EtcdMetrics metrics, MemberName self, bool isWitness, Action<MemberName, MemberName, string> moved)
 {
     /// <summary>The sync time from which a leader is replaced.</summary>
     public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
@@ -26,14 +26,14 @@ public sealed class EtcdLeaderKeeper(
     private static readonly TimeSpan VerySlow = TimeSpan.FromMilliseconds(200);
 
     /// <summary>How long a witness that has given up the lead waits before it may take it again.</summary>
-    private static readonly TimeSpan Proven = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetakeDelay = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
 
     /// <summary>The first reading in which the leader was slow; null while it is not.</summary>
-    private StoreFigures? _doubt;
+    private StoreFigures? _firstSlowReading;
 
-    private long? _left;
+    private long? _gaveUpLeadAt;
 
     /// <summary>Checks the leader periodically until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -55,49 +55,50 @@ public sealed class EtcdLeaderKeeper(
     /// <summary>Looks once, and moves the leader where it belongs elsewhere.</summary>
     public async Task LookAsync(CancellationToken cancel)
     {
-        var lately = figures.Lately;
-        var slow = SlowLeader(lately);
-        var seen = slow is { } leader ? lately[leader] : null;
-        if (figures.IsCutForLarge) await LeaveAsync(cancel);
+        var recent = metrics.Lately;
+        var slow = SlowLeader(recent);
+        var seen = slow is { } leader ? recent[leader] : null;
+        if (metrics.IsCutForLarge) await LeaveAsync(cancel);
         else if (seen is not null && IsSlowAgain(seen)) await HandOverAsync(slow!.Value, cancel);
-        else if (seen is null && isWitness && IsQuick(figures.Now)) await TakeOverAsync(cancel);
-        _doubt = seen is null ? null : _doubt ?? seen;
+        else if (seen is null && isWitness && IsQuick(metrics.Now)) await TakeOverAsync(cancel);
+        _firstSlowReading = seen is null ? null : _firstSlowReading ?? seen;
     }
 
     /// <summary>The leader, if its disk is too slow; otherwise null.</summary>
-    internal static MemberName? SlowLeader(IReadOnlyDictionary<MemberName, StoreFigures> lately)
+    internal static MemberName? SlowLeader(IReadOnlyDictionary<MemberName, StoreFigures> recent)
     {
-        foreach (var (member, figures) in lately)
-            if (figures.Leads && figures.Sync >= Slow) return member;
+        foreach (var (member, metrics) in recent)
+            if (metrics.Leads && metrics.Sync >= Slow) return member;
         return null;
     }
 
     /// <summary>The quickest of the others, where it is much quicker than the leader; null = it stays.</summary>
-    internal static MemberName? Quicker(MemberName leader, IReadOnlyDictionary<MemberName, StoreFigures> lately)
+    internal static MemberName? Quicker(MemberName leader, IReadOnlyDictionary<MemberName, StoreFigures> recent)
     {
-        if (!lately.TryGetValue(leader, out var slow)) return null;
-        var quicker = lately.Where(m => m.Key != leader && m.Value.Sync < slow.Sync / 2).ToList();
+        if (!recent.TryGetValue(leader, out var slow)) return null;
+        var quicker = recent.Where(m => m.Key != leader && m.Value.Sync < slow.Sync / 2).ToList();
         return quicker.Count > 0 ? quicker.MinBy(m => m.Value.Sync).Key : null;
     }
 
-    private bool IsSlowAgain(StoreFigures seen) => seen.Sync >= VerySlow || (_doubt is not null && !ReferenceEquals(_doubt, seen));
+    private bool IsSlowAgain(StoreFigures seen) =>
+        seen.Sync >= VerySlow || (_firstSlowReading is not null && !ReferenceEquals(_firstSlowReading, seen));
 
     private bool IsQuick(StoreFigures? own)
     {
-        if (_left is { } at && Stopwatch.GetElapsedTime(at) < Proven) return false;
+        if (_gaveUpLeadAt is { } at && Stopwatch.GetElapsedTime(at) < RetakeDelay) return false;
         return own is { Leads: false } && own.Sync < Quick;
     }
 
     private async Task HandOverAsync(MemberName leader, CancellationToken cancel)
     {
         // The other members' metrics may be a minute old, including which of them leads.
-        await figures.ReadOthersAsync(cancel);
-        var lately = figures.Lately;
-        if (SlowLeader(lately) != leader || Quicker(leader, lately) is not { } target) return;
+        await metrics.ReadOthersAsync(cancel);
+        var recent = metrics.Lately;
+        if (SlowLeader(recent) != leader || Quicker(leader, recent) is not { } target) return;
         if ((await leadership.LookAsync(cancel)).Leader != leader) return;
         if (!await leadership.MoveToAsync(target, cancel)) return;
-        if (leader == self) _left = Stopwatch.GetTimestamp();
-        moved(leader, target, $"the disk of {leader} syncs in {lately[leader].Sync.TotalMilliseconds:0} ms");
+        if (leader == self) _gaveUpLeadAt = Stopwatch.GetTimestamp();
+        moved(leader, target, $"the disk of {leader} syncs in {recent[leader].Sync.TotalMilliseconds:0} ms");
     }
 
     /// <summary>
@@ -105,8 +106,8 @@ public sealed class EtcdLeaderKeeper(
     /// </summary>
     private async Task LeaveAsync(CancellationToken cancel)
     {
-        if (figures.Now is not { Leads: true }) return;
-        var others = figures.Lately.Where(m => m.Key != self).OrderBy(m => m.Value.Sync).Select(m => m.Key);
+        if (metrics.Now is not { Leads: true }) return;
+        var others = metrics.Lately.Where(m => m.Key != self).OrderBy(m => m.Value.Sync).Select(m => m.Key);
         foreach (var target in others)
         {
             if (!await leadership.MoveToAsync(target, cancel)) continue;

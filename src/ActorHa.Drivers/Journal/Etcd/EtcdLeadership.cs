@@ -19,12 +19,15 @@ public sealed class EtcdLeadership(EtcdMembers members)
     /// <summary>Asks all members at once for their status; takes at most one second, also where a member is frozen.</summary>
     public async Task<LeaderReport> LookAsync(CancellationToken cancel = default)
     {
-        ImmutableArray<EtcdMemberStatus> seen = [.. await Task.WhenAll(Enumerable.Range(0, members.Channels.Length).Select(i => StatusAsync(i, cancel)))];
+        ImmutableArray<EtcdMemberStatus> seen =
+            [.. await Task.WhenAll(Enumerable.Range(0, members.Channels.Length).Select(i => StatusAsync(i, cancel)))];
         var term = seen.Max(s => s.Term);
         // In one term Raft has at most one leader; members of that term that know of none yet have no say.
         var leaderId = seen.FirstOrDefault(s => s.Term == term && s.LeaderId != 0)?.LeaderId ?? 0;
         var votes = seen.Count(s => s.Answered && s.Term == term && s.LeaderId == leaderId);
-        var leader = leaderId == 0 ? null : seen.FirstOrDefault(s => s.Answered && s.MemberId == leaderId)?.Member ?? await NameAsync(leaderId, cancel);
+        var leader = leaderId == 0
+            ? null
+            : seen.FirstOrDefault(s => s.Answered && s.MemberId == leaderId)?.Member ?? await NameAsync(leaderId, cancel);
         return new LeaderReport(leader, term, leaderId != 0 && votes > seen.Length / 2, seen);
     }
 
@@ -36,7 +39,8 @@ public sealed class EtcdLeadership(EtcdMembers members)
     {
         var report = await LookAsync(cancel);
         // A target that does not answer would leave the cluster without a leader for an election.
-        if (report.Leader is not { } leader || report.Members.FirstOrDefault(s => s.Member == target) is not { Answered: true } to) return false;
+        if (report.Leader is not { } leader || report.Members.FirstOrDefault(s => s.Member == target) is not { Answered: true } to)
+            return false;
         if (leader == target) return report.Sure;
         var channel = members.Channels.IndexOf(members.Find(leader)!);
         if (channel < 0) return false;

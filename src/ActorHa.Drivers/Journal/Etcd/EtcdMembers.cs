@@ -48,15 +48,15 @@ public sealed class EtcdMembers : IAsyncDisposable
 
     internal ImmutableArray<EtcdChannel> Channels { get; }
 
-    /// <summary>Waits until each member has answered once, or until <paramref name="patience"/> is over. For start-up.</summary>
+    /// <summary>Waits until each member has answered once, or until <paramref name="timeout"/> is over. For start-up.</summary>
     /// <returns>How many members have answered.</returns>
-    public async Task<int> ConnectAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<int> ConnectAsync(TimeSpan timeout, CancellationToken cancel)
     {
         var answered = await Task.WhenAll(Channels.Select(async channel =>
         {
             try
             {
-                await channel.CallAsync(EtcdMethods.MemberList, patience, cancel);
+                await channel.CallAsync(EtcdMethods.MemberList, timeout, cancel);
                 return true;
             }
             catch (EtcdCallException)
@@ -91,32 +91,32 @@ public sealed class EtcdMembers : IAsyncDisposable
     }
 
     /// <summary>One call to one member; its answer counts only if it belongs to our cluster.</summary>
-    internal async Task<T> CallAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
+    internal async Task<T> CallAsync<T>(int member, EtcdRequest<T> request, TimeSpan timeout, CancellationToken cancel)
         where T : class
     {
-        if (Membership is not { } membership || question is not EtcdRequest<TxnResponse>)
-            return await SendAsync(member, question, patience, cancel);
+        if (Membership is not { } membership || request is not EtcdRequest<TxnResponse>)
+            return await SendAsync(member, request, timeout, cancel);
         await membership.RequireAsync(
-            read => SendAsync(member, read, patience, cancel), () => SendAsync(member, EtcdMethods.MemberList, patience, cancel));
-        var answer = await SendAsync(member, question, patience, cancel);
+            read => SendAsync(member, read, timeout, cancel), () => SendAsync(member, EtcdMethods.MemberList, timeout, cancel));
+        var answer = await SendAsync(member, request, timeout, cancel);
         membership.Heard();
         return answer;
     }
 
-    private async Task<T> SendAsync<T>(int member, EtcdRequest<T> question, TimeSpan patience, CancellationToken cancel)
+    private async Task<T> SendAsync<T>(int member, EtcdRequest<T> request, TimeSpan timeout, CancellationToken cancel)
         where T : class
     {
         T answer;
         try
         {
-            answer = await Channels[member].CallAsync(question, patience, cancel);
+            answer = await Channels[member].CallAsync(request, timeout, cancel);
         }
         catch (EtcdCallException full) when (full.NoSpace)
         {
             Volatile.Write(ref _refusedFull, Stopwatch.GetTimestamp());
             throw;
         }
-        if (question.Header is { } header) Believe(header(answer));
+        if (request.Header is { } header) VerifyClusterId(header(answer));
         return answer;
     }
 
@@ -139,13 +139,13 @@ public sealed class EtcdMembers : IAsyncDisposable
         _ending.Dispose();
     }
 
-    private void Believe(ResponseHeader? header)
+    private void VerifyClusterId(ResponseHeader? header)
     {
-        var said = header?.ClusterId ?? 0;
-        if (said == 0) throw new EtcdCallException(EtcdCallException.Internal, "an answer without a cluster id");
-        var known = Interlocked.CompareExchange(ref _clusterId, said, 0);
-        if (known != 0 && known != said)
-            throw new EtcdCallException(EtcdCallException.Internal, $"it belongs to another cluster: id {said:x}, ours is {known:x}");
+        var reported = header?.ClusterId ?? 0;
+        if (reported == 0) throw new EtcdCallException(EtcdCallException.Internal, "an answer without a cluster id");
+        var known = Interlocked.CompareExchange(ref _clusterId, reported, 0);
+        if (known != 0 && known != reported)
+            throw new EtcdCallException(EtcdCallException.Internal, $"it belongs to another cluster: id {reported:x}, ours is {known:x}");
     }
 
     private async Task KeepWarmAsync(EtcdChannel channel)

@@ -20,12 +20,12 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     /// <summary>
     /// The share of a quota from which sizes are read often: an alarm is near, or an operator is waiting to see freed space.
     /// </summary>
-    private const double Tight = 0.75;
+    private const double NearQuotaShare = 0.75;
 
     /// <summary>
     /// The change of the local database, as a share of its quota, after which the others are read too. Databases grow together.
     /// </summary>
-    private const double Leap = 0.05;
+    private const double LargeChangeShare = 0.05;
 
     private readonly EtcdMetricsScraper _own;
     private readonly EtcdMetricsScraper[] _others;
@@ -48,10 +48,10 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
         _paths = [.. all.Select(o => new EtcdMtuProbe(o, tls))];
         _reading =
         [
-            AgainAsync(_own.ReadAsync, () => _own.Now is { Leads: false } ? Every : EveryLeading),
-            .. _others.Select(o => AgainAsync(o.ReadAsync, () => EtcdMetricsScraper.Window)),
-            AgainAsync(FollowSizesAsync, () => EveryLeading),
-            .. _paths.Select(p => AgainAsync(p.TryAsync, () => TryEvery)),
+            RepeatAsync(_own.ReadAsync, () => _own.Now is { Leads: false } ? Every : EveryLeading),
+            .. _others.Select(o => RepeatAsync(o.ReadAsync, () => EtcdMetricsScraper.Window)),
+            RepeatAsync(FollowSizesAsync, () => EveryLeading),
+            .. _paths.Select(p => RepeatAsync(p.TryAsync, () => TryEvery)),
         ];
     }
 
@@ -79,11 +79,11 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     /// Collects one value from each member that has it. Each is read only once, because it may become null at any moment.
     /// </summary>
     internal static IReadOnlyDictionary<MemberName, T> Known<T>(
-        IEnumerable<EtcdMetricsScraper> meters, Func<EtcdMetricsScraper, T?> read) where T : class
+        IEnumerable<EtcdMetricsScraper> scrapers, Func<EtcdMetricsScraper, T?> read) where T : class
     {
         var known = new Dictionary<MemberName, T>();
-        foreach (var meter in meters)
-            if (read(meter) is { } now) known[meter.Member] = now;
+        foreach (var scraper in scrapers)
+            if (read(scraper) is { } now) known[scraper.Member] = now;
         return known;
     }
 
@@ -96,7 +96,7 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
         if (_ending.IsCancellationRequested) return;
         await _ending.CancelAsync();
         await Task.WhenAll(_reading);
-        foreach (var meter in _others.Append(_own)) meter.Dispose();
+        foreach (var scraper in _others.Append(_own)) scraper.Dispose();
         foreach (var path in _paths) path.Dispose();
         _ending.Dispose();
     }
@@ -106,13 +106,13 @@ public sealed class EtcdMetrics : IStoreFigures, IAsyncDisposable
     {
         if (_own.Now is not { Quota: > 0 } own) return Task.CompletedTask;
         _size ??= own.Bytes;
-        var hasLeapt = Math.Abs(own.Bytes - _size.Value) >= own.Quota * Leap;
-        if (hasLeapt) _size = own.Bytes;
-        var isTight = Members.Values.Any(m => m.Quota > 0 && m.Bytes >= m.Quota * Tight);
-        return hasLeapt || isTight ? ReadOthersAsync(cancel) : Task.CompletedTask;
+        var hasChangedMuch = Math.Abs(own.Bytes - _size.Value) >= own.Quota * LargeChangeShare;
+        if (hasChangedMuch) _size = own.Bytes;
+        var isTight = Members.Values.Any(m => m.Quota > 0 && m.Bytes >= m.Quota * NearQuotaShare);
+        return hasChangedMuch || isTight ? ReadOthersAsync(cancel) : Task.CompletedTask;
     }
 
-    private async Task AgainAsync(Func<CancellationToken, Task> act, Func<TimeSpan> every)
+    private async Task RepeatAsync(Func<CancellationToken, Task> act, Func<TimeSpan> every)
     {
         await Task.Yield();
         try

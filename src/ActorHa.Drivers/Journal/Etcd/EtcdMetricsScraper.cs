@@ -12,7 +12,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
     /// <summary>The period over which reported values are averaged.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly Uri Metrics = new("/metrics", UriKind.Relative);
 
     private readonly HttpClient _http;
@@ -28,7 +28,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
         Member = member.Name;
         var handler = new SocketsHttpHandler
         {
-            ConnectTimeout = Patience,
+            ConnectTimeout = RequestTimeout,
             ConnectCallback = new EtcdDialer(member, tls) { Shown = Note }.ConnectAsync,
             // Reconnect regularly: a renewed or expired certificate is seen only in a new handshake.
             PooledConnectionLifetime = Window / 2,
@@ -36,7 +36,7 @@ internal sealed class EtcdMetricsScraper : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
         };
-        _http = new HttpClient(handler) { BaseAddress = member.Address, Timeout = Patience };
+        _http = new HttpClient(handler) { BaseAddress = member.Address, Timeout = RequestTimeout };
     }
 
     /// <summary>The member whose metrics are read.</summary>

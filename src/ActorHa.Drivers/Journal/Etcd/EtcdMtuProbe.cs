@@ -17,7 +17,7 @@ internal sealed class EtcdMtuProbe : IDisposable
     /// <summary>More than a packet of any network: jumbo frames have 9,000 bytes.</summary>
     private const int Large = 20_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
     private static readonly Uri Version = new("/version", UriKind.Relative);
     private static readonly string Ballast = new('x', Large);
 
@@ -34,13 +34,13 @@ internal sealed class EtcdMtuProbe : IDisposable
         {
             var handler = new SocketsHttpHandler
             {
-                ConnectTimeout = Patience,
+                ConnectTimeout = ProbeTimeout,
                 ConnectCallback = dialer.ConnectAsync,
                 UseProxy = false,
                 UseCookies = false,
                 AllowAutoRedirect = false,
             };
-            return new HttpClient(handler) { BaseAddress = peer.Address, Timeout = Patience };
+            return new HttpClient(handler) { BaseAddress = peer.Address, Timeout = ProbeTimeout };
         };
         _http = _connect();
     }
@@ -54,14 +54,14 @@ internal sealed class EtcdMtuProbe : IDisposable
     /// <summary>Probes once. A loss is reported only if it repeats on a new connection.</summary>
     public async Task TryAsync(CancellationToken cancel)
     {
-        if (await IsLargeLostAsync(cancel) && await AnewAsync(cancel)) LosesLarge = await IsSmallHeardAsync(cancel);
+        if (await IsLargeLostAsync(cancel) && await IsLostOnNewConnectionAsync(cancel)) LosesLarge = await IsSmallHeardAsync(cancel);
         else LosesLarge = false;
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<bool> AnewAsync(CancellationToken cancel)
+    private async Task<bool> IsLostOnNewConnectionAsync(CancellationToken cancel)
     {
         _http.Dispose();
         _http = _connect();
@@ -96,7 +96,7 @@ internal sealed class EtcdMtuProbe : IDisposable
     private async Task<bool> IsSmallHeardAsync(CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(ProbeTimeout);
         try
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

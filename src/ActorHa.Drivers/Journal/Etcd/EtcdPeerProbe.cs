@@ -23,10 +23,10 @@ public sealed class EtcdPeerProbe(EtcdMembers members) : IPeerProbe
         if (members.Find(peer) is not { } warm) return false;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         over.CancelAfter(patience);
-        var overWarm = AsksAsync(warm, patience, over.Token);
+        var overWarm = AnswersOnAsync(warm, patience, over.Token);
         var alone = Task.Delay(WarmAlone < patience ? WarmAlone : patience, CancellationToken.None);
         if (await Task.WhenAny(overWarm, alone) == overWarm && await overWarm) return true;
-        var overNew = AsksAnewAsync(peer, patience, over.Token);
+        var overNew = AnswersOnNewChannelAsync(peer, patience, over.Token);
         var answers = await await Task.WhenAny(overWarm, overNew) || (await Task.WhenAll(overWarm, overNew)).Any(yes => yes);
         await over.CancelAsync();
         await Task.WhenAll(overWarm, overNew);
@@ -34,26 +34,26 @@ public sealed class EtcdPeerProbe(EtcdMembers members) : IPeerProbe
         return answers;
     }
 
-    private async Task<bool> AsksAnewAsync(MemberName peer, TimeSpan patience, CancellationToken over)
+    private async Task<bool> AnswersOnNewChannelAsync(MemberName peer, TimeSpan timeout, CancellationToken over)
     {
         EtcdChannel channel;
         try
         {
-            channel = new EtcdChannel(members.Options.Members.First(m => m.Name == peer), members.Options.Tls, patience);
+            channel = new EtcdChannel(members.Options.Members.First(m => m.Name == peer), members.Options.Tls, timeout);
         }
         catch (Exception ours) when (ours is CryptographicException or IOException or UnauthorizedAccessException)
         {
             // A new channel rereads the local certificates. If they are unusable, the open connection may still get an answer.
             return false;
         }
-        using (channel) return await AsksAsync(channel, patience, over);
+        using (channel) return await AnswersOnAsync(channel, timeout, over);
     }
 
-    private static async Task<bool> AsksAsync(EtcdChannel channel, TimeSpan patience, CancellationToken over)
+    private static async Task<bool> AnswersOnAsync(EtcdChannel channel, TimeSpan timeout, CancellationToken over)
     {
         try
         {
-            await channel.CallAsync(EtcdMethods.MemberList, patience, over);
+            await channel.CallAsync(EtcdMethods.MemberList, timeout, over);
             return true;
         }
         catch (Exception no) when (no is EtcdCallException or OperationCanceledException)

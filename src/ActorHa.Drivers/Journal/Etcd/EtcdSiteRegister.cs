@@ -17,12 +17,12 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
 {
     private readonly string _claims = $"/actorha/{cluster}/akka/in/";
     private readonly string _pulses = $"/actorha/{cluster}/pulse/";
-    private readonly ByteString _line = ByteString.CopyFromUtf8($"/actorha/{cluster}/akka/line");
+    private readonly ByteString _generationKey = ByteString.CopyFromUtf8($"/actorha/{cluster}/akka/line");
 
     /// <inheritdoc/>
     public async Task<SiteRegister?> ReadAsync(TimeSpan patience, CancellationToken cancel)
     {
-        var read = new TxnRequest { Success = { Range(_line), All(_claims), All(_pulses) } };
+        var read = new TxnRequest { Success = { Range(_generationKey), All(_claims), All(_pulses) } };
         if ((await AskAsync(read, patience, cancel))?.Responses is not [var newest, var claims, var pulses]) return null;
         return new SiteRegister(
             newest.ResponseRange.Kvs is [var line, ..] ? Number(line.Value.ToStringUtf8()) : 0,
@@ -36,7 +36,7 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
         var begin = new TxnRequest
         {
             Compare = { after == 0 ? Absent() : Is(after) },
-            Success = { Put(_line, Text(line)), Put(KeyOf(founder), Text(new SiteClaim(line, 1))) },
+            Success = { Put(_generationKey, Text(line)), Put(KeyOf(founder), Text(new SiteClaim(line, 1))) },
         };
         return await AskAsync(begin, patience, cancel) is { Succeeded: true };
     }
@@ -45,8 +45,8 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
     public async Task<bool> SayAsync(MemberName member, SiteClaim claim, TimeSpan patience, CancellationToken cancel) =>
         await AskAsync(new TxnRequest { Success = { Put(KeyOf(member), Text(claim)) } }, patience, cancel) is not null;
 
-    private Task<TxnResponse?> AskAsync(TxnRequest request, TimeSpan patience, CancellationToken cancel) =>
-        new EtcdHedgedCall<TxnResponse>(members, EtcdMethods.Txn(request)).AskAsync(patience, cancel);
+    private Task<TxnResponse?> AskAsync(TxnRequest request, TimeSpan timeout, CancellationToken cancel) =>
+        new EtcdHedgedCall<TxnResponse>(members, EtcdMethods.Txn(request)).AskAsync(timeout, cancel);
 
     private ByteString KeyOf(MemberName member) => ByteString.CopyFromUtf8(_claims + member.Value);
 
@@ -54,7 +54,7 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
     {
         Result = Compare.Types.CompareResult.Equal,
         Target = Compare.Types.CompareTarget.Value,
-        Key = _line,
+        Key = _generationKey,
         Value = ByteString.CopyFromUtf8(Text(line)),
     };
 
@@ -62,7 +62,7 @@ public sealed class EtcdSiteRegister(EtcdMembers members, string cluster) : ISit
     {
         Result = Compare.Types.CompareResult.Equal,
         Target = Compare.Types.CompareTarget.Create,
-        Key = _line,
+        Key = _generationKey,
         CreateRevision = 0,
     };
 

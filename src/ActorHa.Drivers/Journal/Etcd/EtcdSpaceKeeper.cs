@@ -9,27 +9,27 @@ namespace ActorHa.Drivers.Journal.Etcd;
 /// being refused anyway.
 /// </summary>
 /// <param name="members">Connections to etcd; the first is this member's own.</param>
-/// <param name="figures">Knows the quota.</param>
-/// <param name="told">Logs what was done.</param>
-public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Action<string> told)
+/// <param name="metrics">Knows the quota.</param>
+/// <param name="log">Logs what was done.</param>
+public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics metrics, Action<string> log)
 {
     /// <summary>The share of the quota below which the alarm is cleared. Above it, the alarm would return at once.</summary>
-    private const double HasRoom = 0.95;
+    private const double MaxUsedShare = 0.95;
 
     /// <summary>
     /// The largest lag in Raft entries for a defragmentation. A member that is further behind may be receiving a snapshot.
     /// </summary>
-    private const ulong CaughtUp = 1000;
+    private const ulong MaxLag = 1000;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The timeout of a defragmentation, long enough for a gigabyte on a memory card.</summary>
     private static readonly TimeSpan DefragmentLimit = TimeSpan.FromMinutes(5);
 
     /// <summary>The minimum time between defragmentations. If one has not freed enough, an immediate second one will not either.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan DefragmentPause = TimeSpan.FromMinutes(10);
 
     private long? _defragmented;
 
@@ -55,15 +55,15 @@ public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Ac
     {
         try
         {
-            if (figures.Now is not { Quota: > 0 and var quota }) return;
-            var before = await members.CallAsync(0, EtcdMethods.Status, Patience, cancel);
+            if (metrics.Now is not { Quota: > 0 and var quota }) return;
+            var before = await members.CallAsync(0, EtcdMethods.Status, CallTimeout, cancel);
             var own = before.Header.MemberId;
-            var raised = await members.CallAsync(0, EtcdMethods.Alarms, Patience, cancel);
+            var raised = await members.CallAsync(0, EtcdMethods.Alarms, CallTimeout, cancel);
             if (!raised.Alarms.Any(a => a.MemberId == own && a.Alarm == AlarmType.Nospace)) return;
-            var after = before.DbSize < quota * HasRoom ? before : await MakeRoomAsync(before, cancel);
-            if (after.DbSize >= quota * HasRoom) return;
-            await members.CallAsync(0, EtcdMethods.Disarm(own), Patience, cancel);
-            told($"its database here has {after.DbSize >> 20} MiB, after {before.DbSize >> 20}; it takes writes again");
+            var after = before.DbSize < quota * MaxUsedShare ? before : await MakeRoomAsync(before, cancel);
+            if (after.DbSize >= quota * MaxUsedShare) return;
+            await members.CallAsync(0, EtcdMethods.Disarm(own), CallTimeout, cancel);
+            log($"its database here has {after.DbSize >> 20} MiB, after {before.DbSize >> 20}; it takes writes again");
         }
         catch (EtcdCallException)
         {
@@ -73,12 +73,12 @@ public sealed class EtcdSpaceKeeper(EtcdMembers members, EtcdMetrics figures, Ac
 
     private async Task<StatusResponse> MakeRoomAsync(StatusResponse before, CancellationToken cancel)
     {
-        if (_defragmented is { } at && Stopwatch.GetElapsedTime(at) < Rest) return before;
+        if (_defragmented is { } at && Stopwatch.GetElapsedTime(at) < DefragmentPause) return before;
         var newest = await NewestAsync(cancel);
-        if (newest > before.RaftAppliedIndex + CaughtUp) return before;
+        if (newest > before.RaftAppliedIndex + MaxLag) return before;
         _defragmented = Stopwatch.GetTimestamp();
         await members.CallAsync(0, EtcdMethods.Defragment, DefragmentLimit, cancel);
-        return await members.CallAsync(0, EtcdMethods.Status, Patience, cancel);
+        return await members.CallAsync(0, EtcdMethods.Status, CallTimeout, cancel);
     }
 
     /// <summary>The highest Raft index of any member.</summary>

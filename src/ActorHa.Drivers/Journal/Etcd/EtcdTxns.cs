@@ -13,7 +13,9 @@ internal sealed class EtcdTxns(string cluster)
     /// <summary>Most entries of one page of a read.</summary>
     public const int PageSize = 128;
 
-    /// <summary>Entries of the first page, while nothing is known of their size: most have a few kilobytes, a configuration up to a megabyte.</summary>
+    /// <summary>
+    /// Entries of the first page, while nothing is known of their size: most have a few kilobytes, a configuration up to a megabyte.
+    /// </summary>
     public const int FirstPage = 4;
 
     private const int Digits = 20;
@@ -124,16 +126,16 @@ internal sealed class EtcdTxns(string cluster)
 
     /// <summary>Head, and a page of entries from <paramref name="first"/> on.</summary>
     /// <param name="first">Index of the first entry wanted.</param>
-    /// <param name="most">Entries of the page.</param>
+    /// <param name="maxEntries">Entries of the page.</param>
     /// <param name="revision">The store's revision to read, so that several pages are consistent; 0 = the newest.</param>
-    public TxnRequest Read(long first, int most, long revision) => new()
+    public TxnRequest Read(long first, int maxEntries, long revision) => new()
     {
         Success =
         {
             new RequestOp { RequestRange = new RangeRequest { Key = HeadKey, Revision = revision } },
             new RequestOp
             {
-                RequestRange = new RangeRequest { Key = EntryKey(first), RangeEnd = _journalEnd, Limit = most, Revision = revision },
+                RequestRange = new RangeRequest { Key = EntryKey(first), RangeEnd = _journalEnd, Limit = maxEntries, Revision = revision },
             },
         },
     };

@@ -12,7 +12,7 @@ internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake
     private static readonly TimeSpan AskProgress = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(3.2);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private static readonly WatchRequest Progress = new() { ProgressRequest = new WatchProgressRequest() };
 
@@ -41,7 +41,7 @@ internal sealed class EtcdWatch(EtcdMembers members, ByteString key, Action wake
                 if (created) pause = FirstPause;
                 member = (member + 1) % members.Channels.Length;
                 await Task.Delay(pause, cancel);
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {

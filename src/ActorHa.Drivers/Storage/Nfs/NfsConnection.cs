@@ -19,7 +19,7 @@ internal sealed record NfsReply(uint Status, byte[] Result)
 internal sealed class NfsConnection : IDisposable
 {
     private const uint LastFragment = 0x8000_0000;
-    private const int LongestReply = 1 << 16;
+    private const int MaxReply = 1 << 16;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -100,7 +100,7 @@ internal sealed class NfsConnection : IDisposable
         {
             mark = BinaryPrimitives.ReadUInt32BigEndian(Read(4));
             var length = mark & ~LastFragment;
-            if (length == 0 || reply.Count + length > LongestReply) throw new IOException("the NFS server's reply is not understood");
+            if (length == 0 || reply.Count + length > MaxReply) throw new IOException("the NFS server's reply is not understood");
             reply.AddRange(Read((int)length));
         }
         return Parse([.. reply], _calls);

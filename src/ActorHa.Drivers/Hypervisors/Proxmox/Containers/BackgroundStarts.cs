@@ -8,14 +8,14 @@ namespace ActorHa.Drivers.Hypervisors.Proxmox.Containers;
 /// Starts that go on after they were answered as blocked. After a host's death a container's start waits for up to a minute, and must
 /// not count against <c>starts-at-once</c> meanwhile: that would hold the VMs up.
 /// </summary>
-/// <param name="most">How many starts run at once. Each takes some hundred megabytes for Proxmox's programs.</param>
+/// <param name="maxConcurrent">How many starts run at once. Each takes some hundred megabytes for Proxmox's programs.</param>
 /// <param name="newestInit">The process 1 of a container's newest run, which may have ended.</param>
-internal sealed class BackgroundStarts(int most, Func<string, int?> newestInit) : IDisposable
+internal sealed class BackgroundStarts(int maxConcurrent, Func<string, int?> newestInit) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<VmName, Start> _open = new();
-    private readonly SemaphoreSlim _slots = new(most);
+    private readonly SemaphoreSlim _slots = new(maxConcurrent);
 
     internal bool IsRunning(VmName vm) => _open.GetValueOrDefault(vm) is { Answer.IsCompleted: false };
 

@@ -58,13 +58,13 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     public bool HasBegun(StartOrder order) =>
         _background.IsRunning(order.Vm) || IsRunning(order.Definition) || IsChanging(order.Definition);
 
-    public override async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken mayGoOn)
+    public override async Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancelStart)
     {
         var id = order.Definition;
-        var file = await TryReadAsync(id, mayGoOn);
+        var file = await TryReadAsync(id, cancelStart);
         var hasImages = file?.AllDrives.Any(drive => !drive.IsFolder) == true;
         var mountsWithin = hasImages ? MountsImagesWithin : MountsFoldersWithin;
-        return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, mayGoOn);
+        return await _background.RunAsync(order, cancel => base.StartAsync(order, cancel), WhyWaiting, cancelStart);
 
         bool IsProvenOffPeer(MemberName node) => node != _self && _hosts.IsOver(node);
 
@@ -85,7 +85,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         }
         catch (Exception e) when (e is IOException or Win32Exception)
         {
-            _say($"pct cannot shut {vm.Process.Vm} down: {e.Message}");
+            _log($"pct cannot shut {vm.Process.Vm} down: {e.Message}");
         }
 
         var (id, pid) = (vm.Process.Id!, vm.Process.Pid);
@@ -151,12 +151,12 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
         return base.DisposeAsync();
     }
 
-    protected override StartRefusal? Start(StartOrder order, CancellationToken mayGoOn)
+    protected override StartRefusal? Start(StartOrder order, CancellationToken cancelStart)
     {
         // After a crash the unit outlives the container by a moment.
         AwaitCleanupAsync(order.Definition, CancellationToken.None).GetAwaiter().GetResult();
         if (IsRunning(order.Definition)) return null;
-        if (!IsChanging(order.Definition)) return base.Start(order, mayGoOn);
+        if (!IsChanging(order.Definition)) return base.Start(order, cancelStart);
         return new(_units.WhyUnknown() ?? "its unit or its control groups are busy with an earlier start or run") { IsBlocked = true };
     }
 
@@ -199,7 +199,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     protected override async Task AwaitCleanupAsync(string id, CancellationToken cancel)
     {
         for (var began = Stopwatch.GetTimestamp(); await IsChangingAsync(id) && Stopwatch.GetElapsedTime(began) < CleanupWithin;)
-            await Task.Delay(LookAgain, cancel);
+            await Task.Delay(PollInterval, cancel);
     }
 
     /// <summary>Rule 3 for containers. A check that hangs in the storage is not begun a second time.</summary>
@@ -220,7 +220,7 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
     private void AwaitInit(string id)
     {
         var askAt = CleanupWithin;
-        for (var began = Stopwatch.GetTimestamp(); !IsRunning(id); Thread.Sleep(LookAgain))
+        for (var began = Stopwatch.GetTimestamp(); !IsRunning(id); Thread.Sleep(PollInterval))
         {
             var waited = Stopwatch.GetElapsedTime(began);
             if (waited <= askAt) continue;
@@ -251,14 +251,14 @@ internal sealed class ContainerBackend : ProxmoxBackend, IHypervisorBackend
 
     private string? WhyUnitMayStart(string id)
     {
-        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < CleanupWithin; Thread.Sleep(LookAgain))
+        for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < CleanupWithin; Thread.Sleep(PollInterval))
             if (!_units.Active().Contains(id)) return null;
         return $"its unit pve-container@{id} has not stopped";
     }
 
     private async Task<ContainerExit?> ExitOfAsync(VmProcess process)
     {
-        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(LookAgain))
+        for (var began = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval))
             if (_exits.Of(process.Id!, process.Pid) is var how && (how is not null || Stopwatch.GetElapsedTime(began) > HeardWithin))
                 return how;
     }

@@ -13,7 +13,7 @@ internal sealed record KeptVolume(string Copy, string Original, string Guest, Zf
 /// A VM's outdated volumes under the names <c>actorha-kept-COPY-vm-ID-disk-N</c>. Proxmox lists only volumes whose names begin with
 /// their owner, so no job overwrites or removes these.
 /// </summary>
-internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, MemberName self, Action<string> say)
+internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, MemberName self, Action<string> log)
 {
     /// <summary>See <see cref="ReplicationFacts.Kept"/>.</summary>
     internal ImmutableArray<KeptCopy> Of(ReplicatedVm vm) =>
@@ -51,7 +51,7 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
                 // The step is being repeated, and this is a new replica already.
                 if (pool.Volumes.Any(other => other.Dataset == kept)) continue;
                 zfs.Rename(volume.Dataset, kept);
-                say($"{volume.Dataset} may have writes that were never replicated: it is kept as {kept}");
+                log($"{volume.Dataset} may have writes that were never replicated: it is kept as {kept}");
             }
         }
 
@@ -65,7 +65,7 @@ internal sealed partial class KeptCopies(ClusterFiles files, ZfsPools zfs, Membe
         foreach (var kept in Volumes(vm).Where(kept => kept.Copy == copy))
         {
             zfs.Destroy(kept.Volume.Dataset);
-            say($"{kept.Volume.Dataset} was destroyed");
+            log($"{kept.Volume.Dataset} was destroyed");
         }
     }
 

@@ -6,7 +6,7 @@ using ActorHa.Core;
 namespace ActorHa.Drivers.Hypervisors.Proxmox.Replication;
 
 /// <summary>A VM's jobs. They are changed only by <c>pvesr</c>, which takes the cluster's lock on their file. All calls block.</summary>
-internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram programs, MemberName self, Action<string> say)
+internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram programs, MemberName self, Action<string> log)
 {
     private readonly ConcurrentDictionary<string, string> _endedRuns = new();
 
@@ -64,7 +64,7 @@ internal sealed class ReplicationJobs(ProxmoxOptions options, PveProgram program
         foreach (var job in jobs)
         {
             if (Pvesr(job.Guest, command, job.Id) is { } why) return why;
-            say($"the replication job {job.Id} was {command}d");
+            log($"the replication job {job.Id} was {command}d");
         }
         return null;
     }
