@@ -1,4 +1,5 @@
 using System.Net;
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Vms;
 using ActorHa.Configuration;

@@ -10,20 +10,21 @@ namespace ActorHa.Agent.Fencing;
 public delegate IFenceDevice MakeDevice(string name, DeviceConfig device, string plug);
 
 /// <summary>
-/// The plugs of all hosts by the newest configuration. A level is one or more plugs that must all be off: its readings and
-/// answers are those of all of them taken together, the worst counting.
+/// The fence devices of all hosts, by the newest configuration. A host has fence levels, which are tried in order. A level has one or
+/// more plugs that must all be off, so its result is the worst result of its plugs.
 /// </summary>
 public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
 {
-    private readonly Lock _door = new();
+    private readonly Lock _lock = new();
 
-    /// <summary>Checks ask a device many things: two at once would wait for each other, and call a chassis silent that is well.</summary>
-    private readonly SemaphoreSlim _checking = new(1);
+    /// <summary>Allows one check at a time. Each sends many requests, so two at once could time out on a healthy chassis.</summary>
+    private readonly SemaphoreSlim _checkLock = new(1);
     private readonly ConcurrentDictionary<(MemberName Host, int Level), SwitchStamp?[]> _stamps = new();
-    private ImmutableSortedDictionary<MemberName, ImmutableArray<ImmutableArray<IFenceDevice>>> _levels = ImmutableSortedDictionary<MemberName, ImmutableArray<ImmutableArray<IFenceDevice>>>.Empty;
+    private ImmutableSortedDictionary<MemberName, ImmutableArray<ImmutableArray<IFenceDevice>>> _levels =
+        ImmutableSortedDictionary<MemberName, ImmutableArray<ImmutableArray<IFenceDevice>>>.Empty;
     private Dictionary<(FencePlug Plug, DeviceConfig Config), IFenceDevice> _devices = [];
     private ClusterState _state = ClusterState.Empty;
-    private long _config;
+    private long _configNumber;
 
     /// <summary>This member.</summary>
     public MemberName Self { get; init; }
@@ -31,22 +32,22 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     /// <summary>Whether this member uses the devices at all.</summary>
     public bool AreUsed => Volatile.Read(ref _state).Config.MayFence(Self);
 
-    /// <summary>Takes the state in; devices are made anew when the configuration is another. Returns those no longer used.</summary>
+    /// <summary>Applies a new state, and updates the devices if the configuration has changed. Returns those no longer used.</summary>
     public IReadOnlyList<IFenceDevice> Know(ClusterState s)
     {
-        lock (_door)
+        lock (_lock)
         {
             _state = s;
-            var unused = s.ConfigNumber == _config ? [] : MakeDevices(s);
+            var unused = s.ConfigNumber == _configNumber ? [] : MakeDevices(s);
             Expect(s);
             return unused;
         }
     }
 
-    /// <summary>Makes the devices anew that use one of these secrets. Returns those no longer used.</summary>
+    /// <summary>Recreates the devices that use one of these secrets. Returns those no longer used.</summary>
     public IReadOnlyList<IFenceDevice> Renew(IReadOnlyCollection<string> secrets)
     {
-        lock (_door)
+        lock (_lock)
         {
             var outdated = _devices.Where(d => DeviceSecrets.Of(d.Key.Plug.Device, d.Key.Config).Any(secrets.Contains)).ToList();
             if (outdated.Count == 0) return [];
@@ -57,11 +58,12 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         }
     }
 
-    /// <summary>What the mapping of the host is now; null = nothing to check.</summary>
-    /// <remarks>Without the door: it is asked on the watchers' thread, which must not wait while devices are made.</remarks>
-    public string? Fingerprint(MemberName host) => Arming.Fingerprint(Volatile.Read(ref _state), host) is { Length: > 0 } print ? print : null;
+    /// <summary>A fingerprint of the host's configured plugs; null = there is nothing to check.</summary>
+    /// <remarks>This takes no lock, because the calling actor must not wait while devices are created.</remarks>
+    public string? Fingerprint(MemberName host) =>
+        Arming.Fingerprint(Volatile.Read(ref _state), host) is { Length: > 0 } fingerprint ? fingerprint : null;
 
-    /// <summary>Takes the stamps of all plugs of the host.</summary>
+    /// <summary>Takes a stamp from each of the host's plugs. It limits how long a power-off command can take effect.</summary>
     public void Stamp(MemberName host)
     {
         var levels = _levels.GetValueOrDefault(host, []);
@@ -75,53 +77,59 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         if (plugs.IsEmpty) return PowerReading.Unknown("no fence device");
         var readings = await Task.WhenAll(plugs.Select(p => p.ReadAsync(timeout, cancel)));
         if (readings.Length == 1) return readings[0];
-        var all = readings[0].Power;
-        var power = readings.All(r => r.Power == all) ? all : readings.Any(r => r.Power == Power.On) ? Power.On : Power.Unknown;
-        return new PowerReading(power, string.Join(" + ", readings.Select(r => r.Source)), string.Join("; ", readings.Select(r => r.Detail)));
+        var source = string.Join(" + ", readings.Select(reading => reading.Source));
+        var detail = string.Join("; ", readings.Select(reading => reading.Detail));
+        return new PowerReading(CombinedPower(readings), source, detail);
     }
 
-    /// <summary>Forces all plugs of a level off, under the stamps of the switching.</summary>
+    /// <summary>Powers all plugs of a level off, with the stamps taken before the journal permitted it.</summary>
     public async Task<SetDone> OffAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
     {
         var plugs = Plugs(host, level);
         var stamps = _stamps.GetValueOrDefault((host, level)) ?? [];
-        return Together(await Task.WhenAll(plugs.Select((p, i) => p.ForceOffAsync(i < stamps.Length ? stamps[i] : null, timeout, cancel))));
+        var commands = plugs.Select((plug, i) => plug.ForceOffAsync(i < stamps.Length ? stamps[i] : null, timeout, cancel));
+        return CombinedAnswer(await Task.WhenAll(commands));
     }
 
     /// <summary>
-    /// Switches all plugs of a level on, after those of the other levels: a level that was tried and proved nothing may have
-    /// cut a power of its own. The answer is that of the level asked for.
+    /// Powers all plugs of the host on, those of the given level last, and returns that level's answer. A level that was tried without a
+    /// proof may still have cut the power.
     /// </summary>
     public async Task<SetDone> OnAsync(MemberName host, int level, TimeSpan timeout, CancellationToken cancel)
     {
         var asked = Plugs(host, level);
         var others = _levels.GetValueOrDefault(host, []).SelectMany(l => l).Except(asked);
         await Task.WhenAll(others.Select(p => p.PowerOnAsync(timeout, cancel)));
-        return Together(await Task.WhenAll(asked.Select(p => p.PowerOnAsync(timeout, cancel))));
+        return CombinedAnswer(await Task.WhenAll(asked.Select(p => p.PowerOnAsync(timeout, cancel))));
     }
 
     /// <summary>
-    /// Checks every plug of every level. Before fencing is armed each level must be ready: they are walked one after the other, and the
-    /// "off" of a plug that is another's would be taken for proof. Later one whole level is enough, for a dark device must not disarm
-    /// the others. What is shown to be another's plug is wrong at whatever level it stands.
+    /// Checks every plug of every level. Before fencing is armed, all levels must be ready, because the "off" of a wrong plug at any
+    /// level would count as proof. Afterwards one ready level is enough, so that a silent device does not disarm the others. A plug that
+    /// is known to belong to another machine always fails the check.
     /// </summary>
     /// <param name="host">The host to be protected.</param>
-    /// <param name="fingerprint">Its mapping.</param>
-    /// <param name="alive">Whether we hear it: what a plug reads is evidence about the mapping only then.</param>
-    /// <param name="timeout">With one answer of a device.</param>
-    /// <param name="now">Goes into the result.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="fingerprint">The fingerprint of the host's plugs.</param>
+    /// <param name="alive">Whether the host sends heartbeats. Only then does a reading show that a plug is the host's.</param>
+    /// <param name="timeout">The timeout of each request to a device.</param>
+    /// <param name="now">The timestamp of the result.</param>
+    /// <param name="cancel">Cancels the check.</param>
     public async Task<Protection> CheckAsync(
         MemberName host, string fingerprint, bool alive, TimeSpan timeout, Instant now, CancellationToken cancel)
     {
         ImmutableArray<ImmutableArray<IFenceDevice>> levels;
         ImmutableArray<string> macs;
         bool armed;
-        lock (_door) (levels, macs, armed) = (_levels.GetValueOrDefault(host, []), _state.Host(host).Macs, _state.Host(host).Armed == fingerprint);
+        lock (_lock)
+        {
+            levels = _levels.GetValueOrDefault(host, []);
+            macs = _state.Host(host).Macs;
+            armed = _state.Host(host).Armed == fingerprint;
+        }
         if (levels.IsEmpty) return new Protection(false, false, fingerprint, "no fence device is configured", now);
         if (macs.IsEmpty) return new Protection(false, false, fingerprint, "its own addresses are not known yet", now);
         var checks = new List<ProtectionCheck[]>();
-        await _checking.WaitAsync(cancel);
+        await _checkLock.WaitAsync(cancel);
         try
         {
             foreach (var level in levels)
@@ -132,19 +140,9 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         }
         finally
         {
-            _checking.Release();
+            _checkLock.Release();
         }
-        var ready = checks.FindAll(level => level.All(c => c.Ready));
-        var wrong = checks.Exists(level => level.Any(c => c.Wrong));
-        var detail = string.Join(" | ", checks.Select(level => string.Join("; ", level.Select(c => c.Detail))));
-        if (wrong || ready.Count < (armed ? 1 : checks.Count)) return new Protection(false, wrong, fingerprint, detail, now);
-        ImmutableArray<string> warnings = [.. checks.SelectMany(level => level).Select(c => c.Warning).OfType<string>()];
-        return new Protection(true, false, fingerprint, string.Join("; warning: ", [detail, .. warnings]), now)
-        {
-            RoundTrip = ready[0].Max(c => c.RoundTrip),
-            Warnings = warnings,
-            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, Shown: null }),
-        };
+        return Summarize(checks, armed, fingerprint, now);
     }
 
     /// <inheritdoc/>
@@ -153,6 +151,30 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         foreach (var device in _devices.Values) await device.DisposeAsync();
     }
 
+    private static Power CombinedPower(PowerReading[] readings)
+    {
+        var first = readings[0].Power;
+        if (readings.All(reading => reading.Power == first)) return first;
+        return readings.Any(reading => reading.Power == Power.On) ? Power.On : Power.Unknown;
+    }
+
+    private static Protection Summarize(List<ProtectionCheck[]> checks, bool armed, string fingerprint, Instant now)
+    {
+        var readyLevels = checks.FindAll(level => level.All(c => c.Ready));
+        var hasWrongPlug = checks.Exists(level => level.Any(c => c.Wrong));
+        var detail = string.Join(" | ", checks.Select(level => string.Join("; ", level.Select(c => c.Detail))));
+        var neededLevels = armed ? 1 : checks.Count;
+        if (hasWrongPlug || readyLevels.Count < neededLevels) return new Protection(false, hasWrongPlug, fingerprint, detail, now);
+        ImmutableArray<string> warnings = [.. checks.SelectMany(level => level).Select(c => c.Warning).OfType<string>()];
+        return new Protection(true, false, fingerprint, string.Join("; warning: ", [detail, .. warnings]), now)
+        {
+            RoundTrip = readyLevels[0].Max(c => c.RoundTrip),
+            Warnings = warnings,
+            IdentifiesHost = checks.SelectMany(level => level).All(c => c is { Ready: true, Shown: null }),
+        };
+    }
+
+    /// <summary>Tells each device which machine and which boot it should find at its plug.</summary>
     private void Expect(ClusterState s)
     {
         foreach (var (host, levels) in _levels)
@@ -162,19 +184,24 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns those that are no longer used.</summary>
+    /// <summary>Creates the devices of a configuration, reusing unchanged ones. Returns those no longer used.</summary>
     private List<IFenceDevice> MakeDevices(ClusterState s)
     {
         var before = _devices;
-        (_config, _devices) = (s.ConfigNumber, []);
+        _configNumber = s.ConfigNumber;
+        _devices = [];
         _levels = s.Config.Hosts.ToImmutableSortedDictionary(
-            h => h.Key, h => h.Value.Fencing.Select(l => l.Plugs.Select(p => Device(s, p, before)).ToImmutableArray()).ToImmutableArray());
+            host => host.Key,
+            host => host.Value.Fencing
+                .Select(level => level.Plugs.Select(plug => GetOrMakeDevice(s, plug, before)).ToImmutableArray())
+                .ToImmutableArray());
         return [.. before.Values.Except(_devices.Values)];
     }
 
-    private IFenceDevice Device(ClusterState s, FencePlug plug, Dictionary<(FencePlug, DeviceConfig), IFenceDevice> before)
+    private IFenceDevice GetOrMakeDevice(ClusterState s, FencePlug plug, Dictionary<(FencePlug, DeviceConfig), IFenceDevice> before)
     {
-        var config = s.Config.Devices.GetValueOrDefault(plug.Device) ?? throw new InvalidOperationException($"no device {plug.Device} in configuration {s.ConfigNumber}");
+        var config = s.Config.Devices.GetValueOrDefault(plug.Device)
+            ?? throw new InvalidOperationException($"no device {plug.Device} in configuration {s.ConfigNumber}");
         var key = (plug, config);
         if (_devices.TryGetValue(key, out var made)) return made;
         return _devices[key] = before.GetValueOrDefault(key) ?? make(plug.Device, config, plug.Plug);
@@ -182,7 +209,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
 
     private ImmutableArray<IFenceDevice> Plugs(MemberName host, int level)
     {
-        lock (_door)
+        lock (_lock)
         {
             var levels = _levels.GetValueOrDefault(host, []);
             return levels.IsEmpty ? [] : levels[level % levels.Length];
@@ -190,8 +217,8 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
     }
 
     /// <summary>
-    /// Where only the power itself can show that a plug is the host's: it must have read on once while the host was heard.
-    /// A plug that reads off is what it is after a fence; off while the host is heard protects nobody.
+    /// Adjusts the check of a plug that cannot identify its host. Such a plug must once report power on while the host sends heartbeats.
+    /// Power off is normal after a fence, but during heartbeats it shows that the plug does not protect the host.
     /// </summary>
     public static ProtectionCheck Weigh(ProtectionCheck check, bool alive, bool armed) => check switch
     {
@@ -210,7 +237,7 @@ public sealed class FencePlugs(MakeDevice make) : IAsyncDisposable
         _ => check,
     };
 
-    private static SetDone Together(SwitchAnswer[] answers)
+    private static SetDone CombinedAnswer(SwitchAnswer[] answers)
     {
         var detail = string.Join("; ", answers.Select(a => a.Detail));
         return new SetDone(

@@ -5,26 +5,26 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.Heartbeats;
 
-/// <summary>Between the beat's threads and the actors: what we say of ourselves, and to whom what is heard goes.</summary>
+/// <summary>Fills outgoing heartbeats from the decision loop's state, and routes incoming ones to the node watchers.</summary>
 public sealed class HeartbeatRouter(
     MemberName self, Guid boot, Os.MonotonicClock clock, ClusterReadModel readModel) : IHeartbeatSource, IHeartbeatSink
 {
     private readonly WireName _self = WireName.Of(self);
     private readonly ulong _boot = WireIds.PrefixOf(boot);
     private volatile Route[] _routes = [];
-    private uint _stuckMs = WireIds.Milliseconds(new Timers().MindTimeout);
-    private long _turned;
+    private uint _stallTimeoutMs = WireIds.Milliseconds(new Timers().MindTimeout);
+    private long _lastRunTicks;
 
-    /// <summary>Quorum has turned.</summary>
-    public void Turned(Instant at) => Volatile.Write(ref _turned, at.Ticks);
+    /// <summary>Notes that the decision loop has just run.</summary>
+    public void Turned(Instant at) => Volatile.Write(ref _lastRunTicks, at.Ticks);
 
-    /// <summary>Age of Quorum's last turn.</summary>
-    public TimeSpan MindAge => Volatile.Read(ref _turned) is var at and not 0 ? clock.Now - new Instant(at) : TimeSpan.MaxValue;
+    /// <summary>The time since the decision loop last ran; the maximum value before its first run.</summary>
+    public TimeSpan MindAge => Volatile.Read(ref _lastRunTicks) is var at and not 0 ? clock.Now - new Instant(at) : TimeSpan.MaxValue;
 
-    /// <summary>From when on a peer's mind is stuck. Any thread.</summary>
-    public void Know(Timers timers) => Volatile.Write(ref _stuckMs, WireIds.Milliseconds(timers.MindTimeout));
+    /// <summary>Sets the age at which a peer's decision loop counts as stalled. Any thread may call it.</summary>
+    public void Know(Timers timers) => Volatile.Write(ref _stallTimeoutMs, WireIds.Milliseconds(timers.MindTimeout));
 
-    /// <summary>Whom to tell what is heard of a peer.</summary>
+    /// <summary>Sets each peer's node watcher.</summary>
     public void Connect(IEnumerable<(MemberName Peer, IActorRef Watcher)> watchers) =>
         _routes = [.. watchers.Select(w => new Route(WireName.Of(w.Peer), w.Peer, w.Watcher))];
 
@@ -41,24 +41,35 @@ public sealed class HeartbeatRouter(
     {
         foreach (var route in _routes)
         {
-            if (route.Name == beat.Sender)
-            {
-                route.Newest.Heard(beat, Volatile.Read(ref _stuckMs));
-                route.Watcher.Tell(BeatHeard.Of(beat, receivedAt, _self, _boot));
-            }
-            else if (beat.TryFind(route.Name, out var seen) && route.Newest.IsNews(seen)) route.Watcher.Tell(new PeerSighted(PeerOf(beat.Sender), seen.BootPrefix, seen.Sequence, receivedAt - TimeSpan.FromMilliseconds(seen.AgeMs)));
+            if (route.Name == beat.Sender) RouteHeartbeat(route, beat, receivedAt);
+            else RouteSighting(route, beat, receivedAt);
         }
     }
 
     /// <inheritdoc/>
     public void Refused(BeatRefusal why)
     {
-        // Counted by the thread; the status page shows the counters.
+        // HeartbeatThread has counted the refusal, and the status shows its counters.
+    }
+
+    private void RouteHeartbeat(Route route, in Beat beat, Instant receivedAt)
+    {
+        route.Newest.Heard(beat, Volatile.Read(ref _stallTimeoutMs));
+        route.Watcher.Tell(BeatHeard.Of(beat, receivedAt, _self, _boot));
+    }
+
+    /// <summary>A heartbeat also says when its sender last heard each other member. That is a sign of life of those members.</summary>
+    private void RouteSighting(Route route, in Beat beat, Instant receivedAt)
+    {
+        if (!beat.TryFind(route.Name, out var sighting)) return;
+        if (!route.Newest.IsNews(sighting)) return;
+        var seenAt = receivedAt - TimeSpan.FromMilliseconds(sighting.AgeMs);
+        route.Watcher.Tell(new PeerSighted(PeerOf(beat.Sender), sighting.BootPrefix, sighting.Sequence, seenAt));
     }
 
     private MemberName PeerOf(WireName name) => _routes.FirstOrDefault(r => r.Name == name)?.Peer ?? new MemberName("?");
 
-    /// <summary>A peer, its watcher, and what was heard of it. Receiving thread only.</summary>
+    /// <summary>A peer's node watcher and its newest direct heartbeat. Only the receiving thread uses it.</summary>
     private sealed class Route(WireName name, MemberName peer, IActorRef watcher)
     {
         public WireName Name => name;

@@ -7,15 +7,14 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>
-/// Sends this member's beats and hears its peers': two threads of their own, nothing allocated per beat, no lock between
-/// them. What they say and whom they tell is given from outside. Other peers: dispose it and make another on the same
-/// address; its sequences go on above the old ones.
+/// Sends and receives heartbeats on two dedicated threads, which share no lock and allocate nothing per heartbeat. To change the
+/// peers, dispose it and create another on the same address; the sequence numbers continue above the old ones.
 /// </summary>
 public sealed class HeartbeatThread : IDisposable
 {
-    private static readonly TimeSpan ShortestInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan ReceivePatience = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ReceiveTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HeartbeatOptions _options;
     private readonly IHeartbeatSource _source;
@@ -27,27 +26,32 @@ public sealed class HeartbeatThread : IDisposable
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<HeartbeatPriority> _priority = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long[] _refused = new long[Enum.GetValues<BeatRefusal>().Length];
-    private readonly Lock _taking = new();
+    private readonly Lock _receiveLock = new();
     private volatile BeatCodec _codec;
     private BeatReceiver? _receiver;
     private HeartbeatPeer[] _peers = [];
     private PeerSlot[] _slots = [];
     private Thread[] _threads = [];
     private long _sent, _late, _sendFailures, _heard;
-    private long _interval;
-    private uint _stuckMs = WireIds.Milliseconds(new Timers().MindTimeout);
+    private long _intervalTicks;
+    private uint _stallTimeoutMs = WireIds.Milliseconds(new Timers().MindTimeout);
 
     /// <summary>Binds the socket; <see cref="Start"/> begins.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
-    /// <exception cref="ArgumentException">The interval, the key or our name will not do.</exception>
+    /// <exception cref="ArgumentException">The interval, the key or this member's name is invalid.</exception>
     public HeartbeatThread(
         HeartbeatOptions options, IHeartbeatSource source, IHeartbeatSink sink, ILogger log, MonotonicClock? clock = null)
     {
-        // A sequence rises by one per beat and must not overtake the milliseconds since boot that the next run starts from.
-        if (options.Interval < ShortestInterval)
+        // The sequence number rises by one per heartbeat. The next agent starts from the milliseconds since boot, so the number must not
+        // overtake those.
+        if (options.Interval < MinInterval)
             throw new ArgumentException("the interval between heartbeats is at least 10 ms", nameof(options));
-        (_options, _source, _sink, _log, _clock) = (options, source, sink, log, clock ?? MonotonicClock.System);
-        _interval = options.Interval.Ticks;
+        _options = options;
+        _source = source;
+        _sink = sink;
+        _log = log;
+        _clock = clock ?? MonotonicClock.System;
+        _intervalTicks = options.Interval.Ticks;
         _codec = new BeatCodec(options.Cluster, options.Key.Span);
         _socket = new HeartbeatSocket(options.Bind, _clock);
     }
@@ -55,13 +59,13 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>Signs with one key from now on, and also accepts the other unless that is empty.</summary>
     public void UseKeys(byte[] key, byte[] other) => _codec = new BeatCodec(_options.Cluster, key) { OtherKey = other };
 
-    /// <summary>Where we listen.</summary>
+    /// <summary>The local address of the socket.</summary>
     public IPEndPoint Local => _socket.Local;
 
     /// <summary>Called on a receiving thread when a heartbeat names a newer generation of the journal.</summary>
     public Action<GenerationHeard> OnNewGeneration { get; init; } = _ => { };
 
-    /// <summary>Asked before each beat, on the sending thread: it must neither wait nor allocate.</summary>
+    /// <summary>Called on the sending thread before each heartbeat. It must neither block nor allocate.</summary>
     public Func<bool> MaySend { get; init; } = () => true;
 
     /// <summary>Whether <see cref="Start"/> has been called.</summary>
@@ -73,10 +77,7 @@ public sealed class HeartbeatThread : IDisposable
     /// <summary>The priority that the sending thread got.</summary>
     public Task<HeartbeatPriority> Priority => _priority.Task;
 
-    /// <summary>
-    /// Ends with <see cref="Dispose"/>; fails when the source, the sink or this is wrong: the agent must stop then, for it
-    /// has gone silent.
-    /// </summary>
+    /// <summary>Completes on disposal, and faults if a thread throws. The agent must then exit, because it has gone silent.</summary>
     public Task Completion => _completion.Task;
 
     /// <summary>Counters so far.</summary>
@@ -84,11 +85,11 @@ public sealed class HeartbeatThread : IDisposable
         Interlocked.Read(ref _sent), Interlocked.Read(ref _late), Interlocked.Read(ref _sendFailures), Interlocked.Read(ref _heard),
         Enum.GetValues<BeatRefusal>().Where(why => RefusedFor(why) > 0).ToDictionary(why => why, RefusedFor));
 
-    /// <summary>Peers whose beats come and are signed with another key.</summary>
+    /// <summary>The peers whose heartbeats are signed with another key.</summary>
     public IReadOnlyList<MemberName> OtherKeys => [.. _peers.Where((_, i) => _slots[i].IsDoubted(_clock.Now)).Select(p => p.Name)];
 
-    /// <summary>Begins to beat and to listen. Once.</summary>
-    /// <exception cref="ArgumentException">A peer's name cannot travel, or is our own.</exception>
+    /// <summary>Starts both threads. It may be called only once.</summary>
+    /// <exception cref="ArgumentException">A peer's name cannot be encoded, or is our own.</exception>
     /// <exception cref="InvalidOperationException">It was started already.</exception>
     public void Start(IReadOnlyList<HeartbeatPeer> peers)
     {
@@ -97,30 +98,29 @@ public sealed class HeartbeatThread : IDisposable
         _peers = [.. peers];
         _slots = [.. peers.Select(p => new PeerSlot(WireName.Of(p.Name)))];
         _receiver = new BeatReceiver(_options.Self, [.. peers.Select(p => p.Name)]);
-        var addresses = peers.Select(p => AsBound(p.Address).Serialize()).ToArray();
+        var addresses = peers.Select(p => InSocketFamily(p.Address).Serialize()).ToArray();
         var first = NewBeat();
-        var sender = new Thread(() => Guard(() => SendAll(first, addresses))) { Name = "beat", IsBackground = true };
+        var sender = new Thread(() => RunGuarded(() => SendLoop(first, addresses))) { Name = "beat", IsBackground = true };
         _threads = [sender, Listen(_socket, LinkConfig.Main, () => false)];
         sender.Start();
     }
 
     /// <summary>Starts a thread that receives the heartbeats of one link. After <see cref="Start"/> has been called.</summary>
-    internal Thread Listen(HeartbeatSocket socket, string link, Func<bool> isOver)
+    internal Thread Listen(HeartbeatSocket socket, string link, Func<bool> isClosed)
     {
-        var thread = new Thread(() => Guard(() => ReceiveAll(socket, link, isOver))) { Name = "hear", IsBackground = true };
+        var thread = new Thread(() => RunGuarded(() => ReceiveLoop(socket, link, isClosed))) { Name = "hear", IsBackground = true };
         thread.Start();
         return thread;
     }
 
     /// <summary>
-    /// What the journal says, from now on: how often to beat (at least every 10 ms), from when on a mind is stuck, and each
-    /// peer's newest incarnation: beats of older ones are refused. Any thread, after <see cref="Start"/>. An incarnation may
-    /// go back, as a restored journal does.
+    /// Applies the journal's heartbeat interval (10 ms or more), its stall timeout, and each peer's newest incarnation. Heartbeats of
+    /// older incarnations are refused. An incarnation may decrease after a restore. Any thread may call this after the start.
     /// </summary>
     public void Know(Timers timers, Func<MemberName, Incarnation> newest)
     {
-        Volatile.Write(ref _interval, Math.Max(timers.Beat.Ticks, ShortestInterval.Ticks));
-        Volatile.Write(ref _stuckMs, WireIds.Milliseconds(timers.MindTimeout));
+        Volatile.Write(ref _intervalTicks, Math.Max(timers.Beat.Ticks, MinInterval.Ticks));
+        Volatile.Write(ref _stallTimeoutMs, WireIds.Milliseconds(timers.MindTimeout));
         for (var i = 0; i < _slots.Length; i++) _slots[i].Newest = newest(_peers[i].Name);
     }
 
@@ -129,14 +129,14 @@ public sealed class HeartbeatThread : IDisposable
     {
         _stop.Set();
         foreach (var thread in _threads)
-            if (thread != Thread.CurrentThread && !thread.Join(JoinPatience)) HeartbeatLog.Stuck(_log, thread.Name!);
+            if (thread != Thread.CurrentThread && !thread.Join(JoinTimeout)) HeartbeatLog.Stuck(_log, thread.Name!);
         _socket.Dispose();
         _priority.TrySetCanceled();
         _completion.TrySetResult();
     }
 
-    // A socket of the newer protocol reaches peers of the older one under mapped addresses only.
-    private IPEndPoint AsBound(IPEndPoint peer) =>
+    // An IPv6 socket reaches IPv4 peers only at mapped addresses.
+    private IPEndPoint InSocketFamily(IPEndPoint peer) =>
         peer.AddressFamily == Local.AddressFamily ? peer : new IPEndPoint(peer.Address.MapToIPv6(), peer.Port);
 
     private long RefusedFor(BeatRefusal why) => Interlocked.Read(ref _refused[(int)why]);
@@ -146,11 +146,11 @@ public sealed class HeartbeatThread : IDisposable
         Sender = WireName.Of(_options.Self),
         Boot = WireIds.Of(_options.Boot),
         AgentRun = WireIds.Of(_options.Run),
-        // Of this host's boot, not of this process: see Beat.
+        // The clock counts from this host's boot, so the numbers keep rising across agent restarts: see Beat.
         Sequence = _clock.Now.Ticks / TimeSpan.TicksPerMillisecond,
     };
 
-    private void SendAll(in Beat first, SocketAddress[] addresses)
+    private void SendLoop(in Beat first, SocketAddress[] addresses)
     {
         var priority = _options.RaisePriority
             ? ThreadPriority.Raise()
@@ -158,22 +158,24 @@ public sealed class HeartbeatThread : IDisposable
         _priority.TrySetResult(priority);
         HeartbeatLog.Started(_log, Local, priority);
         var buffer = new byte[BeatCodec.MaxLength];
-        var errors = new int[addresses.Length];
+        var lastErrors = new int[addresses.Length];
         var beat = first;
         var next = _clock.Now;
         while (!_stop.IsSet)
         {
             Fill(ref beat, first);
-            if (MaySend()) Send(ref beat, buffer, addresses, errors);
+            if (MaySend()) Send(ref beat, buffer, addresses, lastErrors);
 
             next = NextAfter(next);
             _stop.Wait(MillisecondsUntil(next));
         }
     }
 
-    private void Send(ref Beat beat, byte[] buffer, SocketAddress[] addresses, int[] errors)
+    private void Send(ref Beat beat, byte[] buffer, SocketAddress[] addresses, int[] lastErrors)
     {
-        var (links, health, length) = (Links, beat.Health, 0);
+        var links = Links;
+        var health = beat.Health;
+        var length = 0;
         for (var i = 0; i < addresses.Length; i++)
         {
             var flags = health | (links?.View.FlagsFor(_peers[i].Name) ?? BeatHealth.None);
@@ -182,31 +184,45 @@ public sealed class HeartbeatThread : IDisposable
                 beat.Health = flags;
                 length = _codec.Encode(beat, buffer);
             }
-            Note(i, _socket.Send(buffer.AsSpan(0, length), addresses[i]), errors);
-            links?.Send(i, buffer.AsSpan(0, length));
+            var datagram = buffer.AsSpan(0, length);
+            var error = _socket.Send(datagram, addresses[i]);
+            NoteSendResult(i, error, lastErrors);
+            links?.Send(i, datagram);
         }
         beat.Health = health;
         Interlocked.Increment(ref _sent);
     }
 
-    // Who beats is not the source's to say.
+    // The sender's identity is set last, so that the source cannot change it.
     private void Fill(ref Beat beat, in Beat first)
     {
         var sequence = beat.Sequence + 1;
         _source.Fill(ref beat);
-        (beat.Sender, beat.Boot, beat.AgentRun, beat.Sequence) = (first.Sender, first.Boot, first.AgentRun, sequence);
+        beat.Sender = first.Sender;
+        beat.Boot = first.Boot;
+        beat.AgentRun = first.AgentRun;
+        beat.Sequence = sequence;
+        AddSightings(ref beat);
+    }
+
+    private void AddSightings(ref Beat beat)
+    {
         beat.ClearSightings();
         var now = _clock.Now;
-        // More peers than a beat can speak of take turns.
-        var start = _slots.Length > Beat.MaxSightings ? (int)(sequence * Beat.MaxSightings % _slots.Length) : 0;
+        // If a heartbeat has no room for all peers, they take turns.
+        var start = _slots.Length > Beat.MaxSightings ? (int)(beat.Sequence * Beat.MaxSightings % _slots.Length) : 0;
         for (var i = 0; i < _slots.Length; i++)
-            if (_slots[(start + i) % _slots.Length].TrySee(now, out var sighting) && !beat.TryAddSighting(sighting)) break;
+        {
+            var slot = _slots[(start + i) % _slots.Length];
+            if (!slot.TrySee(now, out var sighting)) continue;
+            if (!beat.TryAddSighting(sighting)) break;
+        }
     }
 
     // Deadlines are absolute, so lateness does not add up; beats that were missed are not made up for in a burst.
     private Instant NextAfter(Instant last)
     {
-        var interval = new TimeSpan(Volatile.Read(ref _interval));
+        var interval = new TimeSpan(Volatile.Read(ref _intervalTicks));
         var next = last + interval;
         var now = _clock.Now;
         if (next > now) return next;
@@ -217,58 +233,69 @@ public sealed class HeartbeatThread : IDisposable
     private int MillisecondsUntil(Instant deadline) =>
         (int)Math.Max(0, ((deadline - _clock.Now).Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond);
 
-    // Said once when it begins and once when it ends, not ten times a second.
-    private void Note(int peer, int error, int[] errors)
+    // A failure is logged when it begins and when it ends, not ten times a second.
+    private void NoteSendResult(int peer, int error, int[] lastErrors)
     {
         if (error != 0) Interlocked.Increment(ref _sendFailures);
-        if (error == errors[peer]) return;
-        errors[peer] = error;
+        if (error == lastErrors[peer]) return;
+        lastErrors[peer] = error;
         if (error == 0) HeartbeatLog.SendsAgain(_log, _peers[peer].Name, _peers[peer].Address);
         else HeartbeatLog.CannotSend(_log, _peers[peer].Name, _peers[peer].Address, error);
     }
 
-    private void ReceiveAll(HeartbeatSocket socket, string link, Func<bool> isOver)
+    private void ReceiveLoop(HeartbeatSocket socket, string link, Func<bool> isClosed)
     {
         if (_options.RaisePriority) ThreadPriority.Raise();
-        var buffer = new byte[BeatCodec.MaxLength + 1]; // one more than any beat: what fills it is too long
-        while (!_stop.IsSet && !isOver())
+        var buffer = new byte[BeatCodec.MaxLength + 1]; // The extra byte reveals a datagram that is too long.
+        while (!_stop.IsSet && !isClosed())
         {
-            var length = socket.Receive(buffer, ReceivePatience, out var arrived, out var error);
+            var length = socket.Receive(buffer, ReceiveTimeout, out var arrived, out var error);
             if (length >= 0)
             {
-                // Between the threads of several links. The sending thread never takes it.
-                lock (_taking) Take(buffer.AsSpan(0, length), link, arrived, _receiver!);
+                // The lock serialises the receiving threads of several links. The sending thread never takes it.
+                lock (_receiveLock) OnDatagram(buffer.AsSpan(0, length), link, arrived, _receiver!);
             }
-            else if (error != 0) _stop.Wait(ReceivePatience); // whatever it is, not in a hot loop
+            else if (error != 0) _stop.Wait(ReceiveTimeout); // A lasting error must not cause a busy loop.
         }
     }
 
-    private void Take(ReadOnlySpan<byte> datagram, string link, Instant arrived, BeatReceiver receiver)
+    private void OnDatagram(ReadOnlySpan<byte> datagram, string link, Instant arrived, BeatReceiver receiver)
     {
         if (!_codec.TryDecode(datagram, out var beat, out var refusal))
         {
-            if (refusal == BeatRefusal.BadMac) Doubt(datagram, arrived, receiver);
+            if (refusal == BeatRefusal.BadMac) NoteBadSignature(datagram, arrived, receiver);
             Refuse(refusal);
             return;
         }
         if (receiver.NewGeneration(beat) is { } generation) OnNewGeneration(generation);
         var peer = receiver.IndexOf(beat.Sender);
-        refusal = receiver.Accept(beat, peer < 0 ? Incarnation.None : _slots[peer].Newest);
-        var isNewOnLink = refusal is BeatRefusal.None or BeatRefusal.Replay && Links?.Heard(link, beat, arrived) == true;
+        var newestIncarnation = peer < 0 ? Incarnation.None : _slots[peer].Newest;
+        refusal = receiver.Accept(beat, newestIncarnation);
+        var isValidOrDuplicate = refusal is BeatRefusal.None or BeatRefusal.Replay;
+        var isNewOnLink = isValidOrDuplicate && Links?.Heard(link, beat, arrived) == true;
         if (refusal != BeatRefusal.None)
         {
-            // Otherwise it has only come sooner on another link.
+            // A duplicate that is new on this link has merely arrived sooner on another one, and is not counted as refused.
             if (!isNewOnLink) Refuse(refusal);
             return;
         }
-        Interlocked.Increment(ref _heard);
-        // A beat whose mind is stuck counts as missing; relayed as a sighting it would count for others.
-        _sink.Heard(beat, beat.MindAgeMs <= Volatile.Read(ref _stuckMs) ? _slots[peer].Hear(beat, arrived) : arrived);
+        Deliver(beat, _slots[peer], arrived);
     }
 
-    private void Doubt(ReadOnlySpan<byte> datagram, Instant arrived, BeatReceiver receiver)
+    private void Deliver(in Beat beat, PeerSlot slot, Instant arrived)
     {
-        if (BeatCodec.TryReadClaim(datagram, out var sender) && receiver.IndexOf(sender) is var peer and >= 0) _slots[peer].Doubt(arrived);
+        Interlocked.Increment(ref _heard);
+        // A heartbeat from a stalled decision loop counts as missing, so it must not be relayed to others as a sighting.
+        var isPeerStalled = beat.MindAgeMs > Volatile.Read(ref _stallTimeoutMs);
+        var receivedAt = isPeerStalled ? arrived : slot.Hear(beat, arrived);
+        _sink.Heard(beat, receivedAt);
+    }
+
+    private void NoteBadSignature(ReadOnlySpan<byte> datagram, Instant arrived, BeatReceiver receiver)
+    {
+        if (!BeatCodec.TryReadClaim(datagram, out var sender)) return;
+        var peer = receiver.IndexOf(sender);
+        if (peer >= 0) _slots[peer].Doubt(arrived);
     }
 
     private void Refuse(BeatRefusal why)
@@ -277,13 +304,13 @@ public sealed class HeartbeatThread : IDisposable
         _sink.Refused(why);
     }
 
-    private void Guard(Action work)
+    private void RunGuarded(Action work)
     {
         try
         {
             work();
         }
-        catch (Exception e) // we are wrong: say so where the agent listens, and stop both threads
+        catch (Exception e) // This is a bug: stop all threads, and let Completion end the agent.
         {
             HeartbeatLog.Failed(_log, e, Thread.CurrentThread.Name!);
             _stop.Set();

@@ -4,14 +4,13 @@ using ActorHa.Core.Wire;
 namespace ActorHa.Agent.Heartbeats;
 
 /// <summary>
-/// What was heard last of one peer: written by the receiving thread, read by the sending one, without a lock that one
-/// could hold while the other has to beat. A reader that meets a writer tries again a few times and then keeps its last
-/// copy.
+/// The last heartbeat of one peer. The receiving thread writes it and the sending thread reads it, through a sequence lock, so that
+/// sending never blocks. A reader that meets a writer retries a few times, and then uses its previous copy.
 /// </summary>
 internal sealed class PeerSlot(WireName name)
 {
-    // After this long without its incarnation another boot may take a peer's place in our sightings.
-    private static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(10);
+    // After this much silence, another boot of the peer may replace the known one even without a higher incarnation.
+    private static readonly TimeSpan ForgetAfter = TimeSpan.FromSeconds(10);
 
     private int _version; // odd while being written
     private ulong _boot;
@@ -30,21 +29,23 @@ internal sealed class PeerSlot(WireName name)
         set => Volatile.Write(ref _newest, value.Number);
     }
 
-    /// <summary>A beat came in its name whose signature is wrong. Receiving thread only.</summary>
+    /// <summary>Notes a heartbeat in this peer's name with a wrong signature. Receiving thread only.</summary>
     public void Doubt(Instant at)
     {
         if (_doubtedSince == 0) Volatile.Write(ref _doubtedSince, at.Ticks);
         Volatile.Write(ref _doubtedAt, at.Ticks);
     }
 
-    /// <summary>Such beats have come for a while, and no good one: the keys differ. A damaged or forged datagram says nothing.</summary>
+    /// <summary>
+    /// Whether only wrong signatures have come for a while, which means that the keys differ. A single one proves nothing.
+    /// </summary>
     public bool IsDoubted(Instant now)
     {
         var (since, last) = (new Instant(Volatile.Read(ref _doubtedSince)), new Instant(Volatile.Read(ref _doubtedAt)));
-        return last - since > Forgotten / 2 && now - last < Forgotten;
+        return last - since > ForgetAfter / 2 && now - last < ForgetAfter;
     }
 
-    /// <summary>Takes in a beat that is news. Receiving thread only. Returns when it counts as received: never before the last one.</summary>
+    /// <summary>Stores a new heartbeat, and returns its time of arrival, which never decreases. Receiving thread only.</summary>
     public Instant Hear(in Beat beat, Instant at)
     {
         at = new Instant(Math.Max(at.Ticks, _at));
@@ -53,7 +54,9 @@ internal sealed class PeerSlot(WireName name)
         // A recording of an older boot must not take the place of the running one; a restarted agent does not know its
         // incarnation for a while, but its boot has one.
         var sameBoot = boot == _boot;
-        if (!sameBoot && _sequence > 0 && beat.Incarnation.Number <= _incarnation && at - new Instant(_at) < Forgotten) return at;
+        var mayBeOlderBoot = !sameBoot && beat.Incarnation.Number <= _incarnation;
+        var wasHeardRecently = _sequence > 0 && at - new Instant(_at) < ForgetAfter;
+        if (mayBeOlderBoot && wasHeardRecently) return at;
         var incarnation = sameBoot && beat.Incarnation == Incarnation.None ? _incarnation : beat.Incarnation.Number;
         Volatile.Write(ref _version, _version + 1);
         Interlocked.MemoryBarrier();

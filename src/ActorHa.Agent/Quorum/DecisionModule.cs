@@ -1,3 +1,4 @@
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Fencing;

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Modules;
 using ActorHa.Agent.Storage;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Quorum;
 using ActorHa.Core;
 using ActorHa.TestKit;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Composition;
 using ActorHa.Agent.Hooks;
 using ActorHa.Agent.Observing;

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.Ports;
@@ -35,7 +36,7 @@ public sealed class HostWatcherActorTests
         // The clock's searches and whoever asks wait for it; that it is stuck is told again.
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.False((await quorum.NextAsync<WellSaid>()).Well);
-        watcher.Tell(new ActorHa.Agent.Vms.LookNow());
+        watcher.Tell(new ScanNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
 
@@ -59,7 +60,7 @@ public sealed class HostWatcherActorTests
 
         watcher.Tell(new KillEverything());
         Assert.Contains("could not be killed", (await quorum.NextAsync<WellSaid>()).Detail);
-        watcher.Tell(new ActorHa.Agent.Vms.LookNow());
+        watcher.Tell(new ScanNow());
         await Task.Delay(50);
         Assert.Equal(1, hypervisor.Searches);
     }

@@ -1,3 +1,4 @@
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Vms;
 using ActorHa.Core;
 using ActorHa.TestKit;
@@ -34,7 +35,7 @@ public sealed class VmSupervisorActorTests : IDisposable
         Assert.Equal(VmCondition.Unknown, (await ReportAsync(supervisor, null, Incomplete)).Condition);
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        await _searcher.NextAsync<ActorHa.Agent.Vms.LookNow>();
+        await _searcher.NextAsync<ScanNow>();
 
         var hibernation = new HypervisorTask(OperationKind.Hibernate, "ann", "");
         var seen = await ReportAsync(supervisor, null, new VmActivity { EndedBy = hibernation });

@@ -1,3 +1,4 @@
+using ActorHa.Agent.Actors;
 using ActorHa.Agent.Fencing;
 using ActorHa.Agent.Os;
 using ActorHa.Agent.Watching;

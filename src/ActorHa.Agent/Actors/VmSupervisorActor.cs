@@ -1,17 +1,25 @@
-using ActorHa.Agent.Actors;
 using ActorHa.Core;
 using ActorHa.Ports;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
-namespace ActorHa.Agent.Vms;
+namespace ActorHa.Agent.Actors;
 
-/// <summary>Feeds the <see cref="VmLifecycle"/> of one VM on this host, and executes its effects.</summary>
+/// <summary>
+/// Starts, monitors, migrates and stops one VM on this host.
+/// <list type="bullet">
+/// <item>Receives: <see cref="VmOrdered"/> from the decision loop, <see cref="VmLooked"/>, <see cref="VmNotSeen"/> and
+/// <see cref="VmEnded"/> from the host watcher, the hypervisor's answers, and timers.</item>
+/// <item>Feeds: <see cref="VmLifecycle"/>.</item>
+/// <item>Sends: starts, stops, migration steps and replication steps to the hypervisor, <see cref="VmStatusReported"/> to the decision
+/// loop, and <see cref="Enlist"/> and <see cref="ScanNow"/> to the host watcher.</item>
+/// </list>
+/// </summary>
 public sealed class VmSupervisorActor(
     VmName vm,
-    VmLifecycle watch,
+    VmLifecycle lifecycle,
     IHypervisor hypervisor,
-    IActorRef searcher,
+    IActorRef hostWatcher,
     IActorRef quorum,
     Func<bool> mayBeRecordedAsRunning,
     ILogger log) : StateMachineActor<VmMessage>
@@ -20,7 +28,8 @@ public sealed class VmSupervisorActor(
 
     private static readonly TimeSpan SearchAgainAfter = TimeSpan.FromSeconds(1);
 
-    private (VmCondition, string, int)? _logged;
+    /// <summary>The status that was logged last.</summary>
+    private (VmCondition Condition, string Detail, int Pid)? _logged;
 
     /// <summary>Whether this supervisor has ever known the VM's condition.</summary>
     private bool _hasKnownCondition;
@@ -31,51 +40,62 @@ public sealed class VmSupervisorActor(
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        // By itself, in each of its lives: a search that began before this life tells it nothing (VmLifecycle), and the next
-        // one by the clock comes seconds later. Enlisted by its maker, it may be born after the search that this asks for.
-        searcher.Tell(new Enlist(vm, Self));
+        // The supervisor subscribes by itself. If its creator did that, this could happen:
+        // 1. The subscription triggers a scan before the supervisor has started.
+        // 2. VmLifecycle ignores a scan that is older than itself.
+        // 3. The VM's condition stays unknown until the periodic scan, seconds later.
+        hostWatcher.Tell(new Enlist(vm, Self));
     }
 
     /// <inheritdoc/>
     protected override void Take(VmMessage message)
     {
-        if (message is VmTick && _nextSearch is not null) searcher.Tell(new LookNow());
+        if (message is VmTick && _nextSearch is not null) hostWatcher.Tell(new ScanNow());
         if (message is VmLooked looked) message = AcceptOrSearchAgain(looked);
-        foreach (var effect in watch.Receive(message, Now, (hypervisor as IFollowsDisks)?.DisksOf(vm)))
+
+        var now = Now;
+        var disks = (hypervisor as IFollowsDisks)?.DisksOf(vm);
+        foreach (var effect in lifecycle.Receive(message, now, disks))
         {
             switch (effect)
             {
-                case SayVm s:
-                    var line = (s.Seen.Condition, s.Seen.Detail, s.Seen.Pid);
-                    if (line != _logged) VmLog.Seen(log, vm, s.Seen.Condition, s.Seen.Detail);
-                    _logged = line;
-                    _hasKnownCondition |= s.Seen.Condition != VmCondition.Unknown;
-                    quorum.Tell(new VmStatusReported(vm, s.Seen));
+                case SayVm report:
+                    Report(report);
                     break;
                 case LookForVm:
-                    searcher.Tell(new LookNow());
+                    hostWatcher.Tell(new ScanNow());
                     break;
-                case WakeVm w:
-                    After(w.After, new VmTick());
+                case WakeVm wake:
+                    After(wake.After, new VmTick());
                     break;
-                case PollVm p:
-                    After(p.After, new VmPoll());
+                case PollVm poll:
+                    After(poll.After, new VmPoll());
                     break;
-                case MigrateVm m:
-                    Migrate(m.Order);
+                case MigrateVm migration:
+                    Migrate(migration.Order);
                     break;
-                // Not cancelled with the actor: a start or stop that has begun is carried through.
-                case StartVm s:
-                    Pipe(_ => StartAsync(s), e => new VmStarted(s.Epoch, false, 0, e.Message));
+                // These three calls ignore the cancellation token: once begun, they are finished even if the actor stops.
+                case StartVm start:
+                    Pipe(_ => StartAsync(start), failure => new VmStarted(start.Epoch, false, 0, failure.Message));
                     break;
-                case ReplicateVm r:
-                    Pipe(_ => ReplicateAsync(r.Order), e => new VmReplicated(r.Order.Index, new(e.Message)));
+                case ReplicateVm replication:
+                    Pipe(_ => ReplicateAsync(replication.Order), failure => new VmReplicated(replication.Order.Index, new(failure.Message)));
                     break;
-                case StopVm s:
-                    Pipe(_ => StopAsync(s), e => new VmStopped(false, e.Message));
+                case StopVm stop:
+                    Pipe(_ => StopAsync(stop), failure => new VmStopped(false, failure.Message));
                     break;
             }
         }
+    }
+
+    private void Report(SayVm report)
+    {
+        var seen = report.Seen;
+        var line = (seen.Condition, seen.Detail, seen.Pid);
+        if (line != _logged) VmLog.Seen(log, vm, seen.Condition, seen.Detail);
+        _logged = line;
+        _hasKnownCondition |= seen.Condition != VmCondition.Unknown;
+        quorum.Tell(new VmStatusReported(vm, seen));
     }
 
     /// <summary>
@@ -94,24 +114,24 @@ public sealed class VmSupervisorActor(
 
     private void Migrate(MigrationOrder order)
     {
-        // Called here and not on the pool, so that the driver gets the steps in their order. It returns at once.
+        // The driver is called on the actor's thread, so that it gets the steps in order. The call does not block.
         var answer = (hypervisor as IMigratesVms)?.MigrateAsync(vm, order)
             ?? Task.FromResult(new MigrationAnswer(MigrationOutcome.Impossible, "its driver cannot migrate"));
         VmMigrated Answer(MigrationAnswer result) => new(order.Id, order.Step!.Value, result);
-        Pipe(async _ => Answer(await answer), e => Answer(new(MigrationOutcome.Failed, e.Message)));
+        Pipe(async _ => Answer(await answer), failure => Answer(new(MigrationOutcome.Failed, failure.Message)));
     }
 
     private async Task<VmMessage> ReplicateAsync(ReplicationOrder order) =>
         new VmReplicated(order.Index, await ((IReplicatesDisks)hypervisor).ReplicateAsync(vm, order, CancellationToken.None));
 
-    private async Task<VmMessage> StartAsync(StartVm s)
+    private async Task<VmMessage> StartAsync(StartVm start)
     {
-        var order = new StartOrder(vm, s.Epoch, s.Definition)
+        var order = new StartOrder(vm, start.Epoch, start.Definition)
         {
-            Driver = s.Driver,
-            Records = s.Records,
-            ClearHosts = s.ClearHosts,
-            RestoresMemory = s.RestoresMemory,
+            Driver = start.Driver,
+            Records = start.Records,
+            ClearHosts = start.ClearHosts,
+            RestoresMemory = start.RestoresMemory,
         };
         var answer = await hypervisor.StartAsync(order, CancellationToken.None);
         return new VmStarted(answer.Epoch, answer.Started, answer.Pid, answer.Detail)
@@ -122,9 +142,9 @@ public sealed class VmSupervisorActor(
         };
     }
 
-    private async Task<VmMessage> StopAsync(StopVm s)
+    private async Task<VmMessage> StopAsync(StopVm stop)
     {
-        var answer = await hypervisor.StopAsync(vm, s.Grace, CancellationToken.None);
+        var answer = await hypervisor.StopAsync(vm, stop.Grace, CancellationToken.None);
         return new VmStopped(answer.Drained, answer.Detail) { MayHaveMoved = answer.MayHaveMoved, WasMigrated = answer.WasMigrated };
     }
 }

@@ -1,0 +1,251 @@
+using ActorHa.Agent.Vms;
+using ActorHa.Core;
+using ActorHa.Ports;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorHa.Agent.Actors;
+
+/// <summary>
+/// Scans this host for VM processes every few seconds, and distributes the hypervisor's events.
+/// <list type="bullet">
+/// <item>Receives: <see cref="Enlist"/> and <see cref="ScanNow"/> from the VM supervisors, <see cref="KillEverything"/> from the
+/// decision loop, the hypervisor's answers and events, and timers.</item>
+/// <item>Feeds: no state machine of its own. Its findings reach each <see cref="VmLifecycle"/> through that VM's supervisor.</item>
+/// <item>Sends: <see cref="VmLooked"/>, <see cref="VmNotSeen"/>, <see cref="VmEnded"/> and <see cref="VmTick"/> to the supervisors, and
+/// <see cref="WellSaid"/>, <see cref="GuestsListed"/> and <see cref="VmsDescribed"/> to the decision loop.</item>
+/// </list>
+/// </summary>
+public sealed class HostWatcherActor(
+    IHypervisor hypervisor, IActorRef quorum, ILogger log, GuestStateMonitor? guestStates) : StateMachineActor<HostWatcherMessage>
+{
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// A scan normally takes milliseconds. After this time it may be blocked for ever, and the host must not count as healthy.
+    /// The simulator uses the same timeout.
+    /// </summary>
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<VmName, IActorRef> _supervisors = [];
+    private readonly SingleFlight _scan = new();
+    private ICancelable? _scanDeadline;
+    private bool _isDescribing;
+
+    /// <summary>The VMs that had arrived by migration, as of the last scan.</summary>
+    private HashSet<VmName> _arrived = [];
+
+    /// <summary>The order to kill all VMs. Once given, it is never withdrawn.</summary>
+    private KillEverything? _killOrder;
+
+    /// <summary>Creates a watcher that does not track paused or hung guests.</summary>
+    public HostWatcherActor(IHypervisor hypervisor, IActorRef quorum, ILogger log)
+        : this(hypervisor, quorum, log, null)
+    {
+    }
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        After(TimeSpan.Zero, new LookTick());
+        AwaitNextEvent();
+    }
+
+    /// <inheritdoc/>
+    protected override void Take(HostWatcherMessage message)
+    {
+        switch (message)
+        {
+            case LookTick tick:
+                OnTick(tick);
+                break;
+            case ScanNow:
+                BeginScan();
+                break;
+            case Enlist subscription:
+                OnSubscription(subscription);
+                break;
+            case Found scan:
+                OnScanned(scan);
+                break;
+            case SearchFailed failure:
+                OnScanFailed(failure);
+                break;
+            case SearchDue overdue:
+                OnScanOverdue(overdue);
+                break;
+            case Described described:
+                OnDescribed(described);
+                break;
+            case NotFound failure:
+                ReportUnhealthy(failure.Why);
+                break;
+            case HypervisorEventReceived received:
+                OnEvent(received.Notice);
+                break;
+            case KillEverything order:
+                OnKillOrder(order);
+                break;
+        }
+    }
+
+    private void OnTick(LookTick tick)
+    {
+        After(ScanInterval, tick);
+        BeginScan();
+        BeginDescribing();
+    }
+
+    private void OnSubscription(Enlist subscription)
+    {
+        _supervisors[subscription.Vm] = subscription.Supervisor;
+        BeginScan();
+    }
+
+    private void OnScanned(Found scan)
+    {
+        EndScan();
+        quorum.Tell(new WellSaid(true, ""));
+        if (scan.Guests is { } guests) quorum.Tell(new GuestsListed([.. guests], scan.Asked));
+        guestStates?.Found(scan.Vms);
+        DescribeArrivals(scan);
+        KillSurvivors(scan);
+        TellSupervisors(scan);
+    }
+
+    private void OnScanFailed(SearchFailed failure)
+    {
+        EndScan();
+        ReportUnhealthy(failure.Why);
+    }
+
+    private void OnScanOverdue(SearchDue overdue)
+    {
+        // A parallel scan would block too. The blocked scan's result will be stale, so another scan must follow it.
+        _scan.RequestRepeat();
+        _scanDeadline = After(ScanInterval, overdue);
+        ReportUnhealthy($"the hypervisor does not answer: a search has not ended within {ScanTimeout.TotalSeconds:0} s");
+    }
+
+    private void OnDescribed(Described described)
+    {
+        _isDescribing = false;
+        if (!described.Vms.IsDefault) quorum.Tell(new VmsDescribed(described.Vms));
+    }
+
+    private void OnEvent(VmNotice notice)
+    {
+        AwaitNextEvent();
+        var supervisor = _supervisors.GetValueOrDefault(notice.Vm);
+        if (notice.Kind == VmNoticeKind.DisksChanged)
+        {
+            // Any message makes the supervisor read the disks. Nothing is logged here, because the journal entry describes the change.
+            supervisor?.Tell(new VmTick());
+            return;
+        }
+
+        VmLog.Notice(log, notice.Vm, notice.Kind, notice.Detail);
+        guestStates?.Hear(notice);
+        if (notice.Kind is not (VmNoticeKind.Exited or VmNoticeKind.GuestShutdown)) return;
+
+        var isGuestShutdown = notice.Kind == VmNoticeKind.GuestShutdown;
+        supervisor?.Tell(new VmEnded(notice.Pid, isGuestShutdown, notice.Detail)
+        {
+            MayHaveMoved = notice.MayHaveMoved,
+            WasMigrated = notice.WasMigrated,
+            By = notice.EndedBy,
+        });
+    }
+
+    private void OnKillOrder(KillEverything order)
+    {
+        _killOrder = order;
+        Kill(_supervisors.Keys, order);
+    }
+
+    private void BeginScan()
+    {
+        if (!_scan.TryBegin()) return;
+        _scanDeadline = After(ScanTimeout, new SearchDue());
+        var asked = Now;
+        Pipe(cancel => ScanAsync(asked, cancel), failure => new SearchFailed(failure.Message));
+    }
+
+    private async Task<HostWatcherMessage> ScanAsync(Instant asked, CancellationToken cancel)
+    {
+        if (hypervisor is not IFollowsOperations driver) return new Found(await hypervisor.FindAsync(cancel), asked);
+        var search = await driver.SearchAsync(cancel);
+        return new Found(search.Vms, asked) { Activities = search.Activities, Guests = search.Guests };
+    }
+
+    private void EndScan()
+    {
+        var mustRepeat = _scan.End();
+        _scanDeadline?.Cancel();
+        if (mustRepeat) BeginScan();
+    }
+
+    private void TellSupervisors(Found scan)
+    {
+        var processes = scan.Vms.ToLookup(process => process.Vm);
+        foreach (var (vm, supervisor) in _supervisors)
+        {
+            var process = processes[vm].FirstOrDefault();
+            var activity = scan.Activities.GetValueOrDefault(vm, VmActivity.None);
+            supervisor.Tell(new VmLooked(process?.Pid, process?.Epoch, scan.Asked) { Activity = activity });
+        }
+    }
+
+    /// <summary>A process that has survived the kill order is killed again after every scan.</summary>
+    private void KillSurvivors(Found scan)
+    {
+        if (_killOrder is null) return;
+        var running = scan.Vms.Select(process => process.Vm);
+        Kill(running.Where(_supervisors.ContainsKey), _killOrder);
+    }
+
+    private void Kill(IEnumerable<VmName> vms, KillEverything order)
+    {
+        foreach (var vm in vms.Except(order.Spared))
+            Pipe(_ => KillAsync(vm), failure => new NotFound(failure.Message));
+    }
+
+    private async Task<HostWatcherMessage> KillAsync(VmName vm)
+    {
+        var answer = await hypervisor.StopAsync(vm, TimeSpan.Zero, CancellationToken.None);
+        if (answer.Drained) return new ScanNow();
+        return new NotFound($"{answer.Vm} could not be killed: {answer.Detail}");
+    }
+
+    /// <summary>Reads the hypervisor's configuration apart from the scan, because its file system can hang for seconds.</summary>
+    private void BeginDescribing()
+    {
+        if (_isDescribing || hypervisor is not IDescribesVms driver) return;
+        _isDescribing = true;
+
+        // After a failure, the decision loop keeps the previous descriptions, and the next tick tries again.
+        Pipe(async cancel => new Described([.. await driver.DescribeAsync(cancel)]), _ => new Described(default));
+    }
+
+    /// <summary>A VM that was migrated here is adopted only when its configuration is known to have followed.</summary>
+    private void DescribeArrivals(Found scan)
+    {
+        var arrived = scan.Activities
+            .Where(vm => vm.Value is { CameByMigration: true, IsInert: false })
+            .Select(vm => vm.Key)
+            .ToHashSet();
+        if (!arrived.IsSubsetOf(_arrived)) BeginDescribing();
+        _arrived = arrived;
+    }
+
+    private void ReportUnhealthy(string why)
+    {
+        VmLog.NotAnswering(log, why);
+        quorum.Tell(new WellSaid(false, why));
+        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmNotSeen(why));
+    }
+
+    private void AwaitNextEvent() => Pipe(
+        async cancel => new HypervisorEventReceived(await hypervisor.Notices.ReadAsync(cancel)),
+        failure => new NotFound($"no more hypervisor events: {failure.Message}"));
+}

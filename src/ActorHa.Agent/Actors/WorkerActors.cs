@@ -1,0 +1,246 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using ActorHa.Agent.Composition;
+using ActorHa.Agent.Fencing;
+using ActorHa.Agent.Heartbeats;
+using ActorHa.Agent.Vms;
+using ActorHa.Agent.Watching;
+using ActorHa.Core;
+using ActorHa.Ports;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorHa.Agent.Actors;
+
+/// <summary>
+/// Creates the watchers, fencers and VM supervisors as the configuration requires, and routes to them. It is not an actor itself.
+/// <list type="bullet">
+/// <item>Receives: the committed state and its orders, as calls from <see cref="QuorumActor"/>, one at a time.</item>
+/// <item>Feeds: no state machine.</item>
+/// <item>Sends: <see cref="LifeKnown"/> to the node watchers, <see cref="FenceTarget"/>, <see cref="FenceOrdered"/> and
+/// <see cref="CheckProtection"/> to the fencers, <see cref="VmOrdered"/> to the supervisors, and <see cref="KillEverything"/> to the
+/// host watcher.</item>
+/// </list>
+/// </summary>
+public sealed class WorkerActors(
+    MemberIdentity who,
+    ActorSystem actors,
+    FencePlugs plugs,
+    IHypervisor? hypervisor,
+    IPeerProbe probe,
+    HeartbeatRouter router,
+    HeartbeatThread heartbeats,
+    Os.MonotonicClock clock,
+    ChassisTraps traps,
+    ILoggerFactory logs) : IWorkerActors, IDisposable
+{
+    private readonly Dictionary<MemberName, IActorRef> _watchers = [];
+
+    // Node watchers look their fencers up from other threads, because a later configuration can add a fencer.
+    private readonly ConcurrentDictionary<MemberName, IActorRef> _fencers = [];
+    private readonly ConcurrentDictionary<MemberName, PeerView> _newestViews = [];
+    private readonly Dictionary<VmName, IActorRef> _supervisors = [];
+    private ImmutableArray<MemberName> _peers = [];
+    private IActorRef? _quorum;
+    private IActorRef? _hostWatcher;
+    private WatchdogThread? _watchdog;
+    private bool _wasObserving;
+
+    /// <summary>The newest state, which the supervisors read from their own threads.</summary>
+    private volatile ClusterState _state = ClusterState.Empty;
+
+    /// <summary>False while <see cref="_state"/> may come from the middle of the journal.</summary>
+    private volatile bool _hasBeenCurrent;
+
+    /// <summary>Tracks this host's paused and hung guests.</summary>
+    public GuestStateMonitor Guests { get; init; } = new(who.Name);
+
+    private IActorRef Quorum => _quorum ?? throw new InvalidOperationException("there is no decision loop yet");
+
+    /// <summary>Starts the watchdog's thread and the host watcher. The peers come from this member's own file.</summary>
+    public void Begin(IActorRef quorum, IEnumerable<MemberName> peers, Func<WatchdogConfig, IWatchdogDevice>? makeWatchdog = null)
+    {
+        _quorum = quorum;
+        _peers = [.. peers];
+        if (makeWatchdog is not null)
+        {
+            var log = logs.CreateLogger("watchdog");
+            _watchdog = new WatchdogThread(makeWatchdog, report => quorum.Tell(new WatchdogSaid(report)), () => clock.Now, log);
+        }
+        if (hypervisor is not null)
+        {
+            var log = logs.CreateLogger("host");
+            _hostWatcher = actors.ActorOf(Props.Create(() => new HostWatcherActor(hypervisor, quorum, log, Guests)), "host");
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Know(ClusterState state)
+    {
+        _state = state;
+        foreach (var unused in plugs.Know(state)) _ = unused.DisposeAsync().AsTask();
+
+        // New actors are created first, so that they get this state too.
+        AddFencers(state);
+        if (_watchers.Count == 0 && state.ConfigNumber > 0) AddNodeWatchers(state);
+        UpdateFailureDetection(state);
+        UpdateFencers(state);
+
+        if (hypervisor is null || _hostWatcher is null) return;
+        // The driver must know a VM before its supervisor asks for a scan.
+        UpdateHypervisor(state);
+        AddSupervisors(state, hypervisor, _hostWatcher);
+    }
+
+    /// <summary>Has every fencer check its device now. Any thread may call it.</summary>
+    public void CheckFencing()
+    {
+        foreach (var fencer in _fencers.Values) fencer.Tell(new CheckProtection());
+    }
+
+    /// <inheritdoc/>
+    public void Confirm(bool isCurrent)
+    {
+        if (isCurrent) _hasBeenCurrent = true;
+        (hypervisor as IKnowsVms)?.Confirm(isCurrent);
+    }
+
+    /// <inheritdoc/>
+    public void Obey(Orders orders)
+    {
+        foreach (var (host, fencer) in _fencers)
+        {
+            var order = orders.Fences.GetValueOrDefault(host);
+            fencer.Tell(new Walk(new FenceOrdered(order)));
+        }
+        if (orders.KillAll)
+        {
+            KillAllVms(orders);
+            return;
+        }
+        foreach (var (vm, order) in orders.Vms) _supervisors.GetValueOrDefault(vm)?.Tell(new VmOrdered(order));
+    }
+
+    /// <inheritdoc/>
+    public void Hold(WatchdogOrder order) => _watchdog?.Hold(order);
+
+    /// <summary>Ends the watchdog's thread. To be called when the actors have ended.</summary>
+    public void Dispose() => _watchdog?.Dispose();
+
+    /// <inheritdoc/>
+    public void Stamp(MemberName host) => plugs.Stamp(host);
+
+    private void KillAllVms(Orders orders)
+    {
+        // Withdraw all orders first. Otherwise a start that waits for a silent hypervisor would run as soon as that answers.
+        foreach (var supervisor in _supervisors.Values) supervisor.Tell(new VmOrdered(VmOrder.Watch(Epoch.None)));
+        _hostWatcher?.Tell(new KillEverything { Spared = orders.Spared });
+    }
+
+    private void AddFencers(ClusterState state)
+    {
+        foreach (var host in state.Config.Hosts.Keys)
+        {
+            if (host == who.Name || _fencers.ContainsKey(host)) continue;
+            _fencers[host] = StartFencer(host);
+        }
+    }
+
+    private void AddSupervisors(ClusterState state, IHypervisor driver, IActorRef hostWatcher)
+    {
+        foreach (var vm in state.Vms.Keys.Where(vm => !_supervisors.ContainsKey(vm)))
+            _supervisors[vm] = StartSupervisor(vm, state.Config.Timers, driver, hostWatcher);
+    }
+
+    private void UpdateFailureDetection(ClusterState state)
+    {
+        traps.Know(state.Config, _watchers);
+        heartbeats.Know(state.Config.Timers, peer => state.Host(peer).Joined);
+        router.Know(state.Config.Timers);
+        foreach (var (peer, watcher) in _watchers) watcher.Tell(LifeKnown.Of(state, peer));
+    }
+
+    private void UpdateFencers(ClusterState state)
+    {
+        foreach (var (host, fencer) in _fencers) fencer.Tell(new Walk(FenceTarget.Of(state, host)));
+
+        // In observe mode, a check may not test whether the device's user has the right to switch the power.
+        var hasProtectionBegun = _wasObserving && !state.IsObserving;
+        if (hasProtectionBegun) CheckFencing();
+        _wasObserving = state.IsObserving;
+    }
+
+    private void UpdateHypervisor(ClusterState state)
+    {
+        (hypervisor as IKnowsHosts)?.Know(state.Config.Hosts.Keys.ToDictionary(host => host, host => HasBootEnded(state.Host(host))));
+        var definitions = DefinitionsOf(state);
+
+        // The released VMs come first, because the driver gives a VM back as soon as it is missing from the definitions.
+        (hypervisor as IObservesVms)?.Know(state.GivenBack.Where(vm => GiveBackRules.HasLeft(state, vm.Key)).ToDictionary());
+        (hypervisor as IKnowsVms)?.Know(definitions);
+        (hypervisor as IFollowsOperations)?.Know(state.Config.Vms.Keys.ToDictionary(vm => vm, vm => PlaceOf(state, vm)));
+    }
+
+    private Dictionary<VmName, VmDefinition> DefinitionsOf(ClusterState state)
+    {
+        // A member of an older version would not recognise a process that runs under the guest's original name.
+        var keepsNames = state.AllRead(new VmDefinedAgain(default, who.Name));
+        return state.Config.Vms.ToDictionary(vm => vm.Key, vm => new VmDefinition(vm.Value.Driver, vm.Value.Definition)
+        {
+            Identity = VmIdentity.Of(state, vm.Key),
+            Name = keepsNames ? state.Vm(vm.Key).Origin?.Name ?? vm.Key.Value : null,
+        });
+    }
+
+    /// <summary>Whether a host's last boot is proven to have ended. Nothing is proven about a host that has never joined.</summary>
+    private static bool HasBootEnded(HostState host) => host.Joined > Incarnation.None && !host.IsLiving;
+
+    private VmPlace PlaceOf(ClusterState s, VmName vm)
+    {
+        var state = s.Vm(vm);
+        var isSettled = s.OperationOf(vm) is null && s.PhaseOf(vm) is VmPhase.Active or VmPhase.Stopped or VmPhase.Waiting;
+        return new VmPlace(GiveBackRules.HomeOf(s, vm) == who.Name, state.SavedOn == who.Name, isSettled);
+    }
+
+    private IActorRef StartFencer(MemberName host)
+    {
+        var executor = new FenceExecutor(new Timers(), clock.Now);
+        Func<PeerView?> newest = () => _newestViews.GetValueOrDefault(host);
+        var log = logs.CreateLogger("fencer");
+        return actors.ActorOf(Props.Create(() => new FencerActor(host, executor, plugs, Quorum, log, newest)), $"fencer-{host}");
+    }
+
+    private IActorRef StartSupervisor(VmName vm, Timers timers, IHypervisor driver, IActorRef hostWatcher)
+    {
+        var lifecycle = new VmLifecycle(clock.Now, timers.RetryFirst);
+        var log = logs.CreateLogger("vm");
+        Func<bool> runsHere = () => MayBeRecordedAsRunning(vm);
+        var props = Props.Create(() => new VmSupervisorActor(vm, lifecycle, driver, hostWatcher, Quorum, runsHere, log));
+        return actors.ActorOf(props, $"vm-{vm}");
+    }
+
+    private bool MayBeRecordedAsRunning(VmName vm)
+    {
+        if (!_hasBeenCurrent) return true;
+        var state = _state;
+        return state.Owns(who.Name, vm) && state.Vm(vm).Active;
+    }
+
+    private void AddNodeWatchers(ClusterState s)
+    {
+        var started = clock.Now;
+        foreach (var peer in _peers)
+        {
+            var parts = new WatcherParts(
+                Quorum,
+                Fencer: () => _fencers.GetValueOrDefault(peer),
+                Show: view => _newestViews[peer] = view,
+                AsksPower: who.IsHost,
+                probe);
+            var detector = new PeerFailureDetector(peer, s.Config.Hosts.ContainsKey(peer), s.Config.Timers, started);
+            var log = logs.CreateLogger("watcher");
+            _watchers[peer] = actors.ActorOf(Props.Create(() => new NodeWatcherActor(detector, parts, log)), $"watcher-{peer}");
+        }
+        router.Connect(_watchers.Select(w => (w.Key, w.Value)));
+    }
+}
