@@ -24,14 +24,14 @@ public sealed class BackendContractTests
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public void Every_driver_has_its_world()
+    public void Every_hypervisor_driver_has_a_contract_fixture()
     {
         var options = new HypervisorOptions { Qemu = new QemuOptions { Host = new MemberName("hostA"), RuntimeDirectory = "/nowhere" } };
         Assert.Equal(BackendRegistry.Make(options).Select(h => h.Driver).Order(), BackendWorld.Of.Keys.Order());
     }
 
     [NeedsFact(Programs, root: true)]
-    public Task A_started_vm_carries_its_epoch_and_is_found_by_another_life_of_the_agent() => Each(async world =>
+    public Task A_started_vm_carries_its_epoch_and_is_found_by_a_restarted_agent() => Each(async world =>
     {
         var first = world.Agent();
         var started = await first.StartAsync(world.Order(7), None);
@@ -49,7 +49,7 @@ public sealed class BackendContractTests
     });
 
     [NeedsFact(Programs, root: true)]
-    public Task A_second_start_is_refused_and_harms_nobody() => Each(async world =>
+    public Task A_second_start_is_refused_and_leaves_the_running_vm_alone() => Each(async world =>
     {
         var agent = world.Agent();
         var started = await agent.StartAsync(world.Order(3), None);
@@ -89,7 +89,7 @@ public sealed class BackendContractTests
     });
 
     [NeedsFact(Programs, root: true)]
-    public Task One_that_does_not_hear_its_power_button_is_killed_after_its_grace() => Each(async world =>
+    public Task A_guest_that_ignores_its_power_button_is_killed_after_the_grace_period() => Each(async world =>
     {
         var agent = world.Agent();
         var started = await agent.StartAsync(world.Order(5), None);
@@ -112,7 +112,7 @@ public sealed class BackendContractTests
     });
 
     [GuestFact(Programs, root: true)]
-    public Task A_guest_that_shuts_itself_down_is_told_from_a_crash() => Each(async world =>
+    public Task A_guests_own_shutdown_is_distinguished_from_a_crash() => Each(async world =>
     {
         var agent = world.Agent();
         var started = await agent.StartAsync(world.Order(9, world.Guest), None);

@@ -52,7 +52,7 @@ public sealed class SharedStorageTests
     [InlineData("rbd-nbd: failed to acquire exclusive lock: (30) Read-only file system", true)]
     [InlineData("Failed to lock byte 100: No locks available", false)]
     [InlineData("Could not open '/srv/lock/a': No such file or directory", false)]
-    public void Only_a_lock_that_somebody_holds_blocks(string detail, bool isBlocked) =>
+    public void Only_a_held_image_lock_blocks_a_start(string detail, bool isBlocked) =>
         Assert.Equal(isBlocked, ImageLocks.Judge(new StartAnswer(new VmName("mail"), new Epoch(1), false, 0, detail)).IsBlocked);
 
     /// <summary>Root without its right to ignore file modes stands in for root on NFS with <c>root_squash</c>.</summary>

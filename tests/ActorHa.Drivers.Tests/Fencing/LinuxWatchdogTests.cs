@@ -32,7 +32,7 @@ public sealed class LinuxWatchdogTests : IDisposable
     }
 
     [Fact]
-    public void What_can_be_known_without_opening_is_read_from_the_kernels_files()
+    public void A_watchdogs_properties_are_read_from_sysfs_without_opening_it()
     {
         using var dog = Make();
         Assert.Equal(new WatchdogFacts("iTCO_wdt", true, null, Running: false), dog.Look());
@@ -68,7 +68,7 @@ public sealed class LinuxWatchdogTests : IDisposable
     [InlineData("1\n", true)]
     [InlineData("-1\n", true)]
     [InlineData(null, false)]
-    public void Whether_the_kernel_switches_it_off_at_a_reboot_is_read(string? parameter, bool stops)
+    public void Whether_the_kernel_stops_the_watchdog_at_a_reboot_is_read(string? parameter, bool stops)
     {
         using var dog = Make();
         if (parameter is not null) File.WriteAllText(Path.Combine(_folder.FullName, "stop_on_reboot"), parameter);
@@ -77,7 +77,7 @@ public sealed class LinuxWatchdogTests : IDisposable
     }
 
     [Fact]
-    public void Feeding_writes_a_letter_that_is_not_the_magic_one_and_releasing_writes_that_last()
+    public void Only_releasing_the_watchdog_writes_the_magic_character()
     {
         using var dog = Make(nowayout: "0\n");
         Assert.Equal(new WatchdogFacts("iTCO_wdt", false, true, Running: true), dog.Open());
@@ -107,7 +107,7 @@ public sealed class LinuxWatchdogTests : IDisposable
     [Theory]
     [InlineData("1\n", 0x0100u)]
     [InlineData("0\n", 0u)]
-    public void What_cannot_be_switched_off_stays_open(string nowayout, uint options)
+    public void A_watchdog_that_cannot_be_stopped_stays_open(string nowayout, uint options)
     {
         _calls.Options = options;
         using var dog = Make(nowayout);
@@ -128,7 +128,7 @@ public sealed class LinuxWatchdogTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_device_and_missing_facts_are_said()
+    public void A_missing_device_and_missing_sysfs_files_are_reported()
     {
         using var none = new LinuxWatchdog(Device, _folder.FullName, _calls, "");
         Assert.Contains("is its driver loaded?", Assert.Throws<WatchdogException>(none.Look).Message, StringComparison.Ordinal);
@@ -141,14 +141,18 @@ public sealed class LinuxWatchdogTests : IDisposable
     }
 
     [Fact]
-    public void What_is_no_watchdog_is_told_by_the_system_call_itself()
+    public void The_ioctl_rejects_a_file_that_is_no_watchdog()
     {
         if (!OperatingSystem.IsLinux()) return;
         Make().Dispose();
         using var dog = new LinuxWatchdog(Device, Path.Combine(_folder.FullName, "sysfs"), new WatchdogCalls(), "");
         Assert.Contains("it is not a watchdog", Assert.Throws<WatchdogException>(dog.Open).Message, StringComparison.Ordinal);
-        Assert.Contains("does not report its timeout", Assert.Throws<WatchdogException>(() => dog.ReadTimeout()).Message, StringComparison.Ordinal);
-        Assert.Contains("refuses a timeout of 10 s", Assert.Throws<WatchdogException>(() => dog.SetTimeout(TimeSpan.FromSeconds(10))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not report its timeout", Assert.Throws<WatchdogException>(() => dog.ReadTimeout()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "refuses a timeout of 10 s",
+            Assert.Throws<WatchdogException>(() => dog.SetTimeout(TimeSpan.FromSeconds(10))).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]

@@ -19,7 +19,7 @@ public sealed class ModularServerOptionsTests
         ModularServerOptions.Parse(Options()));
 
     [Fact]
-    public void Everything_can_be_said_and_blanks_around_it_do_no_harm() => Assert.Equal(
+    public void All_options_are_parsed_and_surrounding_blanks_are_ignored() => Assert.Equal(
         new ModularServerOptions(new IPEndPoint(IPAddress.Parse("192.0.2.3"), 1161), "fencer", AuthProtocol.Sha256, "X1"),
         ModularServerOptions.Parse(Options(
             ("address", " 192.0.2.3"), ("port", "1161 "), ("auth", "sha-256"), ("level", "AUTHnoPRIV"), ("serial", " X1 "))));
@@ -38,7 +38,7 @@ public sealed class ModularServerOptionsTests
     [InlineData("version", "2c", "v1 and v2c prove nothing")]
     [InlineData("udpport", "161", "no option 'udpport'")]
     [InlineData("password", "hush", "no option 'password'")]
-    public void What_cannot_be_used_is_named(string key, string value, string says)
+    public void An_invalid_option_is_named(string key, string value, string says)
     {
         var fault = Assert.Throws<FormatException>(() => ModularServerOptions.Parse(Options((key, value))));
         Assert.Contains(says, fault.Message, StringComparison.Ordinal);
@@ -46,7 +46,7 @@ public sealed class ModularServerOptionsTests
     }
 
     [Fact]
-    public void Encryption_is_AES_unless_DES_is_said()
+    public void Encryption_is_AES_unless_DES_is_configured()
     {
         Assert.Equal(PrivProtocol.None, ModularServerOptions.Parse(Options(("privacy", "DES"))).Priv);
         Assert.Equal(PrivProtocol.Aes128, ModularServerOptions.Parse(Options(("level", "authPriv"))).Priv);

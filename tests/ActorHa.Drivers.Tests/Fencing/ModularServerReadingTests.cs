@@ -82,7 +82,7 @@ public sealed class ModularServerReadingTests : IAsyncLifetime, IMibTree
     [InlineData(-16, 0, Power.Unknown)]
     [InlineData(-32, 0, Power.Unknown)]
     [InlineData(2, 0, Power.Unknown)]
-    public async Task Only_a_present_blade_with_a_dark_lamp_is_off(int presence, int led, Power power)
+    public async Task Only_a_present_blade_whose_power_LED_is_off_counts_as_off(int presence, int led, Power power)
     {
         (values[Presence], values[Led]) = (new Integer(presence), new Integer(led));
         Assert.Equal(new PowerReading(power, $"{Engine}/ABCDEF0123456789", $"presence {presence}, power LED {led}"), await Read());
@@ -122,7 +122,7 @@ public sealed class ModularServerReadingTests : IAsyncLifetime, IMibTree
     }
 
     [Fact]
-    public async Task The_serial_that_is_expected_is_the_only_one_believed()
+    public async Task Only_readings_with_the_expected_serial_are_trusted()
     {
         values[Led] = new Integer(0);
         Assert.Equal(Power.Off, (await Read("ABCDEF0123456789")).Power);

@@ -118,7 +118,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_SET_that_slept_longer_than_its_patience_in_the_queue_is_not_sent()
+    public async Task A_power_off_that_was_queued_beyond_its_timeout_is_not_sent()
     {
         await Read();
         var stamp = Device.Stamp();
@@ -137,7 +137,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_SET_whose_stamp_grew_old_while_it_waited_for_its_turn_is_not_sent()
+    public async Task A_power_off_whose_stamp_expired_in_the_queue_is_not_sent()
     {
         await Read();
         var stamp = Device.Stamp();
@@ -154,7 +154,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_executor_that_sleeps_while_it_takes_the_stamp_has_an_old_one()
+    public async Task A_freeze_while_taking_the_stamp_counts_towards_its_age()
     {
         var sleepy = new SleepsAfterALook();
         await using var other = new ModularServerChassis(chassis.Options, "switchThePower", sleepy);
@@ -182,7 +182,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_user_who_only_looks_is_refused_and_it_is_said_why()
+    public async Task A_read_only_user_is_refused_with_the_reason()
     {
         await using var viewer = Open("viewer", "onlyLooking");
         await viewer.Plug(1).ReadAsync(Patience, default);
@@ -192,7 +192,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silent_chassis_is_unknown_and_its_SETs_unanswered()
+    public async Task A_silent_chassis_has_unknown_power_and_its_commands_are_unanswered()
     {
         await Read();
         var stamp = Device.Stamp();
@@ -236,7 +236,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_unsigned_refusal_of_a_SET_is_not_relied_on()
+    public async Task An_unsigned_refusal_of_a_power_off_is_not_relied_on()
     {
         await Read();
         var stamp = Device.Stamp();
@@ -245,7 +245,7 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_check_is_content_when_the_hosts_addresses_are_in_its_slot()
+    public async Task The_check_passes_when_the_hosts_addresses_are_in_its_slot()
     {
         var check = await Device.CheckAsync(MacsOfOne, Patience, default);
         Assert.True(check.Ready, check.Detail);
@@ -280,7 +280,8 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     public async Task An_empty_slot_is_wrong_where_the_host_is_found_in_another()
     {
         var check = await chassis.Plug(3).CheckAsync(MacsOfOne, Patience, default);
-        Assert.Equal("slot 3 is empty (presence 0, power LED -32); wrong slot: the host's network addresses are in slot 1, not in 3", check.Detail);
+        Assert.Equal(
+            "slot 3 is empty (presence 0, power LED -32); wrong slot: the host's network addresses are in slot 1, not in 3", check.Detail);
         Assert.Equal((false, true), (check.Ready, check.Wrong));
         faults.OddPresence = 0;
         check = await Device.CheckAsync(MacsOfOne, Patience, default);
@@ -291,21 +292,24 @@ public sealed class ModularServerSimulatorTests : IAsyncLifetime
     [Fact]
     public async Task The_check_refuses_addresses_in_two_slots_in_none_and_no_addresses()
     {
-        Assert.Contains("not only in 1", (await Device.CheckAsync([.. MacsOfOne, .. MacsOfTwo], Patience, default)).Detail, StringComparison.Ordinal);
-        Assert.Contains("none of the host's", (await Device.CheckAsync(["52:54:00:00:00:01"], Patience, default)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "not only in 1", (await Device.CheckAsync([.. MacsOfOne, .. MacsOfTwo], Patience, default)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "none of the host's", (await Device.CheckAsync(["52:54:00:00:00:01"], Patience, default)).Detail, StringComparison.Ordinal);
         Assert.Contains("no network addresses", (await Device.CheckAsync([], Patience, default)).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_check_refuses_an_empty_slot_and_an_unreadable_one()
     {
-        Assert.Contains("slot 3 is empty", (await chassis.Plug(3).CheckAsync(MacsOfOne, Patience, default)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "slot 3 is empty", (await chassis.Plug(3).CheckAsync(MacsOfOne, Patience, default)).Detail, StringComparison.Ordinal);
         faults.OddReading = -16;
         Assert.Contains("cannot be read", (await Device.CheckAsync(MacsOfOne, Patience, default)).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_check_finds_a_user_who_only_looks_and_switches_nothing()
+    public async Task The_check_detects_a_read_only_user_and_switches_nothing()
     {
         await using var viewer = Open("viewer", "onlyLooking");
         var check = await viewer.Plug(1).CheckAsync(MacsOfOne, Patience, default);

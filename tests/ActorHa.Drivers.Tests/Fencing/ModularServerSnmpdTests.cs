@@ -82,7 +82,8 @@ public sealed class ModularServerSnmpdTests
         await using var snmpd = await SnmpdChassis.StartAsync();
         async Task<ProtectionCheck> Check(string user, string password)
         {
-            await using var chassis = new ModularServerChassis(new ModularServerOptions(snmpd.EndPoint, user, AuthProtocol.Sha1, null), password);
+            await using var chassis =
+                new ModularServerChassis(new ModularServerOptions(snmpd.EndPoint, user, AuthProtocol.Sha1, null), password);
             return await chassis.Plug(1).CheckAsync(["02:00:00:00:01:01"], Patience, default);
         }
         var good = await Check("imsrw", "rwPassword1");
@@ -97,7 +98,7 @@ public sealed class ModularServerSnmpdTests
     }
 
     [NeedsFact(SnmpdChassis.Programs)]
-    public async Task The_check_tells_once_that_the_engine_is_another_and_goes_by_it_then()
+    public async Task The_check_reports_a_changed_engine_id_once_and_then_accepts_it()
     {
         await using var snmpd = await SnmpdChassis.StartAsync();
         await using var chassis = Open(snmpd);
@@ -107,13 +108,16 @@ public sealed class ModularServerSnmpdTests
         await snmpd.ReplaceEngineAsync("80001f880302fc000000ff");
         var changed = await Check();
         Assert.False(changed.Ready);
-        Assert.StartsWith("the chassis' engine id has changed from 80001f880302fc00000001 to 80001f880302fc000000ff", changed.Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "the chassis' engine id has changed from 80001f880302fc00000001 to 80001f880302fc000000ff",
+            changed.Detail,
+            StringComparison.Ordinal);
         var after = await Check();
         Assert.True(after.Ready, after.Detail);
     }
 
     [NeedsFact(SnmpdChassis.Programs)]
-    public async Task The_check_tells_that_the_chassis_forgets_its_boots_and_keeps_warning()
+    public async Task The_check_keeps_warning_of_a_chassis_that_forgets_its_boot_counter()
     {
         await using var snmpd = await SnmpdChassis.StartAsync(keepBoots: false);
         var time = new ShiftedTime();
@@ -140,7 +144,8 @@ public sealed class ModularServerSnmpdTests
         {
             var user = SnmpdChassis.UserOf(AuthProtocol.Sha512, priv);
             var options = new ModularServerOptions(snmpd.EndPoint, user.Name, user.Auth, null, priv);
-            await using var chassis = new ModularServerChassis(options, SnmpdChassis.AuthPassword, privacyPassword: SnmpdChassis.PrivPassword);
+            await using var chassis =
+                new ModularServerChassis(options, SnmpdChassis.AuthPassword, privacyPassword: SnmpdChassis.PrivPassword);
             var device = chassis.Plug(1);
             Assert.Equal(Power.On, (await device.ReadAsync(Patience, default)).Power);
             Assert.Equal(SwitchResult.Answered, (await device.ForceOffAsync(device.Stamp(), Patience, default)).Result);

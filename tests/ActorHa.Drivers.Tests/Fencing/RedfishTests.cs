@@ -53,7 +53,7 @@ public sealed class RedfishTests
     [InlineData("4c4c4542-0042-3510-8052-b4c04f4e4c32", "", false, true)]
     [InlineData("", "SN-2", false, true)]
     [InlineData("", "", false, false)]
-    public async Task It_is_ready_only_for_a_system_with_the_hosts_UUID_or_serial(string uuid, string serial, bool ready, bool wrong)
+    public async Task The_check_passes_only_for_a_system_with_the_hosts_UUID_or_serial(string uuid, string serial, bool ready, bool wrong)
     {
         await using var bench = new HttpDeviceBench("redfish");
         bench.Driver.Expect(new(uuid, serial, false), new(1));
@@ -89,7 +89,7 @@ public sealed class RedfishTests
     }
 
     [Fact]
-    public async Task Without_a_free_session_it_still_fences_and_a_refused_password_is_not_tried_at_each_reading()
+    public async Task A_bmc_without_a_free_session_still_fences_and_a_refused_password_is_not_tried_at_each_reading()
     {
         await using var full = new HttpDeviceBench("redfish", (_, device) => ((RedfishSimulator)device).MostSessions = 0);
         Assert.Equal(SwitchResult.Answered, await full.OffAsync());

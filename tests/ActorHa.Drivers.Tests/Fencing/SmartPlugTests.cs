@@ -111,7 +111,7 @@ public sealed class SmartPlugTests
     [Theory]
     [InlineData("ON", "OFF", Power.On)]
     [InlineData("OFF", "OFF", Power.Unknown)]
-    public async Task Words_that_a_Tasmota_has_got_since_the_last_check_never_make_a_running_host_off(string off, string on, Power power)
+    public async Task Changed_state_texts_of_a_Tasmota_never_make_a_running_host_read_as_off(string off, string on, Power power)
     {
         await using var bench = new HttpDeviceBench("tasmota", (options, _) => options["metering"] = "no");
         Assert.True((await bench.CheckAsync()).Ready);

@@ -13,7 +13,7 @@ namespace ActorHa.Drivers.Tests.Hooks;
 public sealed class LibvirtHookTests
 {
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task It_starts_by_the_clusters_order_or_with_the_agents_grant()
+    public async Task A_domain_starts_only_by_the_clusters_order_or_with_the_agents_grant()
     {
         await using var bench = new LibvirtBench();
         var hook = await bench.HookAsync();
@@ -95,7 +95,7 @@ public sealed class LibvirtHookTests
     }
 
     [NeedsFact($"{OwnLibvirtd.Programs} virsh", root: true)]
-    public async Task After_a_boot_one_that_came_to_the_cluster_meanwhile_stays_off_and_others_start()
+    public async Task After_a_boot_a_newly_managed_domain_stays_off_and_others_start()
     {
         await using var bench = new LibvirtBench();
         var other = $"{bench.Vm}-other";

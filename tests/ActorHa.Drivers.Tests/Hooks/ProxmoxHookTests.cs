@@ -13,7 +13,7 @@ public sealed class ProxmoxHookTests
     private const string Named = "hookscript: local:snippets/actorha-hook";
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task It_starts_by_the_clusters_order_or_with_the_agents_consent()
+    public async Task A_Proxmox_vm_starts_only_by_the_clusters_order_or_with_the_agents_grant()
     {
         await using var cluster = new StandInCluster(true, "hosta");
         var (vm, other) = (cluster.Add("hosta", Named), cluster.Add("hosta", Named));

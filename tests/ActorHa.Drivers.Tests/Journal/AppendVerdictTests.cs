@@ -12,18 +12,19 @@ public sealed class AppendVerdictTests
     {
         expected ??= Four;
         var next = new JournalHead(expected.Lineage, expected.Index + 1, "e");
-        return AppendVerdict.OfFailure(expected, next, "ours"u8, head, stored is null ? null : (ReadOnlyMemory<byte>?)JournalStoreContract.Bytes(stored));
+        return AppendVerdict.OfFailure(
+            expected, next, "ours"u8, head, stored is null ? null : (ReadOnlyMemory<byte>?)JournalStoreContract.Bytes(stored));
     }
 
     [Fact]
-    public void Our_own_bytes_in_our_place_mean_that_an_earlier_attempt_won()
+    public void Our_own_entry_at_the_index_means_that_an_earlier_attempt_has_committed()
     {
         Assert.IsType<AppendCommitted>(Failed(Five, "ours"));
         Assert.IsType<AppendCommitted>(Failed(Nine, "ours"));
     }
 
     [Fact]
-    public void Other_bytes_in_our_place_are_a_conflict()
+    public void Another_entry_at_the_index_is_a_conflict()
     {
         Assert.Equal(OtherFive, Assert.IsType<AppendConflict>(Failed(OtherFive, "theirs")).Head);
         Assert.Equal(Nine, Assert.IsType<AppendConflict>(Failed(Nine, "theirs")).Head);
@@ -37,7 +38,7 @@ public sealed class AppendVerdictTests
     }
 
     [Fact]
-    public void An_entry_that_was_folded_away_since_is_unknown() =>
+    public void An_append_whose_entry_was_compacted_since_has_an_unknown_outcome() =>
         Assert.Contains("no longer in the store", Assert.IsType<AppendUnknown>(Failed(Nine, null)).Why, StringComparison.Ordinal);
 
     [Fact]

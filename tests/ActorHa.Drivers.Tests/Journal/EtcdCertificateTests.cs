@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Tests.Journal;
 public sealed class EtcdCertificateTests
 {
     [NeedsFact("etcd openssl")]
-    public async Task The_term_of_a_certificate_is_read_from_the_member_that_shows_it()
+    public async Task A_certificates_validity_is_read_from_the_member_that_presents_it()
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var (own, other) = (EtcdCluster.Names[0], EtcdCluster.Names[1]);
@@ -67,7 +67,7 @@ public sealed class EtcdCertificateTests
 
     /// <summary>The three rounds of docs/alarms/certificate.md: after each step of each, all three members answer.</summary>
     [NeedsFact("etcd openssl")]
-    public async Task An_authority_is_replaced_while_all_believe_each_other()
+    public async Task The_CA_is_replaced_while_all_members_keep_trusting_each_other()
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var (next, authority) = (Path.Combine(cluster.Pki, "next"), Path.Combine(cluster.Pki, "ca.crt"));

@@ -26,12 +26,12 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
 
     [NeedsFact("etcd")]
     [Trait("Length", "Long")]
-    public async Task Ones_own_follower_killed_costs_nothing_noticeable() =>
+    public async Task Killing_the_local_follower_causes_no_noticeable_delay() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: false, localIsHurt: true, Kill), 0.5);
 
     [NeedsFact("etcd")]
     [Trait("Length", "Long")]
-    public async Task Ones_own_follower_frozen_costs_an_attempt() =>
+    public async Task A_frozen_local_follower_costs_one_attempt() =>
         await Quickest.OfThreeAsync(() => LongestGapAsync(hurtLeader: false, localIsHurt: true, Freeze), 1);
 
     [NeedsFact("etcd")]
@@ -95,7 +95,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     [NeedsFact("etcd")]
-    public async Task An_agent_that_starts_reads_a_journal_of_great_entries()
+    public async Task A_starting_agent_reads_a_journal_of_large_entries()
     {
         await using var cluster = await EtcdCluster.StartAsync();
         await using var members = new EtcdMembers(cluster.Options());
@@ -142,7 +142,10 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         _ = second.ConnectAsync(at).ContinueWith(t => t.Exception, TaskScheduler.Default);
 
         var options = cluster.Options();
-        options = options with { Members = options.Members.SetItem(0, new EtcdEndpoint(EtcdCluster.Names[0], new Uri($"http://127.0.0.1:{at.Port}"))) };
+        options = options with
+        {
+            Members = options.Members.SetItem(0, new EtcdEndpoint(EtcdCluster.Names[0], new Uri($"http://127.0.0.1:{at.Port}"))),
+        };
         await using var members = new EtcdMembers(options);
         Assert.Equal(2, await members.ConnectAsync(TimeSpan.FromSeconds(2), default));
         var store = new EtcdJournalStore(members, "test");
@@ -190,7 +193,13 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdCluster.StartAsync();
         var followers = EtcdCluster.Names.Remove(await cluster.LeaderAsync());
-        await using var members = new EtcdMembers(cluster.Options(followers[0]) with { KeepWarm = TimeSpan.FromMilliseconds(200), KeepWarmLimit = TimeSpan.FromMilliseconds(300), FirstRests = TimeSpan.FromSeconds(1) });
+        await using var members = new EtcdMembers(
+            cluster.Options(followers[0]) with
+            {
+                KeepWarm = TimeSpan.FromMilliseconds(200),
+                KeepWarmLimit = TimeSpan.FromMilliseconds(300),
+                FirstRests = TimeSpan.FromSeconds(1),
+            });
         var store = new EtcdJournalStore(members, "test");
         cluster.Freeze(followers[0]);
         var beat = JournalStoreContract.Bytes("beat");
@@ -198,7 +207,9 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         Assert.True(pulse.Accepted);
         Assert.NotEqual(followers[0].Value, pulse.Detail);
         cluster.Thaw(followers[0]);
-        await Eventually.TrueAsync(async () => (await store.PulseAsync(followers[0], beat, Patience, default)).Detail == followers[0].Value, "answer of its own member");
+        await Eventually.TrueAsync(
+            async () => (await store.PulseAsync(followers[0], beat, Patience, default)).Detail == followers[0].Value,
+            "answer of its own member");
     }
 
     [NeedsFact("etcd")]
@@ -218,10 +229,14 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         }
 
         Assert.Contains("NOSPACE", Assert.IsType<AppendUnknown>(outcome).Why, StringComparison.Ordinal);
-        Assert.Contains("NOSPACE", (await store.PulseAsync(EtcdCluster.Names[0], JournalStoreContract.Bytes("x"), Patience, default)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "NOSPACE",
+            (await store.PulseAsync(EtcdCluster.Names[0], JournalStoreContract.Bytes("x"), Patience, default)).Detail,
+            StringComparison.Ordinal);
         // An error is an unknown outcome here, too: another attempt of the same append may have won before the alarm was raised.
         var there = (await store.ReadAsync(0, Patience, default)).Head;
-        Assert.True(there == head || there == JournalStoreContract.After(head, JournalStoreContract.Bytes(entry)), $"{there} follows {head}");
+        Assert.True(
+            there == head || there == JournalStoreContract.After(head, JournalStoreContract.Bytes(entry)), $"{there} follows {head}");
         Assert.IsType<AppendUnknown>(await JournalStoreContract.Append(store, there ?? JournalHead.Empty, "more"));
         Assert.Equal(there, (await store.ReadAsync(0, Patience, default)).Head);
     }
@@ -232,7 +247,8 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         await using var cluster = await EtcdCluster.StartAsync();
         var leader = await cluster.LeaderAsync();
         var victim = hurtLeader ? leader : EtcdCluster.Names.Remove(leader)[0];
-        await using var members = new EtcdMembers(cluster.Options(localIsHurt ? victim : EtcdCluster.Names.Remove(victim).Remove(leader)[0]));
+        await using var members =
+            new EtcdMembers(cluster.Options(localIsHurt ? victim : EtcdCluster.Names.Remove(victim).Remove(leader)[0]));
         await members.ConnectAsync(Patience, default);
         var store = new EtcdJournalStore(members, "test");
         var head = JournalHead.Empty;

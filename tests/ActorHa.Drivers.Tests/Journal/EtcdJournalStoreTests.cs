@@ -64,7 +64,7 @@ public sealed class EtcdJournalStoreTests(HealthyEtcd etcd) : JournalStoreContra
     }
 
     [ContractFact]
-    public async Task What_came_before_the_patience_ended_is_given_and_read_on_from()
+    public async Task A_read_that_times_out_returns_its_pages_and_can_be_continued()
     {
         var head = ActorHa.Core.JournalHead.Empty;
         for (var i = 1; i <= 100; i++) head = await Committed(First, head, $"{i} {new string('x', 20_000)}");

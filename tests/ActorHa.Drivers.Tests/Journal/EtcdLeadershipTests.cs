@@ -103,16 +103,19 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
         var foreign = Path.Combine(cluster.Pki, "foreign");
         Programs.Run(Programs.InRepository("ops/make-certificates"), foreign, "applejack");
         var own = cluster.TlsOf(EtcdCluster.Names[0]);
-        var theirs = new EtcdTls(Path.Combine(foreign, "ca.crt"), Path.Combine(foreign, "applejack.crt"), Path.Combine(foreign, "applejack.key"));
+        var theirs =
+            new EtcdTls(Path.Combine(foreign, "ca.crt"), Path.Combine(foreign, "applejack.crt"), Path.Combine(foreign, "applejack.key"));
         await using var stranger = new EtcdMembers(cluster.Options() with { Tls = theirs with { CaFile = own.CaFile } });
         Assert.Equal(0, await stranger.ConnectAsync(TimeSpan.FromSeconds(2), default));
         await using var distrusting = new EtcdMembers(cluster.Options() with { Tls = own with { CaFile = theirs.CaFile } });
         Assert.Equal(0, await distrusting.ConnectAsync(TimeSpan.FromSeconds(2), default));
     }
 
-    /// <summary>A "no" would cost the peer its power for a fault of ours: weeks after a certificate and a key that do not match were put there.</summary>
+    /// <summary>
+    /// A "no" would cost the peer its power for a fault of ours: weeks after a certificate and a key that do not match were put there.
+    /// </summary>
     [NeedsFact("etcd openssl")]
-    public async Task Certificates_that_were_spoiled_since_leave_the_warm_connection_its_answer()
+    public async Task An_open_connection_still_answers_after_the_certificate_files_were_damaged()
     {
         await using var cluster = await EtcdCluster.StartAsync(tls: true);
         var (peer, own) = (EtcdCluster.Names[2], cluster.TlsOf(new MemberName("pinkiepie")));
@@ -164,7 +167,10 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
             var text = Programs.Run("openssl", "x509", "-in", Path.Combine(dir, "applejack.crt"), "-noout", "-text");
             Assert.Contains("TLS Web Server Authentication, TLS Web Client Authentication", text, StringComparison.Ordinal);
             Assert.Contains("IP Address:192.0.2.1, IP Address:2001:DB8:0:0:0:0:0:1, DNS:aj.example", text, StringComparison.Ordinal);
-            Assert.Contains("OK", Programs.Run("openssl", "verify", "-CAfile", Path.Combine(dir, "ca.crt"), Path.Combine(dir, "spike.crt")), StringComparison.Ordinal);
+            Assert.Contains(
+                "OK",
+                Programs.Run("openssl", "verify", "-CAfile", Path.Combine(dir, "ca.crt"), Path.Combine(dir, "spike.crt")),
+                StringComparison.Ordinal);
             foreach (var key in Directory.GetFiles(dir, "*.key"))
             {
                 if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(key));
@@ -196,7 +202,8 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
     {
         var unit = await File.ReadAllTextAsync(Programs.InRepository("ops/systemd/actorha-etcd.service"));
         var command = unit[unit.IndexOf("ExecStart=", StringComparison.Ordinal)..].Split("\n\n")[0];
-        var flags = command.Split(['\\', '\n', ' '], StringSplitOptions.RemoveEmptyEntries).Where(w => w.StartsWith("--", StringComparison.Ordinal)).ToArray();
+        var flags = command.Split(['\\', '\n', ' '], StringSplitOptions.RemoveEmptyEntries)
+            .Where(w => w.StartsWith("--", StringComparison.Ordinal)).ToArray();
         Assert.Contains("--pre-vote=true", flags);
         Assert.DoesNotContain(flags, f => f.Contains("unsafe", StringComparison.Ordinal));
         string[] notHere = ["file", "data-dir", "cert", "heartbeat", "election", "pre-vote", "logger", "log-level"];
@@ -226,7 +233,9 @@ public sealed class EtcdLeadershipTests(ITestOutputHelper output)
 
         bytes = GC.GetTotalAllocatedBytes(precise: true) - bytes;
         times.Sort();
-        output.WriteLine($"append, ms: p50 {times[50]:0.00}, p90 {times[90]:0.00}, p99 {times[98]:0.00}, max {times[^1]:0.00}; {bytes / 100} bytes allocated each");
+        output.WriteLine(
+            $"append, ms: p50 {times[50]:0.00}, p90 {times[90]:0.00}, p99 {times[98]:0.00}, max {times[^1]:0.00}; "
+            + $"{bytes / 100} bytes allocated each");
         Assert.Equal(120, head.Index);
     }
 }

@@ -27,7 +27,7 @@ public sealed class EtcdMetricsTests
 
     /// <summary>Another thread reads the members' answers meanwhile, or that there is none.</summary>
     [Fact]
-    public void What_is_gone_the_next_moment_is_known_whole_or_not_at_all()
+    public void A_metric_that_disappears_concurrently_is_read_whole_or_not_at_all()
     {
         var figures = new StoreFigures("3.5.16", true, TimeSpan.Zero, TimeSpan.Zero, 1);
         using var meter = new EtcdMetricsScraper(new EtcdEndpoint(new MemberName("spike"), new Uri("http://127.0.0.1:9")), null);
@@ -52,7 +52,7 @@ public sealed class EtcdMetricsTests
     [Theory]
     [InlineData("")]
     [InlineData("<html>\netcd_server_is_leader\netcd_server_is_leader x\netcd_disk_wal_fsync_duration_seconds_bucket{ 1")]
-    public async Task What_is_no_such_text_gives_no_figures(string text)
+    public async Task Text_that_is_not_metrics_gives_no_values(string text)
     {
         using var reader = new StringReader(text);
         var said = (await EtcdReading.ParseAsync(reader, default)).Since(null);

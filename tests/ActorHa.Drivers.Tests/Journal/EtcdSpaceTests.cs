@@ -15,7 +15,7 @@ public sealed class EtcdSpaceTests(ITestOutputHelper output)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     [NeedsFact("etcd etcdctl")]
-    public async Task Out_of_a_full_database_and_a_host_that_was_away_comes_back_with_its_own_full_one()
+    public async Task Writes_resume_after_a_full_database_also_when_a_host_returns_with_a_full_one()
     {
         await using var cluster = await EtcdCluster.StartAsync(extra: $"--quota-backend-bytes={Quota}");
         var (away, living) = (EtcdCluster.Names[0], EtcdCluster.Names[1]);

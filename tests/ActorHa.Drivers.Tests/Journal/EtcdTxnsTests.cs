@@ -65,7 +65,7 @@ public sealed class EtcdTxnsTests
     }
 
     [Fact]
-    public void A_head_that_is_none_is_damage()
+    public void An_unreadable_head_is_reported_as_damage()
     {
         var head = new RangeResponse { Kvs = { new KeyValue { Value = ByteString.CopyFromUtf8("rubbish") } } };
         var answer = new TxnResponse

@@ -51,7 +51,7 @@ public abstract class JournalStoreContract : IAsyncLifetime
     }
 
     [ContractFact]
-    public async Task What_one_appends_the_other_reads()
+    public async Task An_entry_that_one_member_appends_is_read_by_another()
     {
         var one = await Committed(First, JournalHead.Empty, "one");
         var two = await Committed(First, one, "two");
@@ -73,7 +73,7 @@ public abstract class JournalStoreContract : IAsyncLifetime
     }
 
     [ContractFact]
-    public async Task Of_two_who_decide_on_the_same_head_one_wins_and_the_other_is_told_the_new_head()
+    public async Task Of_two_appends_to_the_same_head_one_commits_and_the_other_gets_the_new_head()
     {
         var outcomes = await Task.WhenAll(Append(First, JournalHead.Empty, "mine"), Append(Second, JournalHead.Empty, "yours"));
         Assert.Single(outcomes.OfType<AppendCommitted>());

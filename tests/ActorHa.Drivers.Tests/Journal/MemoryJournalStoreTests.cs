@@ -23,7 +23,7 @@ public sealed class MemoryJournalStoreTests : JournalStoreContract
     }
 
     [Fact]
-    public async Task A_lost_question_is_committed_by_repetition()
+    public async Task A_lost_request_is_committed_by_a_retry()
     {
         Faulty.NextAppend(AppendFault.UnknownNotCommitted);
         Assert.IsType<AppendUnknown>(await Append(First, JournalHead.Empty, "one"));
@@ -53,7 +53,7 @@ public sealed class MemoryJournalStoreTests : JournalStoreContract
     }
 
     [Fact]
-    public async Task Who_is_cut_off_appends_reads_and_pulses_nothing()
+    public async Task A_member_that_is_cut_off_cannot_append_read_or_probe_the_quorum()
     {
         Faulty.Reachable = false;
         Assert.IsType<AppendUnknown>(await Append(First, JournalHead.Empty, "one"));
@@ -64,7 +64,7 @@ public sealed class MemoryJournalStoreTests : JournalStoreContract
     }
 
     [Fact]
-    public async Task After_a_restore_an_append_of_the_old_line_is_a_conflict()
+    public async Task After_a_restore_an_append_of_the_old_generation_is_a_conflict()
     {
         var one = await Committed(First, JournalHead.Empty, "one");
         var two = await Committed(First, one, "two");

@@ -13,7 +13,7 @@ public sealed class SiteRegisterTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task In_memory()
+    public async Task The_register_in_memory_meets_the_contract()
     {
         var register = new MemorySiteRegister();
         await KeepsItsContractAsync(register, register, member =>
@@ -24,7 +24,7 @@ public sealed class SiteRegisterTests
     }
 
     [NeedsFact("etcd")]
-    public async Task In_etcd()
+    public async Task The_register_in_etcd_meets_the_contract()
     {
         await using var cluster = await EtcdCluster.StartAsync();
         await using var one = new EtcdMembers(cluster.Options());

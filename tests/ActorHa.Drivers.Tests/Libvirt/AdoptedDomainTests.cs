@@ -76,7 +76,7 @@ public sealed class AdoptedDomainTests
 
     /// <summary>It would be started a second time, on the other host.</summary>
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task One_that_people_call_otherwise_is_taken_over_by_its_identity()
+    public async Task A_domain_with_another_name_is_adopted_by_its_uuid()
     {
         await using var bench = new LibvirtBench();
         var name = $"As-People-Call-{bench.Vm}";
@@ -105,7 +105,7 @@ public sealed class AdoptedDomainTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task One_that_has_left_is_defined_again_by_another_life_of_the_agent()
+    public async Task A_vm_that_has_left_the_cluster_is_defined_again_by_a_restarted_agent()
     {
         await using var bench = new LibvirtBench();
         Have(bench);
@@ -122,7 +122,7 @@ public sealed class AdoptedDomainTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task What_was_changed_in_the_cluster_is_what_libvirt_gets_back()
+    public async Task Libvirt_gets_back_the_definition_as_it_was_changed_in_the_cluster()
     {
         await using var bench = new LibvirtBench();
         Have(bench);
@@ -135,7 +135,7 @@ public sealed class AdoptedDomainTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task What_people_define_later_is_said_and_left_alone_but_does_not_start_with_the_host()
+    public async Task A_definition_added_later_is_reported_and_kept_but_loses_its_autostart()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent(definition: Before(bench));

@@ -69,7 +69,7 @@ public sealed class BindingTests
     }
 
     [NeedsFact("libvirtd")]
-    public void What_goes_wrong_is_said_with_libvirts_words()
+    public void A_failure_is_reported_with_libvirts_own_message()
     {
         using var connection = Open();
         Assert.Null(connection.Find("nobody"));

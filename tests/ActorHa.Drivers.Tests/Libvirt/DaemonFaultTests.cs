@@ -15,7 +15,7 @@ public sealed class DaemonFaultTests
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task Killed_in_the_middle_of_a_start_it_leaves_nothing_and_the_next_start_succeeds()
+    public async Task Killing_the_daemon_during_a_start_leaves_nothing_and_the_next_start_succeeds()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -36,7 +36,7 @@ public sealed class DaemonFaultTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task Restarted_in_the_middle_of_a_start_it_leaves_all_of_it_or_nothing()
+    public async Task Restarting_the_daemon_during_a_start_leaves_a_whole_vm_or_none()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -53,7 +53,7 @@ public sealed class DaemonFaultTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task Killed_or_restarted_in_the_middle_of_a_stop_it_keeps_no_vm_beyond_its_grace()
+    public async Task Killing_or_restarting_the_daemon_during_a_stop_keeps_no_vm_beyond_its_grace_period()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -74,7 +74,7 @@ public sealed class DaemonFaultTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task A_vm_runs_on_without_it_is_watched_and_is_stopped_without_it()
+    public async Task A_vm_is_watched_and_stopped_without_the_daemon()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -94,7 +94,7 @@ public sealed class DaemonFaultTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task While_it_stands_still_a_vm_is_killed_but_not_given_up_and_the_reason_is_said()
+    public async Task While_the_daemon_hangs_a_vm_is_killed_but_not_released_and_the_reason_is_reported()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -115,7 +115,7 @@ public sealed class DaemonFaultTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task A_start_that_outlives_its_agent_is_met_by_the_next()
+    public async Task A_start_that_outlives_its_agent_is_found_by_the_next_agent()
     {
         await using var bench = new LibvirtBench();
         var first = bench.Agent();
@@ -132,7 +132,7 @@ public sealed class DaemonFaultTests
     }
 
     [GuestFact]
-    public async Task A_guest_hears_of_its_stop_as_soon_as_the_daemon_is_back()
+    public async Task A_guest_is_asked_to_shut_down_as_soon_as_the_daemon_is_back()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();

@@ -31,7 +31,7 @@ public sealed class DomainOperationTests
 
     /// <summary>A search that missed the process first would make a crash of it.</summary>
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task A_search_shows_an_ended_process_until_its_end_has_been_told()
+    public async Task A_search_shows_an_exited_process_until_its_exit_has_been_reported()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();

@@ -19,7 +19,7 @@ public sealed class DomainTextTests
     }
 
     [Fact]
-    public void It_has_the_vms_name_and_carries_the_epoch()
+    public void The_domain_xml_has_the_vms_name_and_carries_the_epoch()
     {
         var domain = Started(Domain.Empty());
         Assert.Equal("mail", domain.Element("name")!.Value);
@@ -27,7 +27,7 @@ public sealed class DomainTextTests
     }
 
     [Fact]
-    public void What_was_taken_from_a_domain_that_we_had_started_carries_the_new_epoch_alone()
+    public void Xml_copied_from_a_started_domain_carries_only_the_new_epoch()
     {
         var again = Started(DomainText.ForStart(Domain.Empty(more: "<sysinfo type='smbios'><bios/></sysinfo>"), Mail, Host, new Epoch(7)));
         Assert.Equal(["8"], Epochs(again));
@@ -36,7 +36,7 @@ public sealed class DomainTextTests
     }
 
     [Fact]
-    public void What_libvirt_would_invent_is_the_same_at_each_start_and_what_is_given_stays()
+    public void Generated_ids_are_the_same_at_each_start_and_configured_ones_stay()
     {
         const string card = "<interface type='network'><source network='default'/></interface>";
         var (first, second) = (Started(Domain.Empty(card + card)), Started(Domain.Empty(card + card), epoch: 9));
@@ -70,6 +70,6 @@ public sealed class DomainTextTests
     }
 
     [Fact]
-    public void What_is_no_domain_is_refused_with_the_reason() =>
+    public void A_definition_that_is_no_domain_is_refused_with_the_reason() =>
         Assert.Contains("<network>", Assert.Throws<FormatException>(() => Started("<network/>")).Message);
 }

@@ -181,7 +181,7 @@ public sealed class FollowedDisksTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task A_pause_is_told_and_one_for_an_IO_error_also_to_the_next_agent()
+    public async Task A_pause_is_reported_and_a_pause_for_an_IO_error_also_to_the_next_agent()
     {
         await using var bench = new LibvirtBench();
         var first = bench.Agent();
@@ -213,7 +213,7 @@ public sealed class FollowedDisksTests
     [InlineData(
         "<disk><source protocol='iscsi' name='iqn'><host name='san'/></source><target dev='vda'/></disk>",
         "<disk><source protocol='iscsi' name='iqn/0'><host name='san' port='3260'/></source><target dev='vda'/></disk>")]
-    public void What_libvirt_adds_or_leaves_out_by_itself_is_no_change(string defined, string running)
+    public void Details_that_libvirt_adds_or_omits_do_not_count_as_a_disk_change(string defined, string running)
     {
         var definition = Domain.Empty(defined);
         Assert.Same(definition, DomainDisks.Follow(definition, XElement.Parse(Domain.Empty(running)), text => text));

@@ -37,7 +37,7 @@ public sealed class GivenBackDomainTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task Another_host_starts_it_under_its_name_and_defines_it_with_autostart_when_it_is_released()
+    public async Task Another_host_starts_a_domain_under_its_name_and_defines_it_with_autostart_at_its_release()
     {
         await using var bench = new LibvirtBench();
         var agent = Agent(bench, Name);
@@ -60,7 +60,7 @@ public sealed class GivenBackDomainTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task The_host_that_first_had_it_keeps_no_definition_if_another_one_gets_it()
+    public async Task The_original_host_keeps_no_definition_if_another_host_gets_the_domain()
     {
         await using var bench = new LibvirtBench();
         await bench.HookAsync();
@@ -75,7 +75,7 @@ public sealed class GivenBackDomainTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task Another_domain_that_has_its_name_is_left_alone()
+    public async Task Another_domain_with_the_original_name_is_left_alone()
     {
         await using var bench = new LibvirtBench();
         await bench.HookAsync();

@@ -10,7 +10,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 public sealed class KeptDefinitionTests
 {
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task It_is_kept_only_where_the_vm_belongs_and_only_behind_the_hook()
+    public async Task A_definition_is_kept_only_on_the_vms_host_and_only_behind_the_hook()
     {
         await using var bench = new LibvirtBench();
         var agent = bench.Agent();
@@ -161,7 +161,7 @@ public sealed class KeptDefinitionTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task A_new_identity_in_the_cluster_does_not_keep_it_from_starting_and_it_leaves_without_our_marks()
+    public async Task A_domain_starts_with_a_new_uuid_from_the_cluster_and_leaves_without_our_marks()
     {
         await using var bench = new LibvirtBench();
         var agent = await HomeAsync(bench, Domain.Empty());

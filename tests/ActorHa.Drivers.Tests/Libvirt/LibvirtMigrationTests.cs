@@ -88,7 +88,7 @@ public sealed class LibvirtMigrationTests
     }
 
     [NeedsFact(Virsh.Programs, root: true)]
-    public async Task Disks_that_libvirt_calls_unsafe_and_snapshots_make_it_impossible()
+    public async Task Unsafe_disks_and_snapshots_make_a_live_migration_impossible()
     {
         await using var source = new LibvirtBench();
         await using var target = new OwnLibvirtd();

@@ -14,7 +14,7 @@ namespace ActorHa.Drivers.Tests.Libvirt;
 public sealed class LibvirtTests
 {
     [Fact]
-    public async Task The_reason_of_an_end_is_the_first_that_libvirt_tells_of_this_life()
+    public async Task The_exit_reason_is_the_first_that_libvirt_reports_for_this_run()
     {
         var (ends, vm) = (new DomainExitReasons(TimeSpan.FromMinutes(3)), new VmName("mail"));
         void Hear(DomainEventKind kind, int detail) => ends.Hear(vm, new DomainEvent("mail", kind, detail));
@@ -32,7 +32,7 @@ public sealed class LibvirtTests
     }
 
     [NeedsFact(OwnLibvirtd.Programs, root: true)]
-    public async Task A_permit_lies_there_while_libvirt_is_asked_and_no_longer()
+    public async Task A_permit_exists_only_during_the_call_to_libvirt()
     {
         await using var bench = new LibvirtBench();
         var permit = Path.Combine(bench.RuntimeDirectory, Permits.Folder, "libvirt", bench.Vm.Value);
@@ -63,7 +63,7 @@ public sealed class LibvirtTests
     }
 
     [NeedsFact]
-    public async Task Without_a_daemon_a_start_says_so_and_other_drivers_are_not_kept()
+    public async Task Without_a_daemon_a_start_says_so_and_other_drivers_are_not_delayed()
     {
         var (folder, vm) = (Directory.CreateTempSubdirectory("ah-lv-"), new VmName($"t{Guid.NewGuid().ToString("n")[..10]}"));
         var options = new HypervisorOptions

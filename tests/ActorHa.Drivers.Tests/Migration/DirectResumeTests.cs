@@ -10,7 +10,7 @@ public sealed class DirectResumeTests
     [InlineData(true, false, "complete? killed resumed")]
     [InlineData(false, false, "complete?")]
     [InlineData(true, true, "complete?")]
-    public async Task The_steps_come_in_order_or_not_at_all(bool isComplete, bool isCancelled, string expected)
+    public async Task The_steps_of_a_direct_resume_happen_in_order_or_not_at_all(bool isComplete, bool isCancelled, string expected)
     {
         // On a slow machine an answer can come too late, which leaves the rest to the journal.
         var steps = "";

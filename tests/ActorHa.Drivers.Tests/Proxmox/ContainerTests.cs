@@ -128,7 +128,7 @@ public sealed class ContainerTests
         Assert.Equal(differ, Configuration.Proxmox.ProxmoxIdentity.Differ(one, other));
 
     [NeedsFact(Needs, root: true)]
-    public async Task It_is_not_released_while_its_unit_may_restart_or_a_control_group_has_a_process()
+    public async Task A_container_is_not_released_while_its_unit_may_restart_or_a_control_group_has_a_process()
     {
         await using var cluster = new StandInCluster(true, A);
         var ct = cluster.AddContainer(A);
@@ -149,7 +149,7 @@ public sealed class ContainerTests
     }
 
     [NeedsFact(Needs + " mke2fs unshare /dev/loop-control", root: true)]
-    public async Task It_is_not_released_while_its_volume_is_mounted_in_another_namespace()
+    public async Task A_container_is_not_released_while_its_volume_is_mounted_in_another_namespace()
     {
         await using var cluster = new StandInCluster(true, A);
         var (ct, agent) = Add(cluster);
@@ -219,7 +219,7 @@ public sealed class ContainerTests
     }
 
     [NeedsFact(Needs + " mount", root: true)]
-    public async Task It_does_not_start_on_the_folder_of_a_storage_that_is_not_mounted()
+    public async Task A_container_does_not_start_on_the_folder_of_a_storage_that_is_not_mounted()
     {
         await using var cluster = new StandInCluster(true, A);
         var papers = Directory.CreateDirectory($"{cluster.Dir}/papers").FullName;

@@ -19,7 +19,7 @@ public sealed class NodeNamesTests : IDisposable
     [Theory]
     [InlineData("PVE1", "pve1")]
     [InlineData("pve2", "pve2")]
-    public void A_member_is_the_node_of_its_name_in_whatever_letters(string node, string member)
+    public void A_member_matches_its_node_regardless_of_case(string node, string member)
     {
         var names = Of("PVE1", "pve2");
         Assert.Equal((new MemberName(member), node), (names.MemberOf(node), names.NodeOf(new MemberName(member))));
@@ -27,7 +27,7 @@ public sealed class NodeNamesTests : IDisposable
 
     /// <summary>A file system that takes both for one has no two such nodes.</summary>
     [Fact]
-    public void Of_two_that_differ_in_their_letters_alone_only_the_very_name_counts()
+    public void Of_two_nodes_that_differ_only_in_case_only_the_exact_name_matches()
     {
         if (OperatingSystem.IsWindows() || OperatingSystem.IsMacOS()) return;
         var names = Of("PVE1", "pve1", "PVE2", "Pve2");

@@ -100,7 +100,7 @@ public sealed class PrerequisitesTests : IDisposable
     [InlineData("USB device 1234:5678 (usb0)", "usb0: host=1234:5678")]
     [InlineData("directory mapping share for this node (virtiofs0)", "virtiofs0: share")]
     [InlineData("/dev/ttyUSB0 (serial0)", "serial0: /dev/ttyUSB0")]
-    public void What_is_missing_is_named(string expected, params string[] lines) => Assert.Equal([expected], Missing(lines));
+    public void Each_missing_prerequisite_is_named(string expected, params string[] lines) => Assert.Equal([expected], Missing(lines));
 
     [Theory]
     [InlineData("scsi0: nas:101/a.raw", "scsi1: ceph:a", "scsi2: mirror:pm-0a1b2c3d_101", "scsi3: san:a", "scsi4: /dev/sdx,shared=1")]
@@ -200,7 +200,7 @@ public sealed class PrerequisitesTests : IDisposable
     }
 
     [Fact]
-    public void The_size_of_its_huge_pages_and_one_of_its_processors_must_be_there()
+    public void A_vms_huge_page_size_and_one_of_its_pinned_processors_must_exist()
     {
         Write("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "0");
         Write("/sys/devices/system/cpu/online", "0-3");
@@ -249,7 +249,7 @@ public sealed class PrerequisitesTests : IDisposable
     [InlineData("lxc.net.1.link: wlan7", "network card wlan7 (lxc.net.1.link)")]
     [InlineData("lxc.mount.entry: /dev/dri/card7 dev/card none bind", "/dev/dri/card7 (lxc.mount.entry)")]
     [InlineData("lxc.mount.entry: /dev/dri/card7 dev/card none bind,optional", null)]
-    public void What_a_raw_setting_needs_is_checked_on_this_host(string line, string? missing)
+    public void The_needs_of_raw_lxc_settings_are_checked_on_this_host(string line, string? missing)
     {
         Write("/etc/subuid", "root:165536:4464\nann:1000:1\n0:100000:65536\n");
         Assert.Equal(missing, Missing(line).SingleOrDefault());

@@ -112,7 +112,7 @@ public sealed class ProxmoxOperationTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_backup_of_several_vms_is_the_task_of_the_one_that_it_is_at()
+    public async Task A_backup_of_several_vms_is_a_task_only_of_the_current_one()
     {
         await using var cluster = new StandInCluster(true, Node);
         var (first, second) = (cluster.Add(Node), cluster.Add(Node));

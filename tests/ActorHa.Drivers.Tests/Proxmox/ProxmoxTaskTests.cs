@@ -30,7 +30,7 @@ public sealed class ProxmoxTaskTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task A_backup_of_all_guests_holds_only_the_one_that_it_is_at()
+    public async Task A_backup_of_all_guests_blocks_only_the_current_one()
     {
         await using var cluster = new StandInCluster(true, "hostb");
         var (locked, unlocked, other) = (cluster.Add("hostb", "lock: backup"), cluster.Add("hostb"), cluster.Add("hostb"));

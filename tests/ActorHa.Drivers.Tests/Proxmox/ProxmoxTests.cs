@@ -95,7 +95,7 @@ public sealed class ProxmoxTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task What_Proxmox_has_for_itself_is_refused_with_the_way_out()
+    public async Task A_vm_that_Proxmox_reserves_for_itself_is_refused_with_the_resolution()
     {
         await using var cluster = new StandInCluster(true, "hostb", "stranger");
         var (own, template, away) = (cluster.Add("hostb"), cluster.Add("hostb", "template: 1"), cluster.Add("stranger"));
@@ -119,7 +119,7 @@ public sealed class ProxmoxTests
     }
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task No_node_starts_a_managed_vm_by_itself_and_that_is_given_back()
+    public async Task Onboot_is_cleared_for_a_managed_vm_and_restored_when_it_leaves()
     {
         await using var cluster = new StandInCluster(true, "hostb");
         var vm = cluster.Add("hostb", "onboot: 1");

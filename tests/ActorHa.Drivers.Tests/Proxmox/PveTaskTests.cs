@@ -20,12 +20,12 @@ public sealed class PveTaskTests
     [InlineData(false, $"{Upid}:vncproxy:101:root@pam:")]
     [InlineData(false, "/usr/bin/perl", "/usr/sbin/qm", "terminal", "101")]
     [InlineData(false, "/usr/bin/perl", "/usr/sbin/qm", "cleanup", "102", "1", "0")]
-    public void Everything_about_a_vm_counts_but_its_consoles(bool counts, params string[] words) =>
+    public void Every_task_on_a_vm_counts_except_its_consoles(bool counts, params string[] words) =>
         Assert.Equal(counts, new PveTask(1, words).IsAbout("101", null));
 
     /// <summary>Whoever reads the arguments of a hung program hangs as well.</summary>
     [NeedsFact("sleep perl")]
-    public void Where_a_program_hangs_only_those_are_asked_that_may_be_proxmoxs()
+    public void When_a_process_hangs_only_possible_Proxmox_programs_are_read()
     {
         using var hung = Process.Start("sleep", "600");
         using var work = Process.Start("perl", ["-e", "$0 = 'task UPID:n:1:2:3:qmstart:101:root@pam:'; print qq(\n); sleep 600"]);

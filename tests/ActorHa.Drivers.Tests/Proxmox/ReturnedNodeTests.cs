@@ -14,7 +14,7 @@ public sealed class ReturnedNodeTests
     private const string Waits = "hookscript: local:snippets/wait";
 
     [NeedsFact(StandInCluster.Programs, root: true)]
-    public async Task It_starts_what_stayed_though_configurations_leave_its_folder_while_it_boots()
+    public async Task A_booting_node_starts_its_remaining_guests_while_other_configurations_leave_its_folder()
     {
         await using var cluster = new StandInCluster();
         var (asked, held) = Hold(cluster);

@@ -37,7 +37,7 @@ public sealed class RoomForAllReplicasTests : IAsyncLifetime
     }
 
     [NeedsFact("bash")]
-    public async Task What_has_been_received_is_not_counted_again()
+    public async Task Received_data_is_not_counted_again_in_the_space_needed()
     {
         _node.Write("available", "25");
         _node.Write("tank/vm-101-disk-0", "__replicate_101-0_100__\n");

@@ -11,9 +11,10 @@ public class CommandLineTests
     private static readonly StartPlan Plan = new(new VmName("mail"), new Epoch(42), new MemberName("hostA"), "/run/a,b/mail");
 
     [Fact]
-    public void What_is_put_into_the_arguments_is_read_from_the_process_table()
+    public void The_marks_in_a_vms_arguments_are_read_back_from_the_process_table()
     {
-        var arguments = CommandLine.Build(Plan, """["-drive","file=/srv/{vm},,1.raw,if=virtio","-append","ah.host={host} ah.epoch={epoch}","-serial","file:{run}/s"]""");
+        var arguments = CommandLine.Build(
+            Plan, """["-drive","file=/srv/{vm},,1.raw,if=virtio","-append","ah.host={host} ah.epoch={epoch}","-serial","file:{run}/s"]""");
         Assert.Contains("ah.host=hostA ah.epoch=42", arguments);
         Assert.Contains("file:/run/a,b/mail/s", arguments);
 
@@ -64,7 +65,8 @@ public class CommandLineTests
         var config = ClusterConfigReader.Load(Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf")).Whole();
         Assert.Equal(6, config.Vms.Count);
         foreach (var (name, vm) in config.Vms)
-            Assert.Contains("none", CommandLine.Build(Plan with { Vm = name }, vm.Definition).SkipWhile(a => a != "-display").Skip(1).Take(1));
+            Assert.Contains(
+                "none", CommandLine.Build(Plan with { Vm = name }, vm.Definition).SkipWhile(a => a != "-display").Skip(1).Take(1));
     }
 
     [Theory]

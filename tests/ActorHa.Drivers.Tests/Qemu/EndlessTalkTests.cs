@@ -28,7 +28,7 @@ public sealed class EndlessTalkTests : IDisposable
     }
 
     [Fact]
-    public async Task Lines_are_read_whole_over_any_border_up_to_their_bound()
+    public async Task Lines_are_read_across_buffer_boundaries_up_to_their_limit()
     {
         var long1 = new string('é', 3000);
         using var reader = new LineReader(new MemoryStream(Encoding.UTF8.GetBytes($"one\r\n\n{long1}\nlast")), 8000);

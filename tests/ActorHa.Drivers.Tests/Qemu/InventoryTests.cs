@@ -75,7 +75,7 @@ public sealed class InventoryTests
     }
 
     [Fact]
-    public async Task A_hypervisor_that_hangs_is_asked_once_and_what_it_said_last_stands()
+    public async Task A_hypervisor_that_hangs_is_asked_once_and_its_last_list_is_kept()
     {
         using var gate = new SemaphoreSlim(0);
         var backend = new Slow(gate);

@@ -84,7 +84,7 @@ public sealed class MigrationTests
     }
 
     [NeedsFact(Qemu)]
-    public async Task A_pause_is_told_to_this_agent_and_to_the_next()
+    public async Task A_pause_is_reported_to_this_agent_and_to_the_next()
     {
         await using var bench = new Bench();
         var first = bench.Driver();

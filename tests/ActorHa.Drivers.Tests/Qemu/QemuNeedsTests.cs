@@ -24,7 +24,7 @@ public sealed class QemuNeedsTests
     [InlineData("-chardev file,id=c,path=DIR/logs/serial", "the directory DIR/logs")]
     [InlineData("-object secret,id=s,file=DIR/key", "the secret DIR/key")]
     [InlineData("-device vfio-pci,host=fe:1f.7", "the PCI device 0000:fe:1f.7")]
-    public async Task It_is_named_exactly_where_a_start_fails(string arguments, string missing)
+    public async Task A_missing_prerequisite_is_named_exactly_when_a_start_fails(string arguments, string missing)
     {
         await using var bench = new Bench();
         var driver = bench.Driver();

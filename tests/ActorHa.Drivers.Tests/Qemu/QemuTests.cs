@@ -51,7 +51,7 @@ public class QemuTests
     }
 
     [NeedsFact("qemu-system-x86_64")]
-    public async Task Another_life_of_the_agent_adopts_the_vm_and_notices_its_end()
+    public async Task A_restarted_agent_adopts_the_vm_and_notices_its_exit()
     {
         await using var bench = new Bench();
         var first = bench.Driver();
@@ -95,7 +95,7 @@ public class QemuTests
     }
 
     [NeedsFact("qemu-system-x86_64")]
-    public async Task What_a_killed_vm_left_behind_does_not_hinder_the_next_start()
+    public async Task Files_of_a_killed_vm_do_not_hinder_the_next_start()
     {
         await using var bench = new Bench();
         var driver = bench.Driver();
@@ -183,14 +183,15 @@ public class QemuTests
     }
 
     [NeedsFact("qemu-system-x86_64")]
-    public async Task Stopping_what_does_not_run_is_success()
+    public async Task Stopping_a_vm_that_is_not_running_succeeds()
     {
         await using var bench = new Bench();
-        Assert.Equal(new StopAnswer(bench.Vm, true, "it does not run"), await bench.Driver().StopAsync(bench.Vm, TimeSpan.FromSeconds(9), None));
+        Assert.Equal(
+            new StopAnswer(bench.Vm, true, "it does not run"), await bench.Driver().StopAsync(bench.Vm, TimeSpan.FromSeconds(9), None));
     }
 
     [NeedsFact("sleep")]
-    public async Task A_stop_calls_off_the_start_at_work_and_those_in_line()
+    public async Task A_stop_cancels_the_running_start_and_the_queued_ones()
     {
         await using var bench = new Bench();
         var driver = bench.Driver(bench.Mute());
@@ -206,7 +207,7 @@ public class QemuTests
     }
 
     [NeedsFact("sleep")]
-    public async Task A_process_that_never_answers_is_killed_after_the_patience()
+    public async Task A_process_that_never_answers_is_killed_after_the_timeout()
     {
         await using var bench = new Bench();
 

@@ -9,7 +9,7 @@ namespace ActorHa.Drivers.Tests.Qemu;
 public sealed class StandstillTests
 {
     [NeedsFact("python3")]
-    public async Task What_is_told_by_nothing_but_the_stop_is_asked_for()
+    public async Task The_cause_of_a_plain_stop_event_is_queried()
     {
         await using var bench = new Bench();
         var driver = bench.Driver(FakeQemu.Install(bench));
@@ -22,7 +22,7 @@ public sealed class StandstillTests
     }
 
     [NeedsFact("python3")]
-    public async Task A_guest_that_reboots_after_its_panic_stands_no_more()
+    public async Task A_guest_that_reboots_after_its_panic_no_longer_counts_as_paused()
     {
         await using var bench = new Bench();
         var driver = bench.Driver(FakeQemu.Install(bench));
@@ -35,7 +35,7 @@ public sealed class StandstillTests
     }
 
     [NeedsFact("python3")]
-    public async Task What_was_answered_before_the_guest_went_on_is_past()
+    public async Task A_status_from_before_the_guest_resumed_is_ignored()
     {
         await using var bench = new Bench();
         var driver = bench.Driver(FakeQemu.Install(bench));
@@ -48,7 +48,7 @@ public sealed class StandstillTests
     }
 
     [NeedsFact("python3")]
-    public async Task Of_several_disks_with_errors_each_is_told_and_none_twice()
+    public async Task Each_disk_with_errors_is_reported_once()
     {
         static string Error(string node) => $$$"""{"event":"BLOCK_IO_ERROR","data":{"node-name":"{{{node}}}","reason":"No space left"}}""";
         await using var bench = new Bench();
@@ -59,7 +59,7 @@ public sealed class StandstillTests
     }
 
     [NeedsFact("python3")]
-    public async Task What_a_vm_lacks_is_seen_without_a_start()
+    public async Task Missing_prerequisites_are_found_without_a_start()
     {
         await using var bench = new Bench();
         var driver = bench.Driver(FakeQemu.Install(bench));

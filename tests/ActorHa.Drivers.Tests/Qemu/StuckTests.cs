@@ -27,18 +27,22 @@ public class StuckTests
 
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await driver.FindAsync(None));
         Assert.Equal($"{bench.Vm} is already running: pid {started.Pid}, e7", (await driver.StartAsync(bench.Order(8), None)).Detail);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
+        Assert.Equal(
+            new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         Assert.False(FakeQemu.MayWrite(started.Pid), "called gone while a thread of it was left");
         Assert.DoesNotContain(await driver.FindAsync(None), f => f.Vm == bench.Vm);
     }
 
     [NeedsFact("python3")]
-    public async Task What_is_watched_and_has_not_ended_is_there_whatever_the_process_table_shows()
+    public async Task A_watched_process_counts_until_it_exits_whatever_the_process_table_shows()
     {
         await using var bench = new Bench();
         var hidden = 0;
         var driver = bench.Driver(
-            Bench.Kernel with { Read = path => path.StartsWith($"/proc/{hidden}/", StringComparison.Ordinal) ? null : ProcessTable.ReadFile(path) },
+            Bench.Kernel with
+            {
+                Read = path => path.StartsWith($"/proc/{hidden}/", StringComparison.Ordinal) ? null : ProcessTable.ReadFile(path),
+            },
             FakeQemu.Install(bench));
         var started = await driver.StartAsync(bench.Order(7), None);
         Assert.True(started.Started, started.Detail);
@@ -46,15 +50,16 @@ public class StuckTests
 
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await driver.FindAsync(None));
         Assert.Contains("is already running", (await driver.StartAsync(bench.Order(8), None)).Detail);
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
+        Assert.Equal(
+            new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         Assert.False(FakeQemu.MayWrite(started.Pid), "called gone while it ran");
     }
 
     [NeedsFact("python3")]
-    public Task Another_life_of_the_agent_finds_a_vm_whose_main_thread_is_dead() => FindsAsync(withoutMemory: false);
+    public Task A_restarted_agent_finds_a_vm_whose_main_thread_is_dead() => FindsAsync(withoutMemory: false);
 
     [NeedsFact("python3")]
-    public Task And_one_whose_other_threads_have_let_go_of_its_memory_and_are_stuck_while_they_close_its_files() => FindsAsync(withoutMemory: true);
+    public Task A_vm_is_found_while_its_last_threads_are_stuck_closing_its_files() => FindsAsync(withoutMemory: true);
 
     private static async Task FindsAsync(bool withoutMemory)
     {
@@ -69,7 +74,9 @@ public class StuckTests
         var second = bench.Driver(
             Bench.Kernel with
             {
-                Read = path => withoutMemory && path.StartsWith($"/proc/{started.Pid}/task/", StringComparison.Ordinal) ? [] : ProcessTable.ReadFile(path),
+                Read = path => withoutMemory && path.StartsWith($"/proc/{started.Pid}/task/", StringComparison.Ordinal)
+                    ? []
+                    : ProcessTable.ReadFile(path),
                 // The first thing after the searches.
                 Flush = _ =>
                 {
@@ -79,7 +86,9 @@ public class StuckTests
             },
             FakeQemu.Install(bench));
         // A start is refused before any search by the clock.
-        Assert.Equal($"{bench.Vm} is already running: pid {started.Pid}, {(withoutMemory ? "not ours" : "e7")}", (await second.StartAsync(bench.Order(8), None)).Detail);
+        Assert.Equal(
+            $"{bench.Vm} is already running: pid {started.Pid}, {(withoutMemory ? "not ours" : "e7")}",
+            (await second.StartAsync(bench.Order(8), None)).Detail);
         Assert.Contains(new FoundVm(bench.Vm, withoutMemory ? null : new Epoch(7), started.Pid), await second.FindAsync(None));
         var stopped = await second.StopAsync(bench.Vm, TimeSpan.Zero, None);
         Assert.Equal((true, $"pid {started.Pid} killed; flushed"), (stopped.Drained, stopped.Detail));
@@ -102,7 +111,7 @@ public class StuckTests
     [NeedsTheory]
     [InlineData("mailserver-l-one", "mailserver-l-one")]
     [InlineData("", "mailserver-l")]
-    public void A_name_that_the_kernel_has_cut_is_told_by_the_pid_file_or_may_be_all_that_begin_so(string running, string vm)
+    public void A_truncated_name_is_resolved_by_the_pid_file_or_matches_every_vm_with_that_prefix(string running, string vm)
     {
         var run = Directory.CreateTempSubdirectory("ah-run-").FullName;
         foreach (var one in new[] { "mailserver-l-one", "mailserver-l-two" })
@@ -132,9 +141,11 @@ public class StuckTests
         Assert.Equal("mail", table.Look(Environment.ProcessId)?.Vm.Value);
     }
 
-    /// <summary>Where the kernel hides addresses from us the end of the environment is 0 for all, too; it says so by a start of the code at 1.</summary>
+    /// <summary>
+    /// Where the kernel hides addresses from us the end of the environment is 0 for all, too; it says so by a start of the code at 1.
+    /// </summary>
     [NeedsFact]
-    public void A_process_whose_addresses_are_hidden_is_not_being_executed_for_that()
+    public void Hidden_addresses_are_not_mistaken_for_an_exec_in_progress()
     {
         var table = new ProcessTable(
             path => path.EndsWith("/stat", StringComparison.Ordinal) ? Stat("(blank) S", 1, 0, memory: 4096, code: 1) : [],
@@ -144,7 +155,9 @@ public class StuckTests
     }
 
     private static byte[] Stat(string name, int threads, int flags, int memory = 0, int code = 0) =>
-        Encoding.UTF8.GetBytes($"7 {name} 1 7 7 0 -1 {flags} 0 0 0 0 0 0 0 0 20 0 {threads} 0 99 {memory} 0 0 {code}{string.Concat(Enumerable.Repeat(" 0", 26))}");
+        Encoding.UTF8.GetBytes(
+            $"7 {name} 1 7 7 0 -1 {flags} 0 0 0 0 0 0 0 0 20 0 {threads} 0 99 {memory} 0 0 {code}"
+            + string.Concat(Enumerable.Repeat(" 0", 26)));
 
     private static ProcessTable Table(string name, int threads, int flags, string run = "/nowhere") => new(
         path => path.EndsWith("/stat", StringComparison.Ordinal) ? Stat(name, threads, flags)
@@ -153,9 +166,11 @@ public class StuckTests
         run,
         []);
 
-    /// <summary>It shows no arguments any more, and has ended when the search is through: what the table said last has no epoch, and is no stray.</summary>
+    /// <summary>
+    /// It shows no arguments any more, and has ended when the search is through: what the table said last has no epoch, and is no stray.
+    /// </summary>
     [NeedsFact("python3")]
-    public async Task One_that_ends_while_it_is_looked_at_is_not_called_another()
+    public async Task A_process_that_exits_during_a_scan_is_not_reported_as_another_one()
     {
         await using var bench = new Bench();
         var (pid, driver) = (0, (HostHypervisor?)null);
@@ -165,7 +180,8 @@ public class StuckTests
                 Read = path =>
                 {
                     if (path == $"/proc/{pid}/cmdline") return [];
-                    if (path != $"/proc/{pid}/task/{pid}/cmdline") return path.StartsWith($"/proc/{pid}/task/", StringComparison.Ordinal) ? [] : ProcessTable.ReadFile(path);
+                    if (path != $"/proc/{pid}/task/{pid}/cmdline")
+                        return path.StartsWith($"/proc/{pid}/task/", StringComparison.Ordinal) ? [] : ProcessTable.ReadFile(path);
                     Bench.Kill(pid);
                     bench.NoticeAsync(driver!).Wait();
                     return [];
@@ -200,7 +216,8 @@ public class StuckTests
         for (var stop = 0; stop < 2; stop++)
         {
             var stopped = await driver.StopAsync(bench.Vm, TimeSpan.Zero, None).WaitAsync(Generous);
-            Assert.Equal(new StopAnswer(bench.Vm, false, $"gone, but the files that pid {started.Pid} held open could not be listed"), stopped);
+            Assert.Equal(
+                new StopAnswer(bench.Vm, false, $"gone, but the files that pid {started.Pid} held open could not be listed"), stopped);
             Assert.False(FakeQemu.MayWrite(started.Pid), "it was not killed");
         }
 
@@ -209,7 +226,7 @@ public class StuckTests
     }
 
     [NeedsFact("python3")]
-    public async Task What_a_found_vm_left_unwritten_is_flushed_though_it_ended_by_itself()
+    public async Task The_images_of_an_adopted_vm_are_flushed_even_if_it_exited_by_itself()
     {
         await using var bench = new Bench();
         var first = bench.Driver(FakeQemu.Install(bench));
@@ -261,7 +278,8 @@ public class StuckTests
         // Another life of the agent, which watches nothing yet, finds it as well.
         var second = Holding(bench, () => stuck.Id, lets);
         Assert.Contains(new FoundVm(bench.Vm, new Epoch(7), started.Pid), await second.FindAsync(None));
-        Assert.Equal(new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
+        Assert.Equal(
+            new StopAnswer(bench.Vm, true, $"pid {started.Pid} killed; flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         lets.Set();
         stuck.Kill();
     }
@@ -327,7 +345,7 @@ public class StuckTests
         FakeQemu.Install(bench));
 
     [NeedsFact]
-    public async Task Stops_that_are_given_again_wait_for_the_one_flush_that_is_stuck()
+    public async Task Repeated_stops_share_the_one_flush_that_is_stuck()
     {
         using var storage = new ManualResetEventSlim();
         await using var bench = new Bench();
@@ -344,7 +362,9 @@ public class StuckTests
             },
             killPatience: 0.05);
         for (var stop = 0; stop < 10; stop++)
-            Assert.Equal(new StopAnswer(bench.Vm, false, "gone, but its images are still being flushed"), await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
+            Assert.Equal(
+                new StopAnswer(bench.Vm, false, "gone, but its images are still being flushed"),
+                await driver.StopAsync(bench.Vm, TimeSpan.Zero, None));
         Assert.Equal(1, entered);
 
         storage.Set();
@@ -353,7 +373,7 @@ public class StuckTests
     }
 
     [NeedsFact("python3")]
-    public async Task A_vm_that_is_met_before_it_listens_is_asked_to_shut_down_all_the_same()
+    public async Task A_vm_that_is_found_before_its_QMP_socket_listens_is_still_asked_to_shut_down()
     {
         await using var bench = new Bench();
         var pid = FakeQemu.Execute(bench, FakeQemu.Late);
@@ -369,7 +389,8 @@ public class StuckTests
     public async Task A_vm_that_never_listens_is_killed_after_its_grace()
     {
         await using var bench = new Bench();
-        using var mute = Process.Start(bench.Mute(), ["-name", bench.Vm.Value, "-fw_cfg", "name=opt/actorha/epoch,string=5", "-qmp", $"unix:{bench.Dir}/none"]);
+        using var mute = Process.Start(
+            bench.Mute(), ["-name", bench.Vm.Value, "-fw_cfg", "name=opt/actorha/epoch,string=5", "-qmp", $"unix:{bench.Dir}/none"]);
         var driver = bench.Driver();
         var since = Stopwatch.GetTimestamp();
         var stopped = await driver.StopAsync(bench.Vm, TimeSpan.FromSeconds(0.5), None);

@@ -11,7 +11,7 @@ public sealed class StorageRefereeTests
     [InlineData("1 1,1 2,2 1,2 2", "mail a 2 1", "has lost writes of epoch 1")]
     [InlineData("1 1,2 1,2 2,1 2", "mail a 1 1\nmail a 2 1", "after its successor")]
     [InlineData("1 1", "", "has completed no write")]
-    public void It_finds_a_lost_write_and_two_writers(string heard, string disk, string? fault)
+    public void The_storage_checker_finds_a_lost_write_and_two_writers(string heard, string disk, string? fault)
     {
         using var referee = new StorageReferee();
         foreach (var line in heard.Split(',')) referee.Hear($"mail a {line}", DateTimeOffset.UnixEpoch);

@@ -25,10 +25,10 @@ public sealed class FenceDriverContractTests
     private static readonly string[] Macs = ["02:00:00:00:01:01"];
 
     [Fact]
-    public void Every_driver_has_its_world() => Assert.Equal(DeviceRegistry.Drivers.Order(), DriverWorld.Of.Keys.Order());
+    public void Every_fence_driver_has_a_contract_fixture() => Assert.Equal(DeviceRegistry.Drivers.Order(), DriverWorld.Of.Keys.Order());
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public Task It_reads_switches_off_and_on() => Each(async (world, device) =>
+    public Task A_device_reads_the_power_and_switches_it_off_and_on() => Each(async (world, device) =>
     {
         Assert.Equal(Power.On, (await Read(device)).Power);
         Assert.Equal(SwitchResult.Answered, (await Off(device)).Result);
@@ -52,7 +52,7 @@ public sealed class FenceDriverContractTests
     });
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public Task A_silent_device_is_unknown_never_off_and_in_time() => Each(Short, async (world, device) =>
+    public Task A_silent_device_reports_unknown_power_within_the_timeout() => Each(Short, async (world, device) =>
     {
         await Comes(device, Power.On);
         var stamp = device.Stamp();
@@ -67,7 +67,7 @@ public sealed class FenceDriverContractTests
     });
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public Task What_is_neither_on_nor_off_is_never_off() => Each(async (world, device) =>
+    public Task An_unclear_power_state_is_never_reported_as_off() => Each(async (world, device) =>
     {
         var ways = 0;
         while (world.Blur())
@@ -79,7 +79,7 @@ public sealed class FenceDriverContractTests
     });
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public Task A_late_answer_is_never_that_of_the_next_question() => Each(Short, async (world, device) =>
+    public Task A_late_answer_is_never_used_for_the_next_request() => Each(Short, async (world, device) =>
     {
         await Comes(device, Power.On);
         world.HasPower = false;
@@ -101,7 +101,7 @@ public sealed class FenceDriverContractTests
     });
 
     [NeedsFact(Programs, root: true), Trait("Needs", "root")]
-    public async Task A_stamp_of_another_driver_is_our_own_fault() =>
+    public async Task A_stamp_of_another_driver_is_rejected_as_a_programming_error() =>
         await Each(async (world, device) =>
         {
             await Assert.ThrowsAsync<ArgumentException>(() => device.ForceOffAsync(new Foreign(), Patience, default));
@@ -123,7 +123,8 @@ public sealed class FenceDriverContractTests
         foreach (var driver in DeviceRegistry.Drivers.Append("pdu"))
         {
             await using var registry = new DeviceRegistry(Secrets(new Secret("switchThePower")));
-            var device = registry.Make("dev", new DeviceConfig(driver, ImmutableSortedDictionary<string, string>.Empty.Add("nonsense", "x")), "1");
+            var device =
+                registry.Make("dev", new DeviceConfig(driver, ImmutableSortedDictionary<string, string>.Empty.Add("nonsense", "x")), "1");
             var reading = await Read(device);
             Assert.Equal(Power.Unknown, reading.Power);
             Assert.StartsWith("dev: ", reading.Detail, StringComparison.Ordinal);

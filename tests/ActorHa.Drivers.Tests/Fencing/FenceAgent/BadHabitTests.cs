@@ -36,7 +36,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_nobody_vouches_for_never_reads_off()
+    public async Task An_untrusted_agent_never_reports_power_off()
     {
         var device = bench.Device(trust: false);
         Assert.Equal(Power.On, (await Read(device)).Power);
@@ -47,7 +47,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_lies_about_its_off_is_found_out_by_the_reading()
+    public async Task An_agent_that_falsely_reports_a_power_off_is_exposed_by_the_reading()
     {
         var device = bench.Device("lies");
         Assert.Equal(SwitchResult.Answered, (await Off(device)).Result);
@@ -55,7 +55,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_hangs_or_is_deaf_to_signals_is_killed_in_time()
+    public async Task An_agent_that_hangs_or_ignores_signals_is_killed_in_time()
     {
         foreach (var habit in new[] { "hang", "deaf" })
         {
@@ -87,7 +87,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_floods_its_output_is_killed_for_it_and_not_listened_to()
+    public async Task An_agent_that_floods_its_output_is_killed_and_its_output_is_ignored()
     {
         foreach (var habit in new[] { "flood", "flood-errors" })
         {
@@ -101,7 +101,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_dies_half_way_leaves_an_order_that_may_still_strike()
+    public async Task The_command_of_an_agent_that_dies_halfway_may_still_take_effect()
     {
         var answer = await Off(bench.Device("half"));
         Assert.Equal(SwitchResult.Unanswered, answer.Result);
@@ -110,7 +110,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task What_it_prints_of_the_password_is_not_kept()
+    public async Task A_password_in_an_agents_output_is_redacted()
     {
         var device = bench.Device("tells");
         foreach (var detail in new[] { (await Read(device)).Detail, (await Off(device)).Detail })
@@ -131,27 +131,27 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task An_exit_without_the_words_or_with_others_is_unknown()
+    public async Task An_exit_without_a_matching_status_line_means_unknown_power()
     {
         foreach (var (habit, code) in new[] { ("odd", "0"), ("odd", "2"), ("says-otherwise", "0") })
             Assert.Equal(Power.Unknown, (await Read(bench.Device(habit, more: ("option.code", code)))).Power);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task A_slow_one_has_the_time_that_its_configuration_grants()
+    public async Task A_slow_agent_gets_its_configured_timeout()
     {
         Assert.Equal(Power.On, (await Read(bench.Device("slow", more: ("option.seconds", "2")))).Power);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task It_sees_nothing_of_our_surroundings()
+    public async Task A_fence_agent_inherits_no_environment_variables()
     {
         Environment.SetEnvironmentVariable("ACTORHA_TEST_SECRET", "x");
         Assert.Contains("surroundings HOME LC_ALL PATH", (await Read(bench.Device("surroundings"))).Detail, StringComparison.Ordinal);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task An_executor_that_slept_sends_nothing()
+    public async Task No_power_off_is_sent_with_an_expired_stamp()
     {
         var device = bench.Device(time: time);
         var stamp = device.Stamp();
@@ -163,7 +163,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task One_that_slept_while_the_agent_was_started_holds_the_order_back()
+    public async Task A_power_off_is_withheld_if_its_stamp_expires_while_the_agent_starts()
     {
         var device = bench.Device(time: new SleepsAtTheThirdLook());
         var answer = await device.ForceOffAsync(device.Stamp(), Short, default);
@@ -193,7 +193,7 @@ public sealed class BadHabitTests : IDisposable
     }
 
     [NeedsFact("unshare timeout true", root: true)]
-    public async Task One_that_ends_before_it_is_told_anything_has_ended_by_itself()
+    public async Task An_agent_that_exits_before_reading_its_input_counts_as_exited()
     {
         string Late()
         {

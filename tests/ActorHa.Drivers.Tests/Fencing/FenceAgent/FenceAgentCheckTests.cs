@@ -15,7 +15,7 @@ public sealed class FenceAgentCheckTests : IDisposable
     private static Task<ProtectionCheck> Check(IFenceDevice device) => device.CheckAsync([], TimeSpan.FromSeconds(1), default);
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task Ready_means_that_all_holds_and_says_what_is_not_known()
+    public async Task A_passed_check_says_what_it_could_not_verify()
     {
         var check = await Check(bench.Device());
         Assert.True(check.Ready, check.Detail);
@@ -35,7 +35,7 @@ public sealed class FenceAgentCheckTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task An_agent_that_proves_nothing_protects_nobody()
+    public async Task An_untrusted_agent_fails_the_check()
     {
         var check = await Check(bench.Device(trust: false));
         Assert.False(check.Ready);
@@ -43,17 +43,19 @@ public sealed class FenceAgentCheckTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task All_errors_stand_in_one_answer()
+    public async Task A_check_reports_all_errors_at_once()
     {
-        var check = await Check(bench.Device(trust: false, plug: "-", more: [("option.level", "middle"), ("option.lanplus", "2"), ("option.udpport", "161")]));
+        var check = await Check(
+            bench.Device(trust: false, plug: "-", more: [("option.level", "middle"), ("option.lanplus", "2"), ("option.udpport", "161")]));
         Assert.False(check.Ready);
         Assert.Equal("""
-            fence_habits: option lanplus: found 2, expected 1 or 0; option level: found middle, expected low or high; it has no option udpport; the plug must be named; 
-            """.Trim() + " it cannot prove a host off: it is not in the list of agents whose power-off reporting has been reviewed (trust-off = yes would trust it anyway)", check.Detail);
+            fence_habits: option lanplus: found 2, expected 1 or 0; option level: found middle, expected low or high; it has no option udpport; the plug must be named;
+            """.Trim() + " it cannot prove a host off: it is not in the list of agents whose power-off reporting "
+            + "has been reviewed (trust-off = yes would trust it anyway)", check.Detail);
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task Metadata_that_cannot_be_read_protects_nobody()
+    public async Task Unreadable_metadata_fails_the_check()
     {
         foreach (var (agent, why) in new[]
         {
@@ -68,7 +70,7 @@ public sealed class FenceAgentCheckTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task A_plug_that_is_not_in_the_list_protects_nobody()
+    public async Task A_plug_that_is_not_in_the_agents_list_fails_the_check()
     {
         var check = await Check(bench.Device(plug: "7"));
         Assert.False(check.Ready);
@@ -77,7 +79,7 @@ public sealed class FenceAgentCheckTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task A_device_that_does_not_answer_protects_nobody()
+    public async Task A_device_that_does_not_answer_fails_the_check()
     {
         foreach (var only in new[] { "status", "list" })
         {
@@ -87,7 +89,7 @@ public sealed class FenceAgentCheckTests : IDisposable
     }
 
     [NeedsFact("python3 unshare timeout", root: true)]
-    public async Task The_metadata_is_read_once_and_again_when_the_program_is_another()
+    public async Task The_metadata_is_cached_until_the_program_changes()
     {
         var unit = bench.Unit();
         var first = (await unit.MetadataAsync(TimeSpan.FromSeconds(1), default)).Metadata;

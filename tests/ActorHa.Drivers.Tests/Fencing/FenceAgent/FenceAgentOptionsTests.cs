@@ -21,7 +21,7 @@ public sealed class FenceAgentOptionsTests
     }
 
     [Fact]
-    public void What_is_not_said_is_careful()
+    public void Omitted_options_have_safe_defaults()
     {
         var options = FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_redfish" });
         Assert.Equal((TimeSpan.FromSeconds(20), false), (options.Patience, options.TrustOff));
@@ -38,7 +38,7 @@ public sealed class FenceAgentOptionsTests
     [InlineData("trust-off", "maybe", "yes or no")]
     [InlineData("option.ip", "192.0.2.7\naction=on", "control character")]
     [InlineData("trust", "yes", "no option 'trust'")]
-    public void What_cannot_be_used_is_refused(string key, string value, string why)
+    public void Invalid_options_are_refused(string key, string value, string why)
     {
         var options = new Dictionary<string, string> { ["agent"] = "fence_ipmilan", [key] = value };
         Assert.Contains(why, Assert.Throws<FormatException>(() => FenceAgentOptions.Parse(options)).Message, StringComparison.Ordinal);
@@ -51,7 +51,9 @@ public sealed class FenceAgentOptionsTests
     [InlineData("1\naction=on")]
     public void A_plug_is_one_line_and_one_plug(string plug)
     {
-        var unit = new FenceAgentUnit(FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_apc", ["secrets"] = "" }), new Dictionary<string, string>());
+        var unit = new FenceAgentUnit(
+            FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_apc", ["secrets"] = "" }),
+            new Dictionary<string, string>());
         Assert.Throws<FormatException>(() => unit.Plug(plug));
     }
 
@@ -59,13 +61,17 @@ public sealed class FenceAgentOptionsTests
     public void A_secret_must_be_there_and_fit_on_a_line_and_does_not_show_itself()
     {
         var options = FenceAgentOptions.Parse(new Dictionary<string, string> { ["agent"] = "fence_apc" });
-        Assert.Contains("password is missing", Assert.Throws<FormatException>(() => new FenceAgentUnit(options, new Dictionary<string, string>())).Message, StringComparison.Ordinal);
-        var broken = Assert.Throws<FormatException>(() => new FenceAgentUnit(options, new Dictionary<string, string> { ["password"] = "hidden\naction=on" }));
+        Assert.Contains(
+            "password is missing",
+            Assert.Throws<FormatException>(() => new FenceAgentUnit(options, new Dictionary<string, string>())).Message,
+            StringComparison.Ordinal);
+        var broken = Assert.Throws<FormatException>(
+            () => new FenceAgentUnit(options, new Dictionary<string, string> { ["password"] = "hidden\naction=on" }));
         Assert.DoesNotContain("hidden", broken.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Secrets_are_taken_out_as_agents_write_them()
+    public void Secrets_are_redacted_in_each_encoding_that_agents_use()
     {
         const string secret = "a'b \"c\" <d>&\\e";
         var redactor = new Redactor([secret, ""]);

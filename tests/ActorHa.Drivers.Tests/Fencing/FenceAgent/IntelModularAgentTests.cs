@@ -24,7 +24,12 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
     private Task running = Task.CompletedTask;
 
     public IntelModularAgentTests() =>
-        chassis = new ChassisAgent(new IPEndPoint(IPAddress.Loopback, 0), "LAB-0001", [one], [new ChassisUser("fencer", AuthProtocol.Sha1, "switchThePower", MayWrite: true)], faults);
+        chassis = new ChassisAgent(
+            new IPEndPoint(IPAddress.Loopback, 0),
+            "LAB-0001",
+            [one],
+            [new ChassisUser("fencer", AuthProtocol.Sha1, "switchThePower", MayWrite: true)],
+            faults);
 
     public Task InitializeAsync()
     {
@@ -53,7 +58,7 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
         }), new Dictionary<string, string> { ["password"] = "switchThePower" }).Plug(slot);
 
     [NeedsFact(Programs, root: true)]
-    public async Task It_reads_on_and_switches_off_and_its_off_is_no_proof()
+    public async Task The_intelmodular_agent_switches_off_but_its_reading_is_no_proof()
     {
         var plug = Plug();
         Assert.Equal(Power.On, (await plug.ReadAsync(Patience, default)).Power);
@@ -61,7 +66,8 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
         Assert.False(one.HasPower);
         var reading = await plug.ReadAsync(Patience, default);
         Assert.Equal(Power.Unknown, reading.Power);
-        Assert.Contains("fence_intelmodular: Status: OFF, but it reports off for anything that is not on", reading.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "fence_intelmodular: Status: OFF, but it reports off for anything that is not on", reading.Detail, StringComparison.Ordinal);
         Assert.Contains("not accepted as proof", reading.Detail, StringComparison.Ordinal);
     }
 
@@ -83,7 +89,7 @@ public sealed class IntelModularAgentTests : IAsyncLifetime
     }
 
     [NeedsFact(Programs, root: true)]
-    public async Task It_protects_only_where_the_configuration_trusts_it_and_says_so_loudly()
+    public async Task The_intelmodular_agent_passes_the_check_only_with_trust_off_and_warns_of_it()
     {
         var careful = await Plug().CheckAsync([], Patience, default);
         Assert.False(careful.Ready);

@@ -13,7 +13,7 @@ public sealed class IpmilanAgentTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     [NeedsFact(Programs, root: true)]
-    public async Task It_is_checked_switched_off_proven_by_two_readings_and_switched_on()
+    public async Task A_bmc_is_checked_powered_off_read_twice_and_powered_on_through_fence_ipmilan()
     {
         await using var bmc = await IpmiSim.StartAsync();
         var plug = bmc.Plug();
