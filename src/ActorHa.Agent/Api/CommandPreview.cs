@@ -7,16 +7,27 @@ namespace ActorHa.Agent.Api;
 /// <summary>Decides commands on the published state, and records nothing.</summary>
 internal static class CommandPreview
 {
+    /// <summary>The answer to any preview before the decision loop has published a state.</summary>
+    public static readonly CommandResult JournalNotRead = new(false, "the journal has not been read yet");
+
     /// <summary>What the cluster would answer now. A command that would change nothing counts as accepted.</summary>
     public static CommandResult Of(ClusterReadModel readModel, Command command)
     {
-        if (readModel.Now is not { State: var state, View: var view }) return new(false, "the journal has not been read yet");
+        if (readModel.Now is not { State: var state, View: var view }) return JournalNotRead;
         var decision = CommandDecider.Decide(state, view, command);
         var isAccepted = decision.Acts || decision.IsAlreadySo || decision.IsForAnotherMember;
         return new(isAccepted, decision.Because);
     }
 
-    /// <summary>Null if there is no such host.</summary>
+    /// <summary>The dashboard's preview, which also names the consequences. A command that would change nothing is refused.</summary>
+    public static CommandResult WithConsequences(ClusterState state, View view, Command command)
+    {
+        var decision = CommandDecider.Decide(state, view, command);
+        if (decision.IsForAnotherMember) return new(true, $"Another member will decide this: {decision.Because}");
+        return new(decision.Acts, decision.Because + Outlook.Of(state, view, decision));
+    }
+
+    /// <summary>The moves that a standby would cause; null if there is no such host.</summary>
     public static StandbyPlanDto? OfStandby(ClusterReadModel readModel, MemberName host)
     {
         if (readModel.Now is not { State: var state, View: var view } || !state.Config.Hosts.ContainsKey(host)) return null;

@@ -17,16 +17,14 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
     /// <summary>Decides the command on the published state, and records nothing.</summary>
     public CommandResult Preview(DashboardAction action, string user)
     {
-        if (agent.ReadModel.Now is not { State: var state, View: var view }) return new(false, "the journal has not been read yet");
+        if (agent.ReadModel.Now is not { State: var state, View: var view }) return CommandPreview.JournalNotRead;
         if (action.Kind == ActionKind.Protect)
             return HostInventory.Unmanaged(state, new(action.Host)).FirstOrDefault(guest => guest.Id == action.Vm) is { } found
                 ? new(true, $"{user} adds {found} of {action.Host} to the configuration, if it passes the checks of actorha vm add")
                 : new(false, $"{action.Host} has no unprotected guest {action.Vm}");
         if (Refusal(action) is { } refusal) return refusal;
         var (path, body) = RequestOf(action, user);
-        var decision = CommandDecider.Decide(state, view, _parser.Convert(path, body));
-        if (decision.IsForAnotherMember) return new(true, $"Another member will decide this: {decision.Because}");
-        return new(decision.Acts, decision.Because + Outlook.Of(state, view, decision));
+        return CommandPreview.WithConsequences(state, view, _parser.Convert(path, body));
     }
 
     public async Task<CommandResult> GiveAsync(DashboardAction action, string user)
@@ -38,7 +36,7 @@ internal sealed class DashboardCommands(AgentContext agent, CommandForwarder for
             ?? await forwarder.GiveAsync(path, JsonSerializer.Serialize(body, ApiContract.Json), _parser.Convert(path, body));
     }
 
-    /// <summary>With such a start a person vouches for what the cluster cannot know.</summary>
+    /// <summary>Refuses a start with which the operator would vouch for data that the cluster cannot check.</summary>
     private CommandResult? Refusal(DashboardAction action) =>
         action.Kind == ActionKind.Start && agent.ReadModel.Now?.State.Vm(new(action.Vm)) is { Outside: not null } or { Unsettled: not null }
             ? new(false, $"this start could lose data: read the alarm's runbook, and run actorha vm start {action.Vm} in a terminal")
