@@ -1,14 +1,14 @@
 namespace ActorHa;
 
-/// <summary>The manual's page for each alarm, inside of the program: it is at hand where only a console answers.</summary>
+/// <summary>The alarms' runbooks, embedded in the program so that they can be read on a console without a network.</summary>
 internal static class AlarmPages
 {
     private const string Folder = "alarms/";
 
-    /// <summary>The page that leads to the others.</summary>
+    /// <summary>The troubleshooting guide, which links to all runbooks.</summary>
     private const string Index = "README";
 
-    /// <summary>Names of all pages, in the order of the alphabet.</summary>
+    /// <summary>The names of all runbooks, sorted.</summary>
     public static IReadOnlyList<string> Names { get; } =
     [
         .. typeof(AlarmPages).Assembly.GetManifestResourceNames()
@@ -18,7 +18,7 @@ internal static class AlarmPages
             .Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>A page as it stands in the manual; null = the one that leads to the others.</summary>
+    /// <summary>Returns a runbook's Markdown, or for null the troubleshooting guide.</summary>
     public static string Read(string? name)
     {
         using var page = typeof(AlarmPages).Assembly.GetManifestResourceStream(Folder + (name ?? Index))!;

@@ -79,7 +79,9 @@ public sealed class VmSupervisorActor(
                     Pipe(_ => StartAsync(start), failure => new VmStarted(start.Epoch, false, 0, failure.Message));
                     break;
                 case ReplicateVm replication:
-                    Pipe(_ => ReplicateAsync(replication.Order), failure => new VmReplicated(replication.Order.Index, new(failure.Message)));
+                    Pipe(
+                        _ => ReplicateAsync(replication.Order),
+                        failure => new VmReplicated(replication.Order.Index, new(failure.Message)));
                     break;
                 case StopVm stop:
                     Pipe(_ => StopAsync(stop), failure => new VmStopped(false, failure.Message));

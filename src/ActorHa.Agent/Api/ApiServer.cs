@@ -11,13 +11,15 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>The local interface (see <see cref="ApiContract"/>): whoever may open the socket may operate the cluster, so only root may.</summary>
+/// <summary>
+/// Serves the API of <see cref="ApiContract"/> on a Unix socket. Access to the socket gives control of the cluster, so only root has it.
+/// </summary>
 public sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly string _socket;
 
-    /// <summary>Builds it; nothing listens yet.</summary>
+    /// <summary>Builds the server without listening yet.</summary>
     public ApiServer(
         string socket,
         string cluster,
@@ -28,8 +30,8 @@ public sealed class ApiServer : IAsyncDisposable
         HistoryQueryService? history = null)
     {
         _socket = socket;
-        // Empty: the usual builders look for appsettings.json below the working directory and watch it, which is "/" for a
-        // service. The watcher's thread then wakes for every file of the machine that changes.
+        // The default builders watch the working directory for appsettings.json. For a service that is "/", so every changed file on the
+        // machine would wake a thread.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs);
         builder.Services.AddRoutingCore();
@@ -88,24 +90,24 @@ public sealed class ApiServer : IAsyncDisposable
             ? new(false, $"{silent.Because}, and the quorum could be lost while the host reboots")
             : null;
 
-    /// <summary>Where orders go that may be for another member; without it each is decided here.</summary>
+    /// <summary>Issues a command that may have to be forwarded to another member. If null, every command is decided here.</summary>
     public Func<string, string, Command, Task<CommandResult>>? Give { get; set; }
 
-    /// <summary>Where history queries go that another member may have to answer; without it each is answered here.</summary>
+    /// <summary>Answers a history query that may have to be forwarded. If null, every query is answered here.</summary>
     public Func<HistoryQuery, Task<HistoryDto>>? AskHistory { get; set; }
 
-    /// <summary>Adds something to look at. Before <see cref="StartAsync"/>.</summary>
+    /// <summary>Adds a GET route. Call it before <see cref="StartAsync"/>.</summary>
     public void Show<T>(string path, Func<Task<T>> look) => _app.MapGet(path, async () => Json(await look()));
 
-    /// <summary>The same with a query; null is a 404.</summary>
+    /// <summary>Adds a GET route with query parameters. A null result gives status 404.</summary>
     public void Show<T>(string path, Func<IQueryCollection, Task<T?>> look) where T : class =>
         _app.MapGet(path, async (HttpRequest request) =>
         await look(request.Query) is { } found ? Json(found) : Problem(StatusCodes.Status404NotFound, $"{path} has no such entry"));
 
-    /// <summary>Adds an order, also one that is no decision of the cluster. Before <see cref="StartAsync"/>.</summary>
+    /// <summary>Adds a POST route for a command. Call it before <see cref="StartAsync"/>.</summary>
     public void Take<TBody>(string path, Func<TBody, Task<CommandResult>> order) => Take<TBody, CommandResult>(path, order);
 
-    /// <summary>The same with an answer of another type.</summary>
+    /// <summary>Adds a POST route with its own type of answer.</summary>
     public void Take<TBody, TAnswer>(string path, Func<TBody, Task<TAnswer>> order) =>
         Take(path, typeof(TBody), body => order((TBody)body));
 
@@ -136,7 +138,7 @@ public sealed class ApiServer : IAsyncDisposable
 
     internal static IResult Problem(int status, string error) => Results.Json(new ApiProblem(error), ApiContract.Json, statusCode: status);
 
-    /// <summary>What nobody has thought of is our fault, and is said so, to who asks and in the log.</summary>
+    /// <summary>Logs an unexpected exception, and reports it to the client as an internal error.</summary>
     private static async Task AnswerAsync(HttpContext context, RequestDelegate next, ILogger log)
     {
         try

@@ -89,7 +89,7 @@ public sealed class CommandParser
 
     private static DashboardUser? UserOf(DashboardUserCommand c)
     {
-        if (c.Name.Length is 0 or > 64 || !c.Name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '.' or '-' or '_'))
+        if (c.Name.Length is 0 or > 64 || !c.Name.All(ch => ch is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '.' or '-' or '_'))
             throw new BadCommandException("a user's name has up to 64 letters from a to z, digits, dots, hyphens or underscores");
         if (c.Role is null) return null;
         if (!Enum.TryParse<DashboardRole>(c.Role, ignoreCase: true, out var role) || !Enum.IsDefined(role))
@@ -102,10 +102,10 @@ public sealed class CommandParser
     private static ApplyConfig ConfigCommand(string cluster, ApplyConfigCommand c)
     {
         var read = ClusterConfigReader.Parse(c.Text);
-        // Once a name is in force, no other can replace it.
+        // A cluster cannot be renamed.
         if (read.Config?.Name is { } name && name != cluster)
             throw new BadCommandException($"cluster.name: found {name}, expected {cluster}, the cluster of this member (member.cluster)");
-        // The configuration in force may have such faults; a new one may not.
+        // An older version may have accepted a configuration with such faults, but a new configuration must not have them.
         if (read.Config is not { } config || read.Doubts.Faults.Count > 0)
             throw new BadCommandException(string.Join("\n", read.Errors.Concat(read.Doubts.Faults)));
         var hash = JournalCodec.Hash(System.Text.Encoding.UTF8.GetBytes(read.Text));

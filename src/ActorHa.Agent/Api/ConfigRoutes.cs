@@ -9,11 +9,11 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>Other texts of the configuration than the one that was applied last.</summary>
+/// <summary>Serves the effective configuration, earlier versions of it, and the guests' state for a backup.</summary>
 public static class ConfigRoutes
 {
-    /// <summary>A file that is older than these is compared with the configuration in force alone.</summary>
-    private const int MostSearched = 100;
+    /// <summary>How many earlier configurations are searched. A file based on an older one is compared only with the current one.</summary>
+    private const int MaxSearched = 100;
 
     /// <summary>Adds the routes.</summary>
     public static void Map(ApiServer server, ClusterReadModel readModel, HistoryQueryService history)
@@ -43,7 +43,7 @@ public static class ConfigRoutes
     /// <summary>See <see cref="ApiContract.ConfigOrigin"/>; null = not known here.</summary>
     public static ConfigDto? Origin(ClusterReadModel readModel, HistoryQueryService history, ConfigMark mark, string place)
     {
-        var query = new HistoryQuery(MostSearched) { Kinds = [nameof(ConfigurationApplied)], NeedsTexts = true };
+        var query = new HistoryQuery(MaxSearched) { Kinds = [nameof(ConfigurationApplied)], NeedsTexts = true };
         var entries = history.Find(query).Entries.Where(found => !found.IsLost);
         var applied = readModel.Configurations()
             .Concat(entries.SelectMany(found => found.Entry.Events.OfType<ConfigurationApplied>()))

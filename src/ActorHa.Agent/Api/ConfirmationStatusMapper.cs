@@ -9,7 +9,7 @@ namespace ActorHa.Agent.Api;
 public static class ConfirmationStatusMapper
 {
     /// <param name="host">The host, as typed.</param>
-    /// <param name="readModel">What the mind knows.</param>
+    /// <param name="readModel">The decision loop's published state.</param>
     /// <returns>null where there is no such host.</returns>
     public static FenceConfirmationDto? Of(string host, ClusterReadModel readModel)
     {

@@ -5,12 +5,12 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>Says where an open fence request is in its life, and what keeps it there.</summary>
+/// <summary>Describes the phase of an open fence request, and what it waits for.</summary>
 internal static class FenceRequestStatusMapper
 {
-    /// <param name="host">Against whom.</param>
+    /// <param name="host">The host to be fenced.</param>
     /// <param name="when">When an entry was written; null = not known here.</param>
-    /// <returns>null where nothing is asked for.</returns>
+    /// <returns>Null if the host has no open request.</returns>
     public static FenceRequestDto? Of(HostState host, Func<long, DateTimeOffset?> when)
     {
         if (host.Request is not { } request) return null;
@@ -18,7 +18,7 @@ internal static class FenceRequestStatusMapper
         return new FenceRequestDto(request.Number.Number, state, detail, when(request.Index));
     }
 
-    /// <summary>What last kept the open request against a host from being proven; null where nothing did yet.</summary>
+    /// <summary>The reason why the last attempt to fence a host failed; null if none has failed.</summary>
     public static string? FailureOf(HostState host, ClusterReadModel readModel)
     {
         if (host.Request is not { EverSwitched: true } request) return null;

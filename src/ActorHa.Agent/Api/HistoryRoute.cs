@@ -7,21 +7,20 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>The local interface's <see cref="ApiContract.History"/>: what was asked, and what is answered.</summary>
+/// <summary>Parses and answers requests to <see cref="ApiContract.History"/>.</summary>
 internal static class HistoryRoute
 {
-    private const int Usual = 50;
-    private const int Most = 1000;
+    private const int DefaultLimit = 50;
+    private const int MaxLimit = 1000;
 
-    /// <summary>Adds it.</summary>
     public static void Map(WebApplication app, Func<HistoryQuery, Task<HistoryDto>> answer) => app.MapGet(ApiContract.History,
         async (long? after, long? behind, int? limit, string? vm, string? host, string? kind,
             DateTimeOffset? since, DateTimeOffset? until) =>
         {
-            if (limit is < 1 or > Most) return ApiServer.Problem(StatusCodes.Status400BadRequest, $"limit: 1 to {Most}");
+            if (limit is < 1 or > MaxLimit) return ApiServer.Problem(StatusCodes.Status400BadRequest, $"limit: 1 to {MaxLimit}");
             var kinds = kind is null ? [] : KindsOf(kind);
             if (kind is not null && kinds.Count == 0) return ApiServer.Problem(StatusCodes.Status400BadRequest, WhichKinds(kind));
-            var question = new HistoryQuery(limit ?? Usual)
+            var question = new HistoryQuery(limit ?? DefaultLimit)
             {
                 Vm = vm,
                 Host = host,
@@ -37,7 +36,7 @@ internal static class HistoryRoute
     /// <summary>This member's own answer.</summary>
     public static HistoryDto Answer(HistoryQuery question, HistoryQueryService history, ClusterReadModel readModel)
     {
-        // What is committed while we look is the next question's.
+        // The head is read first, so that the client's next query finds the entries committed during this one.
         var head = readModel.Now?.Head ?? JournalHead.Empty;
         var answer = history.Find(question);
         var end = answer.Entries.Count > 0 ? HistoryQuery.PositionOf(answer.Entries[^1].Entry) : 0;
@@ -63,7 +62,7 @@ internal static class HistoryRoute
         _ => null,
     };
 
-    /// <summary>A configuration's text is long and stands under /config. A password's hash is shown to nobody.</summary>
+    /// <summary>Prints an event without a password's hash, and without a configuration's long text, which /config serves.</summary>
     private static string Print(Event e) => e switch
     {
         ConfigurationApplied c => $"ConfigurationApplied {c.Number} sha256 {c.Sha256}",
@@ -71,7 +70,7 @@ internal static class HistoryRoute
         _ => JournalCodec.Print(e),
     };
 
-    /// <summary>People say "fence" or "vm-failed".</summary>
+    /// <summary>The event types whose names contain a word such as "fence" or "vm-failed".</summary>
     public static IReadOnlyList<string> KindsOf(string word)
     {
         var part = string.Concat(word.Where(char.IsLetter));

@@ -6,7 +6,9 @@ namespace ActorHa.Agent.Api;
 /// <summary>Says what part a journal entry has in an incident or a move.</summary>
 internal static class HistorySteps
 {
-    /// <summary>The most telling of an entry's events decides: a proof also assigns VMs, and the order of a move stops one.</summary>
+    /// <summary>
+    /// An entry with several kinds of events gets the first kind in this list. For example, a proof of power-off also assigns VMs.
+    /// </summary>
     private static readonly string[] Precedence =
     [
         HistoryStepDto.FenceRequested, HistoryStepDto.Fence, HistoryStepDto.MoveOrdered, HistoryStepDto.Running, HistoryStepDto.Move,

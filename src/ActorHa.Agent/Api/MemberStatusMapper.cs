@@ -7,17 +7,17 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Api;
 
 /// <summary>Says how each member does, and whether a host's fencing can be relied on.</summary>
-/// <param name="s">What is known.</param>
-/// <param name="v">What this member hears and sees.</param>
-/// <param name="readModel">Knows when something was, and why.</param>
-/// <param name="stores">How each member's part of the journal's store does.</param>
+/// <param name="s">The committed state.</param>
+/// <param name="v">This member's view.</param>
+/// <param name="readModel">Provides the times and reasons of entries.</param>
+/// <param name="stores">The metrics of each member's etcd.</param>
 internal sealed class MemberStatusMapper(
     ClusterState s, View v, ClusterReadModel readModel, IReadOnlyDictionary<MemberName, StoreFigures> stores)
 {
     /// <summary>Hosts and witnesses, by name.</summary>
     public IEnumerable<MemberDto> All => s.Config.Hosts.Keys.Concat(s.Config.Witnesses).Order().Select(Of);
 
-    /// <summary>What is heard of a member, in a word.</summary>
+    /// <summary>The API's name for a verdict.</summary>
     public static string Say(Verdict verdict) => verdict switch
     {
         Verdict.PoweredOff => "powered-off",

@@ -4,10 +4,10 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>What the mind does not do, and a person must.</summary>
+/// <summary>Turns the decision loop's refusals into alarms where an operator must act.</summary>
 public static class RefusalAlarms
 {
-    /// <summary>One alarm for each refusal that has a page.</summary>
+    /// <summary>One alarm for each refusal that has a runbook.</summary>
     public static IEnumerable<AlarmDto> Of(Snapshot now, ClusterReadModel readModel)
     {
         foreach (var refusal in now.Refusals)
@@ -17,12 +17,12 @@ public static class RefusalAlarms
         }
     }
 
-    /// <summary>Whether it only says that a host is away which a person has taken away.</summary>
+    /// <summary>Whether a refusal only reports the absence of a host that an operator has taken down.</summary>
     private static bool IsOfPlannedWork(Snapshot now, Refusal refusal, ClusterReadModel readModel) =>
         refusal.Kind is AlarmKind.NoTolerance or AlarmKind.NothingToRecover or AlarmKind.AgentSilent or AlarmKind.SetMayStrike
         && new HostOutage(now.State, now.View, readModel, new(refusal.Subject)).IsPlanned;
 
-    /// <summary>Of a host that has rejoined and gets no VMs yet: for how long.</summary>
+    /// <summary>Says how much longer a rejoined host must wait before it gets VMs.</summary>
     private static string TimeLeft(Snapshot now, Refusal refusal)
     {
         if (refusal.Kind != AlarmKind.SetMayStrike) return "";
@@ -31,7 +31,7 @@ public static class RefusalAlarms
         return left > TimeSpan.Zero ? $"; this ends by itself in {left.TotalSeconds:0} s" : "";
     }
 
-    /// <summary>Of a host that is not proven off: what its device has answered.</summary>
+    /// <summary>Gives the fence device's answer for a host that is not proven off.</summary>
     private static string WhyNotOff(ClusterState s, Refusal refusal, ClusterReadModel readModel)
     {
         if (refusal.Kind != AlarmKind.NotProvenOff) return "";

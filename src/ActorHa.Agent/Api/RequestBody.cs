@@ -2,29 +2,32 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>How large a request may be. A larger one is heard out: who still writes when the server hangs up sees no answer.</summary>
+/// <summary>
+/// Limits the size of requests. An oversized body is still read to its end, because a client that is cut off while writing sees no
+/// answer.
+/// </summary>
 internal static class RequestBody
 {
-    /// <summary>Beyond this the server hangs up all the same.</summary>
+    /// <summary>Beyond this size, the server closes the connection without reading on.</summary>
     public const int MostHeardOut = 64 << 20;
 
-    private const int MostBytes = 1 << 20;
+    private const int MaxBytes = 1 << 20;
 
-    /// <summary>Reads to the end, and gives what came.</summary>
+    /// <summary>Reads the whole body into memory.</summary>
     /// <exception cref="BadHttpRequestException">It is too large, or broken.</exception>
     public static async Task<Stream> ReadAsync(Stream body)
     {
         var (kept, piece) = (new MemoryStream(), new byte[4096]);
         while (await body.ReadAsync(piece) is > 0 and var length)
         {
-            if (kept.Length <= MostBytes) kept.Write(piece, 0, length);
+            if (kept.Length <= MaxBytes) kept.Write(piece, 0, length);
         }
         kept.Position = 0;
-        return kept.Length <= MostBytes ? kept : throw new BadHttpRequestException("too large", StatusCodes.Status413PayloadTooLarge);
+        return kept.Length <= MaxBytes ? kept : throw new BadHttpRequestException("too large", StatusCodes.Status413PayloadTooLarge);
     }
 
-    /// <summary>Why it was refused. The server's own words would name <see cref="MostHeardOut"/> as the limit.</summary>
+    /// <summary>The message for a refused request. Kestrel's own would name <see cref="MostHeardOut"/> as the limit.</summary>
     public static string Why(BadHttpRequestException refusal) => refusal.StatusCode == StatusCodes.Status413PayloadTooLarge
-        ? $"a request may have {MostBytes} bytes at most"
+        ? $"a request may have {MaxBytes} bytes at most"
         : refusal.Message;
 }

@@ -9,26 +9,26 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Api;
 
-/// <summary>Turns what the mind knows into what an operator reads.</summary>
+/// <summary>Builds the answer to <c>actorha status</c> from the decision loop's state.</summary>
 /// <param name="who">This member.</param>
-/// <param name="readModel">What the mind knows.</param>
-/// <param name="beats">What the heartbeat has seen.</param>
-/// <param name="alarms">What needs a person.</param>
-/// <param name="copy">What there is to say of the copy of the journal.</param>
+/// <param name="readModel">The decision loop's published state.</param>
+/// <param name="beats">Returns the heartbeat counters.</param>
+/// <param name="alarms">Returns the active alarms.</param>
+/// <param name="history">Describes the state of the history database.</param>
 public sealed class StatusPage(
     MemberIdentity who,
     ClusterReadModel readModel,
     Func<HeartbeatCounters> beats,
     Func<Snapshot, IEnumerable<AlarmDto>> alarms,
-    HistoryStatusMapper? copy = null)
+    HistoryStatusMapper? history = null)
 {
-    /// <summary>What of this member's, or of others', keeps the journal from answering; null = that is not known.</summary>
+    /// <summary>A known reason why etcd cannot be reached, such as an expired certificate; otherwise null.</summary>
     public Func<string?> WhyNobodyAnswers { get; init; } = () => null;
 
     /// <summary>See <see cref="AgentParts.WhyExcluded"/>.</summary>
     public Func<string?> WhyExcluded { get; init; } = () => null;
 
-    /// <summary>How each member's part of the journal's store does.</summary>
+    /// <summary>The metrics of each member's etcd.</summary>
     public Func<IReadOnlyDictionary<MemberName, StoreFigures>> Stores { get; init; } =
         () => ImmutableDictionary<MemberName, StoreFigures>.Empty;
 
@@ -41,7 +41,7 @@ public sealed class StatusPage(
     /// <summary>The newest snapshot that a host has of a replicated VM.</summary>
     public Func<MemberName, VmName, ReplicaSnapshot?> SnapshotOn { get; init; } = (_, _) => null;
 
-    /// <summary>The page now.</summary>
+    /// <summary>Builds the current status.</summary>
     public StatusDto Page()
     {
         if (readModel.Now is not { } now) return Unread();
@@ -59,7 +59,7 @@ public sealed class StatusPage(
             ConfigNumber: s.ConfigNumber,
             Maintenance: s.Maintenance is { } m ? new MaintenanceDto(true, readModel.EndOf(m)) : new MaintenanceDto(false),
             Alarms: [.. alarms(now)],
-            Refusals: [.. waits, .. copy?.Refusals(now.Head.Index) ?? []],
+            Refusals: [.. waits, .. history?.Refusals(now.Head.Index) ?? []],
             Members: [.. new MemberStatusMapper(s, v, readModel, Stores()).All],
             Vms: [.. vms.Select(new ReplicationStatusMapper(s, v, SnapshotOn).Add)],
             Beats: Beats(beats()))
@@ -74,7 +74,7 @@ public sealed class StatusPage(
         return status with { Situation = new SituationMapper(s, v, readModel, status).Situation };
     }
 
-    /// <summary>Its state stays "active", which clients of earlier versions know: they show the reason.</summary>
+    /// <summary>Marks a paused VM. Its state stays "active" for older clients, which show the pause through the reason.</summary>
     private VmDto WithPause(VmDto vm)
     {
         if (vm is not { State: Ports.Api.VmState.Active, Host: { } host } || !IsPaused(new(host), new(vm.Name))) return vm;
@@ -102,7 +102,8 @@ public sealed class StatusPage(
         return "no recent write was accepted" + (why.Length > 0 ? $": {why}" : "");
     }
 
-    private static BeatsDto Beats(HeartbeatCounters c) => new(c.Sent, c.Late, c.Heard, c.Refused.ToDictionary(r => r.Key.ToString(), r => r.Value));
+    private static BeatsDto Beats(HeartbeatCounters c) =>
+        new(c.Sent, c.Late, c.Heard, c.Refused.ToDictionary(r => r.Key.ToString(), r => r.Value));
 
     private string Role => who.IsHost ? "host" : "witness";
 }

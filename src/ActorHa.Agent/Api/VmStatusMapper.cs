@@ -8,9 +8,9 @@ using VmStateDto = ActorHa.Ports.Api.VmState;
 namespace ActorHa.Agent.Api;
 
 /// <summary>Says of each VM where it is, what it does there, and why.</summary>
-/// <param name="s">What is known.</param>
-/// <param name="v">What this member hears and sees.</param>
-/// <param name="readModel">Knows when something was.</param>
+/// <param name="s">The committed state.</param>
+/// <param name="v">This member's view.</param>
+/// <param name="readModel">Provides the times of entries.</param>
 internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel readModel)
 {
     private readonly Dictionary<VmName, string> _ifLost = s.Config.Hosts.Keys.SelectMany(h => Foresight.IfLost(s, v, h)).ToDictionary();
@@ -18,11 +18,11 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
     /// <summary>What the source of a migration says of its progress.</summary>
     public Func<MemberName, VmName, int?> CopiedPercent { get; init; } = (_, _) => null;
 
-    /// <summary>All that are configured.</summary>
+    /// <summary>The status of every configured VM.</summary>
     public IEnumerable<VmDto> All =>
         s.Config.Vms.Select(vm => s.IsObserving ? Observed(vm.Key, vm.Value) : Of(vm.Key, vm.Value));
 
-    /// <summary>Where it was last seen. The cluster does not own it.</summary>
+    /// <summary>The status of a VM in observe mode, with the host on which it was last seen.</summary>
     private VmDto Observed(VmName name, VmConfig config)
     {
         var host = Trial.HostOf(s, name);
@@ -98,10 +98,10 @@ internal sealed class VmStatusMapper(ClusterState s, View v, ClusterReadModel re
         VmPhase.Waiting => VmStateDto.Waiting,
         VmPhase.Stopped => VmStateDto.Stopped,
         VmPhase.Active => VmStateDto.Active,
-        // Whatever has failed here says so until it runs.
+        // A VM that has failed on its host is shown as failed until it runs.
         _ when failures > 0 => VmStateDto.Failed,
         VmPhase.Starting => VmStateDto.Starting,
-        // There is no word for one that is being stopped.
+        // The API has no state for a VM that is being stopped.
         _ => VmStateDto.Assigned,
     };
 

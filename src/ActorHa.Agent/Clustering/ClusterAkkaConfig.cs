@@ -7,7 +7,10 @@ using Akka.Configuration;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>What Akka is told for one life: what must be so, then what the user tunes, then our tuning, then Akka's defaults.</summary>
+/// <summary>
+/// Builds the Akka configuration of a <see cref="ClusterSession"/>. In order of precedence: required settings, the user's tuning, our
+/// tuning, and Akka's defaults.
+/// </summary>
 internal static class ClusterAkkaConfig
 {
     /// <summary>Prefix of the role that says which boot of a host this is, by the journal.</summary>
@@ -19,13 +22,17 @@ internal static class ClusterAkkaConfig
     /// <summary>Prefix of the role with the member's name.</summary>
     public const string NameRole = "member-";
 
-    // Akka's wheel wakes a thread at each tick, also at rest: nothing here needs it more often. One thread for each way of the sockets.
-    // Gossip and Akka's own heartbeats run at half their default rate: no failover waits for them.
-    // A connection on which nothing comes is given up soon: after a cut of a minute the kernel tries an old one again only a minute later.
-    // Each speaks on a connection of its own. Once a peer has called, Akka never reads its own connection to that peer again: a peer that
-    // went on speaking there, its call having timed out, would not be heard for as long as both live.
-    // No batching: it keeps answers back until a read is complete, and TLS never says so of a greeting that came amid its handshake.
-    // No pooling: the pool's first block has 16 MiB, for a few small messages a second.
+    // Our tuning of Akka:
+    // <list type="bullet">
+    // <item>The scheduler ticks slowly, because each tick wakes a thread. Inbound and outbound sockets get one thread each.</item>
+    // <item>Gossip and Akka's heartbeats run at half their default rate, because no failover waits for them.</item>
+    // <item>A silent connection is dropped early. After a minute's outage, the kernel would retransmit only a minute later.</item>
+    // <item>Passive connections are off. Once a peer has connected, Akka stops reading its own connection to that peer. If the peer's
+    // attempt timed out and it kept writing to the old connection, it would never be heard again.</item>
+    // <item>Batching is off. It holds answers until a read completes, which TLS never signals for data that came during its
+    // handshake.</item>
+    // <item>Pooling is off, because the pool's first block takes 16 MiB for a few small messages a second.</item>
+    // </list>
     private static readonly Config Tuning = ConfigurationFactory.ParseString("""
         akka {
           loglevel = ERROR
@@ -58,13 +65,14 @@ internal static class ClusterAkkaConfig
         }
         """);
 
-    /// <summary>The configuration of a life.</summary>
-    public static Config Of(ClusterSystemSettings site, Incarnation life)
+    /// <summary>The configuration for one session.</summary>
+    public static Config Of(ClusterSystemSettings settings, Incarnation incarnation)
     {
         // enable-pooling does not reach accepted connections. They use DotNetty's default, which only this variable changes.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
-        var listen = site.Listen;
-        string[] roles = [site.IsHost ? "host" : "witness", $"{NameRole}{site.Self}", $"{RunRole}{site.Run}", $"{LifeRole}{life.Number}"];
+        var listen = settings.Listen;
+        var role = settings.IsHost ? "host" : "witness";
+        string[] roles = [role, $"{NameRole}{settings.Self}", $"{RunRole}{settings.Run}", $"{LifeRole}{incarnation.Number}"];
         var ours = ConfigurationFactory.ParseString($$"""
             akka {
               loggers = ["{{typeof(AkkaLog).AssemblyQualifiedName}}"]
@@ -93,18 +101,18 @@ internal static class ClusterAkkaConfig
             }
             """);
         return ours
-            .WithFallback(site.Akka.Length > 0 ? ConfigurationFactory.ParseString(site.Akka) : Config.Empty)
+            .WithFallback(settings.Akka.Length > 0 ? ConfigurationFactory.ParseString(settings.Akka) : Config.Empty)
             .WithFallback(Tuning)
-            // With what a singleton's managers say to each other: serializers are bound when the system is made.
+            // The singleton managers' serializers must be configured when the system is created.
             .WithFallback(ClusterSingleton.DefaultConfig());
     }
 
-    /// <summary>Where a member's system of a line is found.</summary>
-    public static Akka.Actor.Address AddressOf(long line, IPEndPoint listen) =>
-        new("akka.ssl.tcp", NameOf(line), IsV6(listen) ? $"[{listen.Address}]" : $"{listen.Address}", listen.Port);
+    /// <summary>The Akka address of a member in a generation of the management cluster.</summary>
+    public static Akka.Actor.Address AddressOf(long generation, IPEndPoint listen) =>
+        new("akka.ssl.tcp", NameOf(generation), IsV6(listen) ? $"[{listen.Address}]" : $"{listen.Address}", listen.Port);
 
-    /// <summary>The line is part of the system's name: members of two lines cannot exchange a word.</summary>
-    public static string NameOf(long line) => $"site-{line}";
+    /// <summary>The system's name contains the generation, so members of different generations cannot communicate.</summary>
+    public static string NameOf(long generation) => $"site-{generation}";
 
     private static bool IsV6(IPEndPoint at) => at.AddressFamily == AddressFamily.InterNetworkV6;
 }

@@ -5,30 +5,31 @@ using ActorHa.Configuration;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>
-/// The certificates of one life, and whether they are good. With bad ones no life begins: it would only be refused by everybody.
-/// Renewed files are noticed, and the next life has them.
+/// The certificates of one <see cref="ClusterSession"/>. No session starts with invalid ones, which every peer would refuse. A renewal of
+/// the files ends the session, and the next one loads them.
 /// </summary>
 internal sealed class ClusterCertificates : IDisposable
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
-    private readonly ClusterSystemSettings _site;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private readonly ClusterSystemSettings _settings;
     private readonly string _stamp;
     private long _looked = Stopwatch.GetTimestamp();
 
-    private ClusterCertificates(ClusterSystemSettings site, ClusterTrust trust, string stamp) =>
-        (_site, Trust, _stamp) = (site, trust, stamp);
+    private ClusterCertificates(ClusterSystemSettings settings, ClusterTrust trust, string stamp) =>
+        (_settings, Trust, _stamp) = (settings, trust, stamp);
 
-    /// <summary>The certificate, and whom it believes.</summary>
+    /// <summary>This member's certificate and the trusted CAs.</summary>
     public ClusterTrust Trust { get; }
 
-    /// <summary>Reads the files; null with the reason where they are of no use.</summary>
-    public static (ClusterCertificates? Papers, string Because) Read(ClusterSystemSettings site, TlsFiles files)
+    /// <summary>Reads the files. If they cannot be used, it returns null and the reason.</summary>
+    public static (ClusterCertificates? Certificates, string Because) Read(ClusterSystemSettings settings, TlsFiles files)
     {
         try
         {
             var stamp = Stamp(files);
             var trust = ClusterTrust.Load(files);
-            if (trust.WhyNot(trust.Own, KeyValuePair.Create(site.Self, site.Listen)) is not { } bad) return (new(site, trust, stamp), "");
+            if (trust.WhyNot(trust.Own, KeyValuePair.Create(settings.Self, settings.Listen)) is not { } bad)
+                return (new(settings, trust, stamp), "");
             trust.Dispose();
             return (null, $"{files.CertificateFile} is {bad}");
         }
@@ -38,15 +39,15 @@ internal sealed class ClusterCertificates : IDisposable
         }
     }
 
-    /// <summary>Why the life with these has to end; null while it may go on.</summary>
+    /// <summary>Why the session that uses these certificates must end; null if it may go on.</summary>
     public string? WhyOver()
     {
         if (Trust.Own.NotAfter < DateTime.Now) return "this member's certificate has expired";
-        if (Stopwatch.GetElapsedTime(_looked) < LookAgain) return null;
+        if (Stopwatch.GetElapsedTime(_looked) < CheckInterval) return null;
         _looked = Stopwatch.GetTimestamp();
-        if (_site.Tls is not { } files || Stamp(files) == _stamp) return null;
-        // Half written ones, or bad ones, are left alone while the old ones are good.
-        var (renewed, _) = Read(_site, files);
+        if (_settings.Tls is not { } files || Stamp(files) == _stamp) return null;
+        // Half-written or invalid files are ignored while the old certificate is valid.
+        var (renewed, _) = Read(_settings, files);
         renewed?.Dispose();
         return renewed is null ? null : "this member's certificate was renewed";
     }

@@ -9,18 +9,18 @@ using Akka.Serialization;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>
-/// The tenants' messages as JSON, each named by its manifest. What another version says and this one does not know is dropped by Akka with
-/// a warning; the connection stays.
+/// Serializes the messages of cluster services as JSON, each named by its manifest. Akka drops an unknown message from another version
+/// with a warning, and keeps the connection.
 /// </summary>
 public sealed class ClusterSerializer : SerializerWithStringManifest
 {
-    /// <summary>Goes over the wire with each message, and never changes.</summary>
+    /// <summary>The serializer's ID. It is sent with each message, and must never change.</summary>
     public const int Number = 7411;
 
     private readonly FrozenDictionary<string, Type> _types;
     private readonly FrozenDictionary<Type, string> _manifests;
 
-    /// <summary>For these kinds.</summary>
+    /// <summary>Creates a serializer for these message types.</summary>
     public ClusterSerializer(ExtendedActorSystem system, IReadOnlyCollection<ClusterMessageType> kinds)
         : base(system)
     {
@@ -31,7 +31,7 @@ public sealed class ClusterSerializer : SerializerWithStringManifest
     /// <inheritdoc/>
     public override int Identifier => Number;
 
-    /// <summary>Brings the kinds to a system.</summary>
+    /// <summary>The setup that registers these message types with an actor system.</summary>
     public static SerializationSetup SetupOf(IReadOnlyCollection<ClusterMessageType> kinds) => SerializationSetup.Create(system =>
     [
         SerializerDetails.Create("site", new ClusterSerializer(system, kinds), [.. kinds.Select(k => k.Type)]),

@@ -10,39 +10,39 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>One life of the site system: an actor system of this process, in one line. Whoever made it ends it.</summary>
+/// <summary>One run of the management cluster's actor system, in one generation. Its creator must dispose it.</summary>
 internal sealed class ClusterSession : IAsyncDisposable
 {
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(5);
 
-    private readonly ClusterSystemSettings _site;
+    private readonly ClusterSystemSettings _settings;
     private readonly ActorSystem _actors;
     private readonly Cluster _cluster;
     private readonly TaskCompletionSource<string> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<Done> _mayEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Starts it: it listens, and is in no cluster yet.</summary>
+    /// <summary>Starts the actor system, which listens but has not joined yet.</summary>
     public ClusterSession(
-        ClusterSystemSettings site,
+        ClusterSystemSettings settings,
         ClusterTrust trust,
-        long line,
-        Incarnation life,
+        long generation,
+        Incarnation incarnation,
         IReadOnlyCollection<IClusterService> services,
         ILogger log)
     {
-        (_site, Line) = (site, line);
-        CertificateValidationCallback isOne = (shown, _, _, _, _) => trust.WhyNot(shown, site.Members) is null;
+        (_settings, Line) = (settings, generation);
+        CertificateValidationCallback isMember = (shown, _, _, _, _) => trust.WhyNot(shown, settings.Members) is null;
         _actors = ActorSystems.Start(
-            ClusterAkkaConfig.NameOf(line),
-            ClusterAkkaConfig.Of(site, life),
+            ClusterAkkaConfig.NameOf(generation),
+            ClusterAkkaConfig.Of(settings, incarnation),
             new AkkaLogSetup(log),
             ClusterSerializer.SetupOf([.. services.SelectMany(t => t.Messages)]),
-            new DotNettySslSetup(trust.Own, suppressValidation: false, requireMutualAuthentication: true, isOne));
+            new DotNettySslSetup(trust.Own, suppressValidation: false, requireMutualAuthentication: true, isMember));
         _cluster = Cluster.Get(_actors);
         try
         {
-            Furnish(services);
+            StartServices(services);
         }
         catch
         {
@@ -51,13 +51,13 @@ internal sealed class ClusterSession : IAsyncDisposable
         }
     }
 
-    /// <summary>The line that it belongs to.</summary>
+    /// <summary>The generation of the management cluster.</summary>
     public long Line { get; }
 
-    /// <summary>Why it is of no use any more; does not end while it is.</summary>
+    /// <summary>Completes with the reason when the session can no longer be used.</summary>
     public Task<string> Ended => _ended.Task;
 
-    /// <summary>Whether it was let into the cluster.</summary>
+    /// <summary>Whether this member has been accepted into the cluster.</summary>
     public bool IsIn => _cluster.SelfMember.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
     /// <summary>Members of the cluster that are reached, this one included.</summary>
@@ -70,20 +70,20 @@ internal sealed class ClusterSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Lives that are in the cluster and cannot be reached.</summary>
+    /// <summary>The sessions of other members that are in the cluster but unreachable.</summary>
     public IEnumerable<(UniqueAddress At, ClusterPeer Who)> Unreachable =>
         _cluster.State.Unreachable.Select(m => (m.UniqueAddress, ClusterPeer.Of(m.Roles)));
 
-    /// <summary>Forms the cluster of this line.</summary>
+    /// <summary>Forms a new cluster with this member as its first node.</summary>
     public void Found() => _cluster.Join(_cluster.SelfAddress);
 
-    /// <summary>Asks others to be let in. Never ourselves: then there would be two clusters.</summary>
+    /// <summary>Sends join requests. The list must not include this member, which could otherwise form a second cluster.</summary>
     public void Ask(IEnumerable<MemberName> members) => _cluster.JoinSeedNodes([.. members.Select(m => AddressOf(m)!)]);
 
-    /// <summary>That life is over: the cluster goes on without it.</summary>
+    /// <summary>Removes a session that has ended from the cluster.</summary>
     public void Down(UniqueAddress member) => _cluster.Down(member.Address);
 
-    /// <summary>Takes leave of the others, within a bound: who goes without a word stays unreachable to them until it is back.</summary>
+    /// <summary>Leaves the cluster, with a timeout. A member that exits without leaving counts as unreachable until it returns.</summary>
     public async Task LeaveAsync()
     {
         _mayEnd.TrySetResult(Done.Instance);
@@ -95,28 +95,28 @@ internal sealed class ClusterSession : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await Task.WhenAny(_actors.Terminate(), Task.Delay(EndWithin));
 
-    private void Furnish(IReadOnlyCollection<IClusterService> services)
+    private void StartServices(IReadOnlyCollection<IClusterService> services)
     {
-        // A handshake that fails on a connection of ours would end the whole system: one peer that dies amid it, or has another program on
-        // its port. Akka begins with this phase of its shutdown, and there it waits for our word.
+        // Akka shuts the whole system down when an outbound handshake fails, as when the peer dies or another program has its port. This
+        // task blocks the first phase of that shutdown until LeaveAsync allows it.
         CoordinatedShutdown.Get(_actors).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "ends by our word only", () => _mayEnd.Task);
         _actors.WhenTerminated.ContinueWith(_ => _ended.TrySetResult("it ended by itself"), TaskScheduler.Default);
         _cluster.RegisterOnMemberRemoved(() => _ended.TrySetResult("the others have removed this member"));
-        _actors.ActorOf(Props.Create(() => new Ear(_ended)), "ear");
-        var room = new ClusterContext(_actors, _cluster, _site.Self, AddressOf);
+        _actors.ActorOf(Props.Create(() => new QuarantineListener(_ended)), "ear");
+        var room = new ClusterContext(_actors, _cluster, _settings.Self, AddressOf);
         foreach (var service in services) service.MoveIn(room);
     }
 
     private Address? AddressOf(MemberName member)
     {
-        if (member == _site.Self) return _cluster.SelfAddress;
-        return _site.Peers.TryGetValue(member, out IPEndPoint? at) ? ClusterAkkaConfig.AddressOf(Line, at) : null;
+        if (member == _settings.Self) return _cluster.SelfAddress;
+        return _settings.Peers.TryGetValue(member, out IPEndPoint? at) ? ClusterAkkaConfig.AddressOf(Line, at) : null;
     }
 
-    /// <summary>Hears that the others will have nothing to do with this life any more: it was downed while it slept.</summary>
-    private sealed class Ear : ReceiveActor
+    /// <summary>Ends the session when the others have quarantined it, as after it was downed during a stall.</summary>
+    private sealed class QuarantineListener : ReceiveActor
     {
-        public Ear(TaskCompletionSource<string> ended)
+        public QuarantineListener(TaskCompletionSource<string> ended)
         {
             Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
             Receive<ThisActorSystemQuarantinedEvent>(_ => ended.TrySetResult("the others have removed this member"));

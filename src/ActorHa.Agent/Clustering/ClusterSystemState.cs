@@ -5,22 +5,25 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>How the site system stands on this member.</summary>
-/// <param name="Line">The number of the cluster that it is in, or asks to be let into; 0 = none.</param>
-/// <param name="WhyNot">Why it is in no cluster; empty = it is in one.</param>
-/// <param name="Peers">Of each other member why its site system is not reached; empty = it is. Who is missing was not tried.</param>
+/// <summary>The state of the management cluster, as this member sees it.</summary>
+/// <param name="Line">The generation that this member is in or is joining; 0 = none.</param>
+/// <param name="WhyNot">Why this member has not joined; empty = it has.</param>
+/// <param name="Peers">Why each peer is unreachable; empty = it is reachable. Peers that were not tried are absent.</param>
 public sealed record ClusterSystemState(long Line, string WhyNot, ImmutableSortedDictionary<MemberName, string> Peers)
 {
     /// <summary>This member is in the cluster of all members.</summary>
     public bool IsIn => WhyNot.Length == 0;
 
-    /// <summary>Who is apart, and since when by <see cref="Stopwatch"/>: this member if it is in none, else who is not reached.</summary>
+    /// <summary>
+    /// The unreachable peers, or this member itself if it has not joined, each with the <see cref="Stopwatch"/> timestamp when that
+    /// began.
+    /// </summary>
     public ImmutableSortedDictionary<MemberName, long> Apart { get; init; } = ImmutableSortedDictionary<MemberName, long>.Empty;
 
-    /// <summary>In no cluster.</summary>
+    /// <summary>The state of a member that has not joined.</summary>
     public static ClusterSystemState Out(string because) => new(0, because, ImmutableSortedDictionary<MemberName, string>.Empty);
 
-    /// <summary>For the log.</summary>
+    /// <summary>Describes the state for the log.</summary>
     public override string ToString()
     {
         var there = Peers.Where(p => p.Value.Length == 0).Select(p => p.Key).ToList();
@@ -30,7 +33,7 @@ public sealed record ClusterSystemState(long Line, string WhyNot, ImmutableSorte
     }
 }
 
-/// <summary>Keeps the newest state for whoever looks, and tells the log what is news.</summary>
+/// <summary>Publishes the management cluster's state to other threads, and logs its changes.</summary>
 internal sealed class ClusterStateReporter(MemberName self, ILogger log)
 {
     private volatile ClusterSystemState _now = ClusterSystemState.Out("not started yet");

@@ -6,7 +6,9 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>This member's certificate, and whom it believes: certificates of our own authority that name a member or its address.</summary>
+/// <summary>
+/// Holds this member's certificate and checks those of peers, which must come from our CA and name a member or its address.
+/// </summary>
 public sealed class ClusterTrust : IDisposable
 {
     private readonly X509Certificate2Collection _authorities = [];
@@ -17,7 +19,7 @@ public sealed class ClusterTrust : IDisposable
     public X509Certificate2 Own { get; }
 
     /// <summary>Reads the files as they are now.</summary>
-    /// <exception cref="CryptographicException">They are no certificates, or the key is another one's.</exception>
+    /// <exception cref="CryptographicException">The files hold no certificates, or the key does not match.</exception>
     /// <exception cref="IOException">They cannot be read.</exception>
     public static ClusterTrust Load(TlsFiles files)
     {
@@ -34,7 +36,7 @@ public sealed class ClusterTrust : IDisposable
         }
     }
 
-    /// <summary>What a certificate is instead of one of these members'; null when it is.</summary>
+    /// <summary>Describes what is wrong with a certificate; null if it is valid for one of these members.</summary>
     public string? WhyNot(X509Certificate2? shown, params IEnumerable<KeyValuePair<MemberName, IPEndPoint>> members)
     {
         if (shown is null) return "no certificate";

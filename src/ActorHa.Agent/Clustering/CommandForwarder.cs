@@ -7,34 +7,34 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>Asks a member whether it takes an order now.</summary>
+/// <summary>Asks a member for a ticket with which to forward a command.</summary>
 public sealed record TicketRequested;
 
-/// <summary>It does: one order, soon.</summary>
+/// <summary>Permits one forwarded command within the next few seconds.</summary>
 public sealed record Turn(string Ticket);
 
-/// <summary>An order as it was given at another member's socket.</summary>
+/// <summary>A command as it was received at another member's socket.</summary>
 public sealed record CommandForwarded(string Ticket, string Path, string Json);
 
-/// <summary>What became of it.</summary>
-/// <param name="Accepted">It is in the journal.</param>
+/// <summary>The outcome of a forwarded command.</summary>
+/// <param name="Accepted">Whether the command was accepted.</param>
 /// <param name="Because">Why, or why not.</param>
 /// <param name="Index">The entry.</param>
-/// <param name="Elsewhere">Refused for what this member is or lacks: another one may take it.</param>
+/// <param name="Elsewhere">The refusal concerns only this member, so another one may accept the command.</param>
 public sealed record CommandDecided(bool Accepted, string Because, long? Index, bool Elsewhere);
 
 /// <summary>
-/// An order that is given at any member takes effect where it can: what this one refuses for what it is or lacks (a host cannot switch
-/// itself off, a member without a majority records nothing) is handed to another, which decides it as if it were given there.
+/// Forwards a command that this member cannot carry out: a host cannot power itself off, and a member without quorum can record nothing.
+/// The receiver decides the command as if it had been given there.
 /// <para>
-/// It goes on to the next member only when one has said that nothing was done. Silence is no such word: it may have been done, and that is
-/// what people are told. Each order needs a ticket that its taker gave a moment before, for one use: nothing is done late, or twice.
+/// The next member is tried only after an explicit refusal. After a timeout, the operator is told that the outcome is unknown. Each
+/// command needs a fresh single-use ticket from its receiver, so it is never executed late or twice.
 /// </para>
 /// </summary>
-/// <param name="gateway">Where orders are decided here.</param>
-/// <param name="read">Reads an order by its path.</param>
-/// <param name="site">How the site system stands.</param>
-/// <param name="isHost">Whether a member is a host: of two that could take an order the host does, which reads the fence devices.</param>
+/// <param name="gateway">Decides commands on this member.</param>
+/// <param name="read">Parses a command from its API path and JSON body.</param>
+/// <param name="site">Returns the management cluster's state.</param>
+/// <param name="isHost">Whether a member is a host. Hosts are tried first, because they read the fence devices.</param>
 public sealed class CommandForwarder(
     CommandGateway gateway,
     Func<string, string, Command> read,
@@ -43,24 +43,24 @@ public sealed class CommandForwarder(
 {
     private const string Name = "orders";
 
-    /// <summary>An operator's text may be long; more than Akka takes is never sent.</summary>
-    private const int MostChars = 20_000;
+    /// <summary>Longer commands are not forwarded, because they could exceed the size limit of Akka's messages.</summary>
+    private const int MaxChars = 20_000;
 
     /// <summary>
-    /// Never among them: <c>fence confirm</c> and <c>journal accept</c>. There a person vouches for what the cluster cannot know, by what
-    /// this very member has shown; and where a host that lives refuses to be called dead, no other may be asked.
+    /// The commands that may be forwarded. Never add <c>fence confirm</c> or <c>journal accept</c>: with those an operator vouches for a
+    /// fact, based on what this member has shown. If a running host refuses to be confirmed as off, no other member may be asked.
     /// </summary>
-    private static readonly FrozenSet<string> Handed = new[]
+    private static readonly FrozenSet<string> ForwardablePaths = new[]
     {
         ApiContract.Power, ApiContract.FenceDrill, ApiContract.Vm, ApiContract.Maintenance, ApiContract.Standby, ApiContract.HostRelease,
         ApiContract.WatchdogDrill, ApiContract.PauseChecks,
         ApiContract.ClusterStop, ApiContract.ClusterStart,
     }.ToFrozenSet();
 
-    // Together less than the 10 s for which actorha waits.
-    private static readonly TimeSpan TurnWithin = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan DecidedWithin = TimeSpan.FromSeconds(8);
-    private volatile ClusterContext? _room;
+    // The two timeouts add up to less than the 10 s for which <c>actorha</c> waits.
+    private static readonly TimeSpan TicketTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DecisionTimeout = TimeSpan.FromSeconds(8);
+    private volatile ClusterContext? _context;
     private volatile bool _wasSentConfiguration;
 
     /// <summary>No agent forwards a configuration, so somebody else has a member's certificate.</summary>
@@ -76,41 +76,41 @@ public sealed class CommandForwarder(
     ];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Clerk(this)), Name);
-        _room = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
+        _context = context;
     }
 
-    /// <summary>Has an order decided: here, or where it can be.</summary>
-    /// <exception cref="TimeoutException">Nobody knows what became of it: it may have been done.</exception>
+    /// <summary>Has a command decided on this member, or else on one that can carry it out.</summary>
+    /// <exception cref="TimeoutException">The outcome is unknown: the command may have been executed.</exception>
     public async Task<CommandResult> GiveAsync(string path, string json, Command command)
     {
         var here = await gateway.DecideAsync(command);
         var own = CommandGateway.ResultOf(here);
-        if (!here.Elsewhere || !Handed.Contains(path) || json.Length > MostChars) return own;
+        if (!here.Elsewhere || !ForwardablePaths.Contains(path) || json.Length > MaxChars) return own;
         var now = site();
         if (!now.IsIn)
             return own with { Because = $"{own.Because} (this member is not in the management cluster, so it cannot forward the command)" };
         var why = new List<string>();
-        var turns = await Task.WhenAll(now.Peers.Select(p => TurnAsync(p.Key, p.Value)));
-        foreach (var turn in turns.OrderByDescending(t => isHost(t.Member)))
+        var offers = await Task.WhenAll(now.Peers.Select(p => RequestTicketAsync(p.Key, p.Value)));
+        foreach (var offer in offers.OrderByDescending(t => isHost(t.Member)))
         {
-            var there = turn.Ticket is { } ticket
-                ? await HandAsync(turn.Member, new CommandForwarded(ticket, path, json))
-                : new CommandDecided(false, turn.WhyNot, null, Elsewhere: true);
-            if (!there.Elsewhere) return new CommandResult(there.Accepted, there.Because, there.Index) { DecidedBy = turn.Member.Value };
-            why.Add($"{turn.Member}: {there.Because}");
+            var there = offer.Ticket is { } ticket
+                ? await ForwardAsync(offer.Member, new CommandForwarded(ticket, path, json))
+                : new CommandDecided(false, offer.WhyNot, null, Elsewhere: true);
+            if (!there.Elsewhere) return new CommandResult(there.Accepted, there.Because, there.Index) { DecidedBy = offer.Member.Value };
+            why.Add($"{offer.Member}: {there.Because}");
         }
         return own with { Because = $"{own.Because} ({string.Join("; ", why)})" };
     }
 
-    private async Task<(MemberName Member, string? Ticket, string WhyNot)> TurnAsync(MemberName member, string away)
+    private async Task<(MemberName Member, string? Ticket, string WhyNot)> RequestTicketAsync(MemberName member, string away)
     {
         if (away.Length > 0) return (member, null, away);
         try
         {
-            return (member, (await _room!.Find(member, Name)!.Ask<Turn>(new TicketRequested(), TurnWithin)).Ticket, "");
+            return (member, (await _context!.Find(member, Name)!.Ask<Turn>(new TicketRequested(), TicketTimeout)).Ticket, "");
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -118,11 +118,11 @@ public sealed class CommandForwarder(
         }
     }
 
-    private async Task<CommandDecided> HandAsync(MemberName member, CommandForwarded order)
+    private async Task<CommandDecided> ForwardAsync(MemberName member, CommandForwarded forwarded)
     {
         try
         {
-            return await _room!.Find(member, Name)!.Ask<CommandDecided>(order, DecidedWithin);
+            return await _context!.Find(member, Name)!.Ask<CommandDecided>(forwarded, DecisionTimeout);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -130,11 +130,11 @@ public sealed class CommandForwarder(
         }
     }
 
-    private async Task AnswerAsync(CommandForwarded order, IActorRef asker)
+    private async Task AnswerAsync(CommandForwarded forwarded, IActorRef asker)
     {
         try
         {
-            var answer = await gateway.DecideAsync(read(order.Path, order.Json));
+            var answer = await gateway.DecideAsync(read(forwarded.Path, forwarded.Json));
             var result = CommandGateway.ResultOf(answer);
             asker.Tell(new CommandDecided(result.Accepted, result.Because, result.Index, answer.Elsewhere));
         }
@@ -144,37 +144,37 @@ public sealed class CommandForwarder(
         }
         catch (TimeoutException)
         {
-            // It may still be recorded. Who asks has given up, and says so.
+            // The command may still be recorded. Its sender has timed out too, and reports that.
         }
     }
 
-    /// <summary>Takes what others hand over.</summary>
-    private sealed class Clerk : ReceiveActor
+    /// <summary>Issues tickets, and receives forwarded commands.</summary>
+    private sealed class Responder : ReceiveActor
     {
-        private static readonly TimeSpan Soon = TimeSpan.FromSeconds(3);
-        private readonly Dictionary<string, long> _turns = [];
+        private static readonly TimeSpan TicketLifetime = TimeSpan.FromSeconds(3);
+        private readonly Dictionary<string, long> _tickets = [];
 
-        public Clerk(CommandForwarder orders)
+        public Responder(CommandForwarder forwarder)
         {
-            Receive<TicketRequested>(_ => Sender.Tell(new Turn(Give())));
-            Receive<CommandForwarded>(order =>
+            Receive<TicketRequested>(_ => Sender.Tell(new Turn(IssueTicket())));
+            Receive<CommandForwarded>(forwarded =>
             {
-                var isInTime = _turns.Remove(order.Ticket, out var given) && Stopwatch.GetElapsedTime(given) < Soon;
-                if (order.Path == ApiContract.ConfigApply) orders._wasSentConfiguration = true;
+                var isInTime = _tickets.Remove(forwarded.Ticket, out var given) && Stopwatch.GetElapsedTime(given) < TicketLifetime;
+                if (forwarded.Path == ApiContract.ConfigApply) forwarder._wasSentConfiguration = true;
                 if (!isInTime) Refuse("it came too late", elsewhere: true);
-                else if (!Handed.Contains(order.Path)) Refuse($"{order.Path} cannot be forwarded", elsewhere: false);
-                else _ = orders.AnswerAsync(order, Sender);
+                else if (!ForwardablePaths.Contains(forwarded.Path)) Refuse($"{forwarded.Path} cannot be forwarded", elsewhere: false);
+                else _ = forwarder.AnswerAsync(forwarded, Sender);
             });
         }
 
         private void Refuse(string why, bool elsewhere) => Sender.Tell(new CommandDecided(false, why, null, elsewhere));
 
-        private string Give()
+        private string IssueTicket()
         {
-            foreach (var (old, given) in _turns.ToList())
-                if (Stopwatch.GetElapsedTime(given) > Soon) _turns.Remove(old);
+            foreach (var (old, given) in _tickets.ToList())
+                if (Stopwatch.GetElapsedTime(given) > TicketLifetime) _tickets.Remove(old);
             var ticket = Guid.NewGuid().ToString("N");
-            _turns[ticket] = Stopwatch.GetTimestamp();
+            _tickets[ticket] = Stopwatch.GetTimestamp();
             return ticket;
         }
     }

@@ -4,18 +4,18 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>Where a life begins.</summary>
-/// <param name="Line">The line that it belongs to.</param>
-/// <param name="Founder">This member has begun that line: it forms the cluster, and the others ask it.</param>
+/// <summary>The generation of the management cluster that a session joins.</summary>
+/// <param name="Line">The generation's number.</param>
+/// <param name="Founder">Whether this member forms the cluster, which the others then join.</param>
 internal sealed record ClusterGeneration(long Line, bool Founder);
 
-/// <summary>This member's hand on the register.</summary>
+/// <summary>Reads and writes the register in etcd through which members agree on the management cluster's generation.</summary>
 internal sealed class GenerationRegistry(MemberName self, ISiteRegister register)
 {
     private const int Tries = 3;
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
 
-    /// <summary>The newest line, or the next one where nobody is in it. Null: nobody answered.</summary>
+    /// <summary>Returns the newest generation, or founds the next if that is empty. Returns null if etcd does not answer.</summary>
     public async Task<ClusterGeneration?> FindAsync(CancellationToken cancel)
     {
         for (var tries = 0; tries < Tries; tries++)
@@ -25,18 +25,18 @@ internal sealed class GenerationRegistry(MemberName self, ISiteRegister register
             if (step != GenerationStep.Begin)
                 return await SayAsync(SiteClaim.None, cancel) ? new ClusterGeneration(now.Line, Founder: false) : null;
             if (await BeginAsync(now.Line, now.Line + 1, cancel) is { } begun) return begun;
-            // Another was first: it is in the newest line now.
+            // Another member has founded the generation first, so the register is read again.
         }
         return null;
     }
 
-    /// <summary>Begins a line; null where another was first.</summary>
-    public async Task<ClusterGeneration?> BeginAsync(long after, long line, CancellationToken cancel) =>
-        await register.BeginAsync(after, line, self, TimeLimit, cancel) ? new ClusterGeneration(line, Founder: true) : null;
+    /// <summary>Founds a generation; null if another member was first.</summary>
+    public async Task<ClusterGeneration?> BeginAsync(long after, long generation, CancellationToken cancel) =>
+        await register.BeginAsync(after, generation, self, TimeLimit, cancel) ? new ClusterGeneration(generation, Founder: true) : null;
 
-    /// <summary>The register; null when nobody answered.</summary>
+    /// <summary>Reads the register; null if etcd does not answer.</summary>
     public Task<SiteRegister?> ReadAsync(CancellationToken cancel) => register.ReadAsync(TimeLimit, cancel);
 
-    /// <summary>Says where this member is.</summary>
+    /// <summary>Records which generation this member is in.</summary>
     public Task<bool> SayAsync(SiteClaim claim, CancellationToken cancel) => register.SayAsync(self, claim, TimeLimit, cancel);
 }

@@ -3,45 +3,45 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>What a member does that no one has let in yet.</summary>
+/// <summary>The next step of a member that has not joined the management cluster yet.</summary>
 public enum GenerationStep
 {
-    /// <summary>It goes on asking the others of this line.</summary>
+    /// <summary>Keep asking the members of this generation.</summary>
     Ask,
 
-    /// <summary>The newest line is another one by now: it goes there.</summary>
+    /// <summary>Switch to the generation that is now the newest.</summary>
     Follow,
 
-    /// <summary>Nobody is in the newest line who could let it in: it begins the next.</summary>
+    /// <summary>Found the next generation, because no member of the newest one could accept a join.</summary>
     Begin,
 }
 
 /// <summary>
-/// The one rule by which exactly one cluster is formed, in whatever order members start: the newest line counts, and another is begun only
-/// where nobody is left in it. It rests on a time-out, and may: nothing that must be safe hangs on it.
+/// Makes the members form exactly one management cluster, in whatever order they start. All join the newest generation, and another is
+/// founded only when that is abandoned. A timeout is enough here, because safety does not depend on this cluster.
 /// </summary>
 public static class GenerationRules
 {
-    /// <summary>Decides.</summary>
+    /// <summary>Decides the next step.</summary>
     /// <param name="self">This member.</param>
-    /// <param name="line">The line that it asks to be let into.</param>
-    /// <param name="first">The register as it was when it began to ask.</param>
+    /// <param name="generation">The generation that this member is trying to join.</param>
+    /// <param name="first">The register at the first attempt.</param>
     /// <param name="now">The register now.</param>
-    /// <param name="watched">So much time lies between the two that each living member has written its pulse.</param>
-    /// <param name="reached">Whose site system answers here.</param>
+    /// <param name="watched">Whether every running member has had time to write a quorum probe between the two readings.</param>
+    /// <param name="reached">The peers that this member can connect to.</param>
     public static GenerationStep Next(
-        MemberName self, long line, SiteRegister first, SiteRegister now, bool watched, IReadOnlySet<MemberName> reached)
+        MemberName self, long generation, SiteRegister first, SiteRegister now, bool watched, IReadOnlySet<MemberName> reached)
     {
-        if (now.Line != line) return GenerationStep.Follow;
-        if (line == 0) return GenerationStep.Begin;
-        var inside = now.Claims.Where(c => c.Key != self && c.Value.Line == line).ToList();
+        if (now.Line != generation) return GenerationStep.Follow;
+        if (generation == 0) return GenerationStep.Begin;
+        var inside = now.Claims.Where(c => c.Key != self && c.Value.Line == generation).ToList();
         if (inside.Count == 0) return GenerationStep.Begin;
         if (!watched) return GenerationStep.Ask;
-        // Who died took its claim with it; its pulse stands still.
+        // A dead member's claim stays in the register, but its quorum probe no longer changes.
         var living = inside.Where(c => now.Pulses.GetValueOrDefault(c.Key) != first.Pulses.GetValueOrDefault(c.Key)).ToList();
         if (living.Count == 0) return GenerationStep.Begin;
         if (living.Exists(c => reached.Contains(c.Key))) return GenerationStep.Ask;
-        // Somebody is in it whom nobody here reaches: its line is left to it only where it has as much company as we would have.
+        // The generation has running members, but none is reachable. A new one is founded only if it would be larger.
         var ours = 1 + reached.Count(m => !living.Exists(c => c.Key == m));
         return ours > living.Max(c => c.Value.Company) ? GenerationStep.Begin : GenerationStep.Ask;
     }

@@ -5,52 +5,49 @@ using Akka.Cluster;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>
-/// Something that lives in the site system: a service of this member for the others, or a cluster singleton. Its module adds it to
-/// <c>AgentContext.ClusterServices</c>; its actors are created again each time the system starts.
+/// A service that runs in the management cluster, on each member or as a singleton. Its module adds it to
+/// <c>AgentContext.ClusterServices</c>, and its actors are created again in each session.
 /// <para>
-/// The system may end at any time, and all its actors with it: what must outlast that (a queue, an outbox) is kept by the tenant itself,
-/// outside. What must happen once only is an entry in the journal; a singleton only saves work, and for a while there may be two of it.
+/// A session may end at any time, so lasting state such as an outbox must be kept outside the actors. A singleton only saves work, and
+/// two may run for a while. Anything that must happen only once needs a journal entry.
 /// </para>
 /// <code>
-/// public void MoveIn(ClusterContext room)
-/// {
-///     var one = ClusterSingletonManagerSettings.Create(room.Actors);
-///     room.Actors.ActorOf(ClusterSingletonManager.Props(Props.Create(() =&gt; new Notifier(queue)), one), "notices");
-/// }
+/// var settings = ClusterSingletonManagerSettings.Create(context.Actors);
+/// context.Actors.ActorOf(ClusterSingletonManager.Props(Props.Create(() =&gt; new Notifier(queue)), settings), "notices");
 /// </code>
 /// </summary>
 public interface IClusterService
 {
-    /// <summary>What it says to its like on other members. Messages that no tenant names are refused where they are sent.</summary>
+    /// <summary>The message types that the service exchanges with other members. An undeclared type cannot be sent.</summary>
     IEnumerable<ClusterMessageType> Messages { get; }
 
     /// <summary>
-    /// Starts its actors. Called once in each life, before this member is let into the cluster, on no actor's thread; what it throws ends
-    /// this life.
+    /// Starts the service's actors. It is called once in each session, before the join and outside any actor. An exception ends the
+    /// session.
     /// </summary>
-    void MoveIn(ClusterContext room);
+    void MoveIn(ClusterContext context);
 }
 
 /// <summary>
-/// A kind of message between members. Its manifest goes over the wire and never changes its meaning: another form is another one
-/// (<c>status/2</c>), and is sent only when every member reads it. Fields are JSON's: a new one is optional, an unknown one is ignored.
+/// A type of message between members. Its manifest never changes its meaning: an incompatible form gets a new one (<c>status/2</c>), and
+/// is sent only when every member can read it. New JSON fields are optional, and unknown ones are ignored.
 /// </summary>
-/// <param name="Manifest">As <c>status/1</c>.</param>
+/// <param name="Manifest">The name on the wire, such as <c>status/1</c>.</param>
 /// <param name="Type">The record; it holds data only, no references to actors.</param>
 public sealed record ClusterMessageType(string Manifest, Type Type)
 {
-    /// <summary>Names a kind.</summary>
+    /// <summary>Declares a message type.</summary>
     public static ClusterMessageType Of<T>(string manifest) where T : class => new(manifest, typeof(T));
 }
 
-/// <summary>One life of the site system, as its tenants see it.</summary>
-/// <param name="Actors">Akka's face of it.</param>
+/// <summary>Gives a cluster service access to the current session.</summary>
+/// <param name="Actors">The session's actor system.</param>
 /// <param name="Cluster">The cluster of all members. Roles: <c>host</c> or <c>witness</c>.</param>
 /// <param name="Self">This member.</param>
-/// <param name="AddressOf">Where a member's system is found, whether it is there or not; null = no such member.</param>
+/// <param name="AddressOf">Returns a member's Akka address, even if it is down; null = no such member.</param>
 public sealed record ClusterContext(ActorSystem Actors, Cluster Cluster, MemberName Self, Func<MemberName, Address?> AddressOf)
 {
-    /// <summary>An actor that another member's tenant has started under this name.</summary>
+    /// <summary>Selects a top-level actor on another member.</summary>
     public ActorSelection? Find(MemberName member, string actor) =>
         AddressOf(member) is { } at ? Actors.ActorSelection(new RootActorPath(at) / "user" / actor) : null;
 }

@@ -8,16 +8,16 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>What this member says of itself, to whoever asks.</summary>
+/// <summary>Builds this member's status report for the other members.</summary>
 /// <param name="version">Version of the agent.</param>
-/// <param name="known">What the mind knows.</param>
-/// <param name="store">Figures of this member's etcd.</param>
+/// <param name="known">Returns the decision loop's state.</param>
+/// <param name="store">The metrics of this member's etcd.</param>
 /// <param name="certificate">Its certificate's file; null = it has none.</param>
 public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, IStoreFigures store, string? certificate)
 {
     private readonly long _began = Stopwatch.GetTimestamp();
 
-    /// <summary>What keeps others from starting VMs on this host; null on a witness.</summary>
+    /// <summary>The state of this host's hypervisor hooks; null on a witness.</summary>
     public Func<HooksDto?> Hooks { get; set; } = () => null;
 
     /// <summary>What the checks of this machine have found; null before they have run.</summary>
@@ -32,12 +32,12 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
     /// <summary>The address of its dashboard for other machines.</summary>
     public string? Dashboard { get; set; }
 
-    /// <summary>The word now.</summary>
+    /// <summary>Builds the current report.</summary>
     public OwnWordDto Say()
     {
         var runs = (long)Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
         var etcd = store.Now is { } s ? new StoreDto(s.Version, s.Leads, Round(s.Sync), Round(s.SlowSync), s.Bytes) : null;
-        var word = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks())
+        var report = new OwnWordDto(version, runs, [], [], etcd, CertificateEnds(), [], Hooks())
         {
             Findings = Findings(),
             Bridges = Bridges,
@@ -45,7 +45,7 @@ public sealed class LocalStatusProvider(string version, Func<Snapshot?> known, I
             Lacks = Lacks(),
             Dashboard = Dashboard,
         };
-        return known()?.View is not { } view ? word : word with
+        return known()?.View is not { } view ? report : report with
         {
             Hears = [.. view.Peers.Where(p => p.Value.IsHeard).Select(p => p.Key.Value)],
             Checks = [.. view.Protections.Select(p => Check(p.Key, p.Value, view.Now))],

@@ -6,35 +6,35 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>Asks a member for its own word.</summary>
+/// <summary>Asks a member for its status report.</summary>
 public sealed record StatusRequested;
 
-/// <summary>One view of the whole site from any member: each is asked for its own word, and who is silent is named.</summary>
+/// <summary>Collects the status reports of all members, and says why any is missing.</summary>
 /// <param name="self">This member.</param>
-/// <param name="own">Its word.</param>
-/// <param name="known">What the mind knows.</param>
-/// <param name="site">How the site system stands.</param>
-/// <param name="hasCertificate">Without one it is in no cluster, and that is no fault.</param>
+/// <param name="own">Builds this member's report.</param>
+/// <param name="known">Returns the decision loop's state.</param>
+/// <param name="site">Returns the management cluster's state.</param>
+/// <param name="hasCertificate">A member without a certificate never joins, and raises no alarm for that.</param>
 public sealed class MemberStatusCollector(
     MemberName self, LocalStatusProvider own, Func<Snapshot?> known, Func<ClusterSystemState> site, bool hasCertificate) : IClusterService
 {
     private const string Name = "word";
 
-    // With the time that the command itself takes, an answer within a second whoever is dead.
+    // This timeout lets <c>actorha status</c> answer within a second even if a member is dead.
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(60);
-    private static readonly Version First = new(0, 2, 0);
-    private volatile ClusterContext? _room;
+    private static readonly TimeSpan AlarmAfter = TimeSpan.FromSeconds(60);
+    private static readonly Version FirstReportingVersion = new(0, 2, 0);
+    private volatile ClusterContext? _context;
 
     /// <inheritdoc/>
     public IEnumerable<ClusterMessageType> Messages =>
         [ClusterMessageType.Of<StatusRequested>("word-asked/1"), ClusterMessageType.Of<OwnWordDto>("word/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Speaker(own)), Name);
-        _room = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(own)), Name);
+        _context = context;
     }
 
     /// <summary>Asks all members of the configuration at once.</summary>
@@ -43,22 +43,22 @@ public sealed class MemberStatusCollector(
         var now = site();
         var state = known()?.State ?? ClusterState.Empty;
         var members = state.Config.Hosts.Keys.Concat(state.Config.Witnesses).Concat(now.Peers.Keys).Append(self).Distinct().Order();
-        var words = await Task.WhenAll(members.Select(m => AskAsync(m, now, state)));
-        return new SiteDto(now.IsIn, now.WhyNot, words, [.. Alarms()]);
+        var reports = await Task.WhenAll(members.Select(m => AskAsync(m, now, state)));
+        return new SiteDto(now.IsIn, now.WhyNot, reports, [.. Alarms()]);
     }
 
-    /// <summary>Members that live, and yet are not together: what people want to know of them, or from there, does not arrive.</summary>
+    /// <summary>One alarm for each member that is running but has stayed outside the management cluster.</summary>
     public IEnumerable<AlarmDto> Alarms()
     {
         var now = site();
-        if (known() is not { } engine || !hasCertificate) yield break;
+        if (known() is not { } snapshot || !hasCertificate) yield break;
         foreach (var (member, since) in now.Apart)
         {
             var time = Stopwatch.GetElapsedTime(since);
-            // Of who is not heard other alarms tell; who is being upgraded comes by itself.
-            var isLiving = member == self || engine.View.Peer(member).IsHeard;
-            if (time < Long || !isLiving || IsOld(engine.State, member)) continue;
-            if (engine.View.HasJustReturned(member, Long)) continue;
+            // A silent member has other alarms, and a member of an old version will join after its upgrade.
+            var isLiving = member == self || snapshot.View.Peer(member).IsHeard;
+            if (time < AlarmAfter || !isLiving || IsOld(snapshot.State, member)) continue;
+            if (snapshot.View.HasJustReturned(member, AlarmAfter)) continue;
             var why = member == self ? now.WhyNot : now.Peers[member];
             yield return AlarmKind.NotInSite.Raise(
                 $"{member} is running but has been outside the management cluster for {time.TotalSeconds:0} s: {why}", $"{member}");
@@ -66,11 +66,11 @@ public sealed class MemberStatusCollector(
     }
 
     private static bool IsOld(ClusterState state, MemberName member) =>
-        state.Agents.TryGetValue(member, out var run) && run.Version < First;
+        state.Agents.TryGetValue(member, out var run) && run.Version < FirstReportingVersion;
 
     private async Task<MemberWordDto> AskAsync(MemberName member, ClusterSystemState now, ClusterState state)
     {
-        if (member == self) return Said(member, own.Say());
+        if (member == self) return Reported(member, own.Say());
         var version = state.Agents.TryGetValue(member, out var run) ? $"{run.Version}" : "";
         MemberWordDto None(string why) => new(member.Value, version, why);
         if (IsOld(state, member)) return None($"version {version} does not send status reports");
@@ -79,7 +79,7 @@ public sealed class MemberStatusCollector(
         if (!now.IsIn) return None("this member is not in the management cluster");
         try
         {
-            return Said(member, await _room!.Find(member, Name)!.Ask<OwnWordDto>(new StatusRequested(), TimeLimit));
+            return Reported(member, await _context!.Find(member, Name)!.Ask<OwnWordDto>(new StatusRequested(), TimeLimit));
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -87,10 +87,10 @@ public sealed class MemberStatusCollector(
         }
     }
 
-    private static MemberWordDto Said(MemberName member, OwnWordDto word) => new(member.Value, word.Version, "", word);
+    private static MemberWordDto Reported(MemberName member, OwnWordDto report) => new(member.Value, report.Version, "", report);
 
-    private sealed class Speaker : ReceiveActor
+    private sealed class Responder : ReceiveActor
     {
-        public Speaker(LocalStatusProvider own) => Receive<StatusRequested>(_ => Sender.Tell(own.Say()));
+        public Responder(LocalStatusProvider own) => Receive<StatusRequested>(_ => Sender.Tell(own.Say()));
     }
 }

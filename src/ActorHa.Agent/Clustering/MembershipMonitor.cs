@@ -7,28 +7,31 @@ using Akka.Cluster;
 
 namespace ActorHa.Agent.Clustering;
 
-/// <summary>What a member does while it is in the cluster: it says so, downs who is proven gone, and goes where a newer line is.</summary>
+/// <summary>
+/// Runs while this member is in the management cluster. It records that in etcd, removes members that are proven gone, and ends the
+/// session when a newer generation appears.
+/// </summary>
 internal sealed class MembershipMonitor(
-    ClusterSystemSettings site,
-    ClusterSession life,
+    ClusterSystemSettings settings,
+    ClusterSession session,
     ClusterCertificates certificates,
-    GenerationRegistry claims,
+    GenerationRegistry registry,
     Func<Snapshot?> known,
-    ClusterStateReporter voice)
+    ClusterStateReporter reporter)
 {
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Compare = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan TryAgain = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RegisterInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<UniqueAddress, long> _silent = [];
     private readonly HashSet<UniqueAddress> _downed = [];
     private ImmutableSortedDictionary<MemberName, string> _away = ImmutableSortedDictionary<MemberName, string>.Empty;
-    private SiteClaim? _said;
+    private SiteClaim? _recordedClaim;
     private long _compared;
     private long _tried;
-    private Task _trial = Task.CompletedTask;
+    private Task _probe = Task.CompletedTask;
 
-    /// <summary>Ends with the reason why this life is over.</summary>
+    /// <summary>Runs until the session must end, and returns the reason.</summary>
     public async Task<string> UntilOverAsync(CancellationToken stop)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -36,23 +39,24 @@ internal sealed class MembershipMonitor(
         {
             while (true)
             {
-                var there = life.Reached;
-                DownTheDead([.. life.Unreachable]);
-                AskWhy(there, over.Token);
-                voice.Say(
-                    new ClusterSystemState(life.Line, "", site.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
-                if (await CompareAsync(new SiteClaim(life.Line, there.Count), stop) is { } newer) return newer;
-                await Task.WhenAny(life.Ended, Task.Delay(Look, stop));
+                var there = session.Reached;
+                DownTheDead([.. session.Unreachable]);
+                ProbeUnreachable(there, over.Token);
+                reporter.Say(
+                    new ClusterSystemState(
+                        session.Line, "", settings.Peers.Keys.ToImmutableSortedDictionary(p => p, p => WhyAway(there, p))));
+                if (await CompareAsync(new SiteClaim(session.Line, there.Count), stop) is { } newer) return newer;
+                await Task.WhenAny(session.Ended, Task.Delay(CheckInterval, stop));
                 if (stop.IsCancellationRequested) return "the agent stops";
-                if (life.Ended.IsCompleted) return await life.Ended;
+                if (session.Ended.IsCompleted) return await session.Ended;
                 if (certificates.WhyOver() is { } bad) return bad;
             }
         }
         finally
         {
-            // It uses this life's certificate.
+            // The probe uses this session's certificate, and must end before that is disposed.
             await over.CancelAsync();
-            await Task.WhenAny(_trial);
+            await Task.WhenAny(_probe);
         }
     }
 
@@ -64,43 +68,43 @@ internal sealed class MembershipMonitor(
         {
             _silent.TryAdd(at, Stopwatch.GetTimestamp());
             if (DowningPolicy.WhyOver(now.State, now.View, who, Stopwatch.GetElapsedTime(_silent[at])) is not { } why) continue;
-            if (_downed.Add(at)) voice.Downed(who.Member, why);
-            life.Down(at);
+            if (_downed.Add(at)) reporter.Downed(who.Member, why);
+            session.Down(at);
         }
     }
 
     private string WhyAway(IReadOnlySet<MemberName> there, MemberName peer) =>
         there.Contains(peer) ? "" : _away.GetValueOrDefault(peer, "not reached");
 
-    /// <summary>Tries now and then who is not reached, for people: Akka knows only that it is silent. Nothing waits for it.</summary>
-    private void AskWhy(IReadOnlySet<MemberName> there, CancellationToken over)
+    /// <summary>Probes unreachable peers in the background to give the operator a reason, which Akka does not know.</summary>
+    private void ProbeUnreachable(IReadOnlySet<MemberName> there, CancellationToken over)
     {
         _away = _away.RemoveRange(there);
-        var away = site.Peers.Where(p => !there.Contains(p.Key)).ToDictionary();
+        var away = settings.Peers.Where(p => !there.Contains(p.Key)).ToDictionary();
         var isNews = !away.Keys.All(_away.ContainsKey);
-        if (!_trial.IsCompleted || away.Count == 0) return;
-        if (!isNews && Stopwatch.GetElapsedTime(_tried) < TryAgain) return;
+        if (!_probe.IsCompleted || away.Count == 0) return;
+        if (!isNews && Stopwatch.GetElapsedTime(_tried) < ProbeInterval) return;
         _tried = Stopwatch.GetTimestamp();
-        _trial = TryAsync();
+        _probe = TryAsync();
 
         async Task TryAsync()
         {
             var tried = await TlsProbe.TryAllAsync(certificates.Trust, away, over);
-            // Sound, and yet not in: it may be on its way.
+            // A peer that passes the probe may be about to join.
             _away = tried.ToImmutableSortedDictionary(t => t.Key, t => t.Value.Length > 0 ? t.Value : "not joined yet");
         }
     }
 
-    /// <summary>Says in the register where this member is, when that has changed, and looks there now and then.</summary>
+    /// <summary>Updates this member's claim in the register, and checks periodically for a newer generation.</summary>
     private async Task<string?> CompareAsync(SiteClaim claim, CancellationToken stop)
     {
-        if (claim != _said && await claims.SayAsync(claim, stop)) _said = claim;
-        if (_compared != 0 && Stopwatch.GetElapsedTime(_compared) < Compare) return null;
+        if (claim != _recordedClaim && await registry.SayAsync(claim, stop)) _recordedClaim = claim;
+        if (_compared != 0 && Stopwatch.GetElapsedTime(_compared) < RegisterInterval) return null;
         _compared = Stopwatch.GetTimestamp();
-        if (await claims.ReadAsync(stop) is not { } now) return null;
-        if (now.Line > life.Line) return $"management cluster {now.Line} was formed in the meantime";
-        // etcd was put back to an older state: the members that are here are the cluster all the same.
-        if (now.Line < life.Line && await claims.BeginAsync(now.Line, life.Line, stop) is not null) _said = null;
+        if (await registry.ReadAsync(stop) is not { } now) return null;
+        if (now.Line > session.Line) return $"management cluster {now.Line} was formed in the meantime";
+        // etcd was restored from a backup. The running cluster stays, and registers its generation again.
+        if (now.Line < session.Line && await registry.BeginAsync(now.Line, session.Line, stop) is not null) _recordedClaim = null;
         return null;
     }
 }

@@ -9,15 +9,15 @@ namespace ActorHa.Agent.Clustering;
 /// </summary>
 public sealed class NoSilentDowning : IDowningProvider
 {
-    /// <summary>Akka makes it by its name, and calls it so.</summary>
+    /// <summary>Akka calls this constructor by reflection.</summary>
     public NoSilentDowning(ActorSystem system, Cluster cluster)
     {
-        // It concludes nothing, so it needs neither.
+        // This provider downs no member, so it needs neither argument.
     }
 
-    /// <summary>A proof needs no margin.</summary>
+    /// <summary>Zero, because <see cref="DowningPolicy"/> has already decided that the member is gone.</summary>
     public TimeSpan DownRemovalMargin => TimeSpan.Zero;
 
-    /// <summary>No actor.</summary>
+    /// <summary>Null, because this provider has no actor.</summary>
     public Props DowningActorProps => null!;
 }

@@ -34,7 +34,7 @@ internal static class RestrictedSerializers
         public override object FromBinary(byte[] bytes, string manifest) => throw Refusal(identifier);
     }
 
-    /// <summary>Only what finds an actor, and the heartbeats of Akka's remote watcher.</summary>
+    /// <summary>Accepts only the messages that identify an actor, and the heartbeats of Akka's remote watcher.</summary>
     private sealed class Miscellaneous(ExtendedActorSystem actors, MiscMessageSerializer inner) : SerializerWithStringManifest(actors)
     {
         public override int Identifier => 16;
@@ -47,7 +47,7 @@ internal static class RestrictedSerializers
             manifest is "ID" or "AID" or "AR" or "RWHB" or "RWHR" ? inner.FromBinary(bytes, manifest) : throw Refusal(manifest);
     }
 
-    /// <summary>Only what watches an actor.</summary>
+    /// <summary>Accepts only the messages of Akka's death watch.</summary>
     private sealed class Watching(ExtendedActorSystem actors, SystemMessageSerializer inner) : Serializer(actors)
     {
         public override int Identifier => 22;

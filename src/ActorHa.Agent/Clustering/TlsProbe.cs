@@ -8,8 +8,8 @@ using ActorHa.Core;
 namespace ActorHa.Agent.Clustering;
 
 /// <summary>
-/// Tries a peer's port as Akka would, before Akka does: whether it is the peer that listens there, and whether it believes us. Akka itself
-/// only says that a handshake failed, to the log.
+/// Connects to a peer's port as Akka would, to find out whether the peer listens there and trusts our certificate. Akka itself only logs
+/// that a handshake has failed.
 /// </summary>
 public static class TlsProbe
 {
@@ -18,7 +18,7 @@ public static class TlsProbe
     // With TLS 1.3 our side is done before the other has looked at our certificate: a refusal comes a moment later.
     private static readonly TimeSpan Refusal = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Tries all at once. What is wrong with each; an empty text = it is sound.</summary>
+    /// <summary>Probes all peers in parallel. Returns each peer's fault, or an empty text if it has none.</summary>
     public static async Task<IReadOnlyDictionary<MemberName, string>> TryAllAsync(
         ClusterTrust trust, IReadOnlyDictionary<MemberName, IPEndPoint> peers, CancellationToken cancel)
     {
@@ -65,7 +65,7 @@ public static class TlsProbe
         }
     }
 
-    /// <summary>A sound peer waits for our first word; one that refuses us hangs up.</summary>
+    /// <summary>A peer that accepts our certificate waits for data, and one that refuses it closes the connection.</summary>
     private static async Task<bool> IsRefusedAsync(SslStream stream, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -90,7 +90,7 @@ public sealed class AgentHost : IHostedService, IAsyncDisposable
         _background = Task.WhenAll(_background, ExitOnFailureAsync());
     }
 
-    /// <summary>An agent that has failed announces nothing: what it would say may be wrong as well.</summary>
+    /// <summary>Announces the stop to the cluster, unless the agent has failed, in which case its state cannot be trusted.</summary>
     public Task StopAsync(CancellationToken cancellationToken) =>
         ExitCode == 0 ? new GracefulStop(_agent, _cluster.Host, _systemd).RunAsync() : Task.CompletedTask;
 

@@ -6,15 +6,15 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>The drivers that an agent works with. Tests put decorated ones here: nothing of that is in what ships.</summary>
+/// <summary>The drivers that an agent works with. Tests wrap them to inject faults, so the shipped agent needs no such code.</summary>
 /// <param name="Journal">The journal.</param>
-/// <param name="Register">Where the members' site systems find each other.</param>
-/// <param name="Figures">How this member's own part of the journal's store does.</param>
-/// <param name="Probe">Asks peers' other processes.</param>
+/// <param name="Register">The register through which members form the management cluster.</param>
+/// <param name="Figures">The metrics of etcd.</param>
+/// <param name="Probe">Checks whether a peer's etcd answers.</param>
 /// <param name="Hypervisor">Null on a witness.</param>
 /// <param name="MakeDevice">Makes fence devices.</param>
 /// <param name="StoreJobs">Background jobs that maintain the journal's store, by name.</param>
-/// <param name="Dispose">Ends what the drivers hold.</param>
+/// <param name="Dispose">Disposes the drivers.</param>
 /// <param name="MakeWatchdog">Makes this host's watchdog; null on a witness.</param>
 public sealed record AgentParts(
     IJournalStore Journal,

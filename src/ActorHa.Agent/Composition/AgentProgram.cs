@@ -15,7 +15,9 @@ namespace ActorHa.Agent.Composition;
 /// <summary>Starts an agent from its file. Tests start it with other parts.</summary>
 public static class AgentProgram
 {
-    /// <summary>Runs until SIGTERM or SIGINT. 0: stopped; 2: bad file or arguments; 3: cannot run here; 70, 71: the agent was wrong.</summary>
+    /// <summary>
+    /// Runs until SIGTERM or SIGINT. Exit codes: 0 stopped, 2 bad file or arguments, 3 cannot run here, 70 internal failure, 71 stalled.
+    /// </summary>
     public static async Task<int> RunAsync(string[] args, Func<MemberSettings, ILoggerFactory, AgentParts> build)
     {
         if (args is not ["--config", var file])
@@ -49,7 +51,8 @@ public static class AgentProgram
             foreach (var error in e.Errors) Console.Error.WriteLine(PlainText.Of(error.ToString()));
             return 2;
         }
-        catch (Exception e) when (e is HostLockException or IOException or InvalidDataException or UnauthorizedAccessException or FormatException or System.Net.Sockets.SocketException or CryptographicException or ArgumentException)
+        catch (Exception e) when (e is HostLockException or IOException or InvalidDataException or UnauthorizedAccessException
+            or FormatException or System.Net.Sockets.SocketException or CryptographicException or ArgumentException)
         {
             Console.Error.WriteLine($"actorha-agent: {PlainText.Of(e.Message)}");
             return 3;
@@ -58,18 +61,18 @@ public static class AgentProgram
 
     private static IHost Build(MemberSettings settings, MemberIdentity who, Func<MemberSettings, ILoggerFactory, AgentParts> build)
     {
-        // Empty: no appsettings.json is looked for below the working directory, which is "/" for a service, nor watched.
+        // The default builder would search and watch the working directory, which is "/" for a service, for appsettings.json.
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging
             .SetMinimumLevel(LevelOf(settings.Log.Level))
             .AddFilter("Microsoft", LogLevel.Warning)
-            // What keeps it from starting is said in one line by our caller.
+            // RunAsync prints a failure to start in one line.
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
             .AddConsole(o => o.FormatterName = LineFormatter.Called)
             .AddConsoleFormatter<LineFormatter, ConsoleFormatterOptions>();
         var systemd = new SystemdNotifier();
         builder.Services.AddSingleton<ISystemdNotifier>(systemd);
-        // By the socket that it gave us: whoever started us on its behalf (a wrapper, a container) may have another name.
+        // systemd is detected by its notification socket, because the parent process may be a wrapper or a container.
         if (systemd.IsEnabled) builder.Services.AddSingleton<IHostLifetime, SystemdLifetime>();
         // Guests take their time to shut down. The hand-over has its own bound, and tells systemd how much longer it takes.
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = Timeout.InfiniteTimeSpan);

@@ -3,8 +3,8 @@ using ActorHa.Ports;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>What a host that goes down still owns.</summary>
-/// <param name="HandsOff">Nothing is stopped or given up: maintenance, or no majority is left that could record it.</param>
+/// <summary>The VMs that a host still owns while it shuts down.</summary>
+/// <param name="HandsOff">True in maintenance and without quorum, when the cluster stops and releases no VM.</param>
 /// <param name="Vms">Its VMs, each with the time for its guest's own shutdown.</param>
 public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan Grace)> Vms)
 {
@@ -20,7 +20,7 @@ public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan 
     /// <summary>How long it may take until all have stopped.</summary>
     public TimeSpan LongestTime => MigrationTime + OrderTime + SendTime + Vms.Select(vm => vm.Grace).DefaultIfEmpty().Max();
 
-    /// <summary>What a host owns by what its mind knows.</summary>
+    /// <summary>Reads a host's VMs from the decision loop's state.</summary>
     public static OwnedVms By(MemberName host, ClusterState s, View v) =>
         new(
             s.Maintenance is not null || !v.Quorate,
@@ -33,38 +33,39 @@ public sealed record OwnedVms(bool HandsOff, IReadOnlyList<(VmName Vm, TimeSpan 
 }
 
 /// <summary>
-/// A host that goes down gives its VMs up before its agent ends, for then the init system signals their processes, and QEMU ends at once
-/// without a word to its guest. Where nothing can be given up (no majority, maintenance) the guests are asked all the same.
+/// Keeps the agent of a host that is shutting down alive until its VMs are released. After the agent exits, the init system signals QEMU,
+/// which quits without shutting its guest down. If no release can be recorded (no quorum, or maintenance), this class shuts the guests
+/// down itself.
 /// </summary>
-/// <param name="look">What is still owned; null where the journal was never read.</param>
+/// <param name="look">Returns the VMs that are still owned; null if the journal was never read.</param>
 /// <param name="hypervisor">Null on a witness.</param>
-/// <param name="wait">Told each second how much longer the init system must have patience.</param>
+/// <param name="wait">Called every second to extend the init system's stop timeout.</param>
 /// <param name="time">Monotonic clock.</param>
 public sealed class HandOver(Func<OwnedVms?> look, IHypervisor? hypervisor, Action<TimeSpan> wait, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan More = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Extension = TimeSpan.FromSeconds(30);
 
-    /// <summary>Beyond the longest grace: a kill, a search, a flush, an entry, and the grace of one that was just starting.</summary>
-    private static readonly TimeSpan Beyond = TimeSpan.FromSeconds(60);
+    /// <summary>Added to the longest stop-grace, for a kill, a scan, a flush, a journal entry, and a VM that was just starting.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(60);
 
-    /// <summary>Ends when nothing is owned any more, when the guests have ended, or when all have had their time.</summary>
+    /// <summary>Completes when all VMs are released, their guests have stopped, or the time is up.</summary>
     /// <param name="accepted">Whether it is recorded that this host leaves.</param>
     public async Task RunAsync(bool accepted)
     {
         var began = time.GetTimestamp();
-        var most = Beyond + (look()?.LongestTime ?? default);
+        var limit = Margin + (look()?.LongestTime ?? default);
         TimeSpan Past() => time.GetElapsedTime(began);
         if (accepted)
         {
-            await UntilAsync(() => !IsAwaited() || Past() > most);
-            if (Past() > most) return;
+            await UntilAsync(() => !IsAwaited() || Past() > limit);
+            if (Past() > limit) return;
         }
         if (hypervisor is null || look() is not { Vms: var left }) return;
         var ends = left.Select(v => hypervisor.StopAsync(v.Vm, v.Grace, CancellationToken.None)).ToArray();
-        // A majority that has come back may still record that they are given up: then nobody needs a proof that this host is off.
-        await UntilAsync(() => (ends.All(e => e.IsCompleted) && !(accepted && IsAwaited())) || Past() > most + most);
+        // If the quorum returns, the releases can still be recorded, and this host need not be fenced.
+        await UntilAsync(() => (ends.All(e => e.IsCompleted) && !(accepted && IsAwaited())) || Past() > limit + limit);
     }
 
     private bool IsAwaited() => look() is { HandsOff: false } and ({ Vms.Count: > 0 } or { SendTime.Ticks: > 0 });
@@ -76,7 +77,7 @@ public sealed class HandOver(Func<OwnedVms?> look, IHypervisor? hypervisor, Acti
         {
             if (told is not { } t || time.GetElapsedTime(t) > Second)
             {
-                wait(More);
+                wait(Extension);
                 told = time.GetTimestamp();
             }
             await Task.Delay(Pause, time);

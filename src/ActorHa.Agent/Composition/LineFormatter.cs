@@ -7,15 +7,15 @@ using Microsoft.Extensions.Logging.Console;
 namespace ActorHa.Agent.Composition;
 
 /// <summary>
-/// One message, one line of the log, in UTC: <c>2026-01-31T12:00:00.000Z info: quorum[100] #42 …</c>. Texts of guests, devices and people
-/// stand in it, and a terminal obeys some characters: they become blanks here, whoever wrote them.
+/// Writes each log message as one line, in UTC: <c>2026-01-31T12:00:00.000Z info: quorum<see cref="100"/> #42 …</c>. Control characters
+/// become blanks, because messages contain text from guests, devices and users.
 /// </summary>
 public sealed class LineFormatter() : ConsoleFormatter(Called)
 {
-    /// <summary>Its name among the formatters.</summary>
+    /// <summary>The name under which the formatter is registered.</summary>
     public const string Called = "line";
 
-    private const int Longest = 16_000;
+    private const int MaxLength = 16_000;
 
     /// <inheritdoc/>
     public override void Write<TState>(in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
@@ -23,7 +23,7 @@ public sealed class LineFormatter() : ConsoleFormatter(Called)
         var message = logEntry.Formatter(logEntry.State, logEntry.Exception);
         var failure = logEntry.Exception is { } e ? $" {e}" : "";
         var at = DateTime.UtcNow.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        var text = PlainText.Short(message + failure, Longest);
+        var text = PlainText.Short(message + failure, MaxLength);
         textWriter.WriteLine($"{at} {Word(logEntry.LogLevel)}: {logEntry.Category}[{logEntry.EventId.Id}] {text}");
     }
 

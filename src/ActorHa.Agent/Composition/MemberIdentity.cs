@@ -3,13 +3,13 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>Who this agent process is.</summary>
+/// <summary>Identifies this agent process and its machine.</summary>
 /// <param name="Name">The member.</param>
 /// <param name="Cluster">Its cluster.</param>
 /// <param name="IsHost">False for a witness.</param>
 /// <param name="Boot">This boot of this machine.</param>
 /// <param name="Run">This process.</param>
-/// <param name="Macs">Own network addresses.</param>
+/// <param name="Macs">This machine's MAC addresses.</param>
 /// <param name="CanSleep">Why the host could come back from sleep; empty when it cannot.</param>
 /// <param name="Version">The agent's version.</param>
 public sealed record MemberIdentity(

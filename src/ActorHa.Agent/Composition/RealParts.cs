@@ -15,10 +15,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Composition;
 
-/// <summary>The drivers that ship, for a member's settings: no other part of the agent knows them.</summary>
+/// <summary>Creates the production drivers from a member's settings.</summary>
 public static class RealParts
 {
-    /// <summary>Makes them. Nothing is asked of the world yet.</summary>
+    /// <summary>Creates the drivers, which contact nothing yet.</summary>
     public static AgentParts Build(MemberSettings settings, ILoggerFactory logs)
     {
         var own = new EtcdEndpoint(settings.Name, settings.Etcd.Endpoint);
@@ -65,8 +65,8 @@ public static class RealParts
     }
 
     /// <summary>
-    /// Only where <c>actorha member</c> changes the members, and the machine has an etcd of its own. An etcd that was installed by hand may
-    /// run on other machines, or behind other addresses.
+    /// Membership is checked only if <c>actorha member</c> manages etcd, and this machine has its own. A manually installed etcd may run
+    /// on other machines, or behind other addresses.
     /// </summary>
     private static EtcdMembership? MembershipOf(MemberSettings settings, ILogger log)
     {

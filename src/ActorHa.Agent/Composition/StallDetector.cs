@@ -1,20 +1,23 @@
 namespace ActorHa.Agent.Composition;
 
 /// <summary>
-/// Whether the mind is stuck, by looks a second apart. A whole process that slept wakes with an old mind, and whoever looks
-/// first must not end it for that: it is given some looks to turn, of which the last is where a stuck one is as old as allowed.
+/// Detects a stalled decision loop from checks one second apart. A single check is not enough:
+/// 1. The whole process is paused, and resumes.
+/// 2. The check runs before the decision loop does, and finds its last run too old.
+/// 3. The agent would exit although nothing is blocked.
+/// So three checks in a row must fail. They begin early, so that a real stall is still detected on time.
 /// </summary>
-/// <param name="stuckAfter">Age of the mind's last turn at which it counts as stuck.</param>
+/// <param name="stuckAfter">The time without a run after which the decision loop counts as stalled.</param>
 public sealed class StallDetector(TimeSpan stuckAfter)
 {
-    private const int Looks = 3;
-    private readonly TimeSpan _oldAfter = stuckAfter - TimeSpan.FromSeconds(Looks - 1);
-    private int _old;
+    private const int Checks = 3;
+    private readonly TimeSpan _oldAfter = stuckAfter - TimeSpan.FromSeconds(Checks - 1);
+    private int _failedChecks;
 
-    /// <summary>Takes the age of the mind's last turn; true when it was old at several looks in a row.</summary>
+    /// <summary>Takes the time since the decision loop last ran. Returns true if it was too long in three checks in a row.</summary>
     public bool IsStuck(TimeSpan age)
     {
-        _old = age < _oldAfter ? 0 : _old + 1;
-        return _old >= Looks;
+        _failedChecks = age < _oldAfter ? 0 : _failedChecks + 1;
+        return _failedChecks >= Checks;
     }
 }

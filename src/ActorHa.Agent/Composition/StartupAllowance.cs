@@ -1,9 +1,9 @@
 namespace ActorHa.Agent.Composition;
 
 /// <summary>
-/// How long the decision loop has been stalled. A starting agent needs seconds of processor time before and during its first turns. On a
-/// host where it gets little, ending it would only begin that work again, for ever: so in its first minutes the time in which it waited
-/// for a processor does not count. A loop that is blocked waits for none, and is ended as early as ever.
+/// Discounts the time spent waiting for a processor from a stall during the agent's first minutes. A start needs seconds of processor
+/// time, so on an overloaded host the agent would otherwise be restarted for ever. A blocked loop waits for no processor, and is detected
+/// as usual.
 /// </summary>
 /// <param name="waitedForProcessor">How long the process has waited for a processor since this was last asked.</param>
 public sealed class StartupAllowance(Func<TimeSpan> waitedForProcessor)
@@ -13,7 +13,7 @@ public sealed class StartupAllowance(Func<TimeSpan> waitedForProcessor)
     private TimeSpan _looked;
     private TimeSpan _waited;
 
-    /// <summary>The stall that counts.</summary>
+    /// <summary>Returns the length of the stall after the discount.</summary>
     /// <param name="uptime">Since the agent started.</param>
     /// <param name="age">Since the loop's last turn; <see cref="TimeSpan.MaxValue"/> before its first.</param>
     public TimeSpan Stalled(TimeSpan uptime, TimeSpan age)
@@ -21,7 +21,7 @@ public sealed class StartupAllowance(Func<TimeSpan> waitedForProcessor)
         if (uptime >= Startup) return age;
         var passed = uptime - _looked;
         _looked = uptime;
-        // Only the waits since its last turn excuse it.
+        // Only waits since the loop's last run are discounted.
         _waited = age < passed ? TimeSpan.Zero : _waited + Min(waitedForProcessor(), passed);
         var stalled = Min(age, uptime);
         return stalled - Min(_waited, stalled);

@@ -57,7 +57,8 @@ internal sealed class DashboardSource(
     });
 
     /// <summary>
-    /// An open page does not wait for a dead member's answer. The first look after a pause does, rather than show an old one.
+    /// Refreshes the members' reports in the background, so that a dead member delays no open page. Only the first request after a pause
+    /// waits, rather than show old reports.
     /// </summary>
     private void AskMembers()
     {

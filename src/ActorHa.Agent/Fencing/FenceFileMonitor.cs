@@ -14,7 +14,7 @@ public sealed class FenceFileMonitor(Host host, SecretStore secrets, FencePlugs 
 {
     private List<string> _missing = [];
 
-    /// <summary>One look at the files.</summary>
+    /// <summary>Checks the files once.</summary>
     public async Task LookAsync(ClusterConfig config)
     {
         var outdated = plugs.Renew(secrets.Reload());

@@ -4,30 +4,31 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Fencing;
 
 /// <summary>
-/// Carries the order for the watchdog's device out, one step a turn. Before each act that restarts the timer it looks at
-/// the newest order and the clock: between that look and the act it may be paused, and the waiting of the others covers
-/// exactly one such pause (<see cref="WatchdogTiming.Wait"/>).
+/// Applies the newest order to the watchdog device, one step per call. It checks the order and the clock before each action that restarts
+/// the timer. The process may stall between that check and the action, and the other members' wait covers exactly one such stall
+/// (<see cref="WatchdogTiming.Wait"/>).
 /// </summary>
 public sealed class WatchdogController(
     Func<WatchdogConfig, IWatchdogDevice> make, Func<WatchdogOrder> order, Func<Instant> now) : IDisposable
 {
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(10);
 
-    // Longest first: how long the host lives on without an agent when its timer cannot be switched off.
-    private static readonly TimeSpan[] Farewells = [TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(1)];
+    // The timeouts to try, longest first, for a timer that is not needed but cannot be disabled.
+    private static readonly TimeSpan[] IdleTimeouts =
+        [TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(1)];
 
     private IWatchdogDevice? _device;
     private string? _path;
     private WatchdogFacts? _facts;
-    private bool _vetted;
-    private bool _set;
-    private bool _stretched;
+    private bool _isChecked;
+    private bool _isTimeoutSet;
+    private bool _isExtended;
     private string? _fault;
     private Instant? _retryAt;
     private Instant? _lookAt;
     private WatchdogReport _live = WatchdogReport.Closed;
 
-    /// <summary>One step; returns how the device stands after it.</summary>
+    /// <summary>Performs one step, and returns the device's state after it.</summary>
     public WatchdogReport Turn()
     {
         var o = order();
@@ -35,17 +36,18 @@ public sealed class WatchdogController(
         {
             switch (o.Mode)
             {
-                case WatchdogMode.Hold or WatchdogMode.Feed when o.Config is { } config && !_vetted:
+                case WatchdogMode.Hold or WatchdogMode.Feed when o.Config is { } config && !_isChecked:
                     Open(o, config);
                     break;
                 case WatchdogMode.Hold when _device is { } device && _fault is not null:
-                    // Refused, but it runs now: without a promise it may be switched off, and must not reset the host.
+                    // The device is unsuitable, but opening it has started its timer. No member relies on it, so it must not reset the
+                    // host.
                     if (device.Release()) Close();
                     else device.Feed();
                     break;
                 case WatchdogMode.Feed when _device is not null && _fault is not null:
                     break;
-                case WatchdogMode.Hold or WatchdogMode.Feed when _device is { } device && !_set:
+                case WatchdogMode.Hold or WatchdogMode.Feed when _device is { } device && !_isTimeoutSet:
                     Set(device, o);
                     break;
                 case WatchdogMode.Hold or WatchdogMode.Feed when _device is { } device && o.MayFeed(now()):
@@ -56,7 +58,7 @@ public sealed class WatchdogController(
                     else KeepIdle(device);
                     break;
                 case WatchdogMode.Release when o.Config is { } config:
-                    TakeUp(config);
+                    AdoptRunningTimer(config);
                     break;
             }
         }
@@ -67,22 +69,23 @@ public sealed class WatchdogController(
             Fault(e.Message);
         }
         if (_fault is { } fault) return new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, fault);
-        return _set ? _live with { Releases = o.Releases } : WatchdogReport.Closed;
+        return _isTimeoutSet ? _live with { Releases = o.Releases } : WatchdogReport.Closed;
     }
 
     /// <summary>
-    /// The agent ends. Where a promise binds, the timer keeps its time-out; else it is switched off, or given its longest
-    /// time-out, so that a shutdown is not cut short by a reset.
+    /// Closes the device. If other members rely on the timer, it keeps its timeout. Otherwise it is disabled or given its longest
+    /// timeout, so that no reset interrupts a shutdown.
     /// </summary>
     public void Dispose()
     {
         try
         {
-            if (_device is { } device && order().Mode is WatchdogMode.Hold or WatchdogMode.Release && !device.Release()) Stretch(device);
+            if (_device is { } device && order().Mode is WatchdogMode.Hold or WatchdogMode.Release && !device.Release())
+                ExtendTimeout(device);
         }
         catch (WatchdogException)
         {
-            // Nobody is left to whom it could be said; the timer runs on as it did.
+            // The agent is exiting and cannot report this. The timer keeps running.
         }
         _device?.Dispose();
         Forget();
@@ -90,10 +93,14 @@ public sealed class WatchdogController(
 
     private void Open(WatchdogOrder o, WatchdogConfig config)
     {
-        if (_device is null && (now() < _retryAt || !Begin(config, looked => Refusal(config, looked) is { } refused ? throw new WatchdogException(refused) : order().MayFeed(now())))) return;
-        (_vetted, _stretched, _fault) = (true, false, null);
+        if (_device is null)
+        {
+            if (now() < _retryAt) return;
+            if (!Begin(config, facts => MayOpen(config, facts))) return;
+        }
+        (_isChecked, _isExtended, _fault) = (true, false, null);
         if (Refusal(config, _facts!) is { } why) { Fault(why); return; }
-        var (set, runs) = (DeviceTime(o), Runs(_facts!));
+        var (set, runs) = (DeviceTime(o), ExpiriesUntilReset(_facts!));
         string[] parts =
         [
             $"{_path} ({_facts!.Identity})",
@@ -111,36 +118,42 @@ public sealed class WatchdogController(
     }
 
     /// <summary>
-    /// An agent that died here left the timer running, and nothing binds this host now: without us it would reset a healthy
-    /// host. Looked at again and again, so that a device that is missing or in other hands is known before it is needed.
+    /// Takes over a timer that a crashed agent has left running, and that would reset this healthy host. The check is repeated, so that a
+    /// missing or busy device is reported before it is needed.
     /// </summary>
-    private void TakeUp(WatchdogConfig config)
+    private void AdoptRunningTimer(WatchdogConfig config)
     {
-        // A time of its own: a look must not hold up the opening when a VM comes.
+        // This check has its own retry time, so that it does not delay opening the device for a new VM.
         if (now() < _lookAt) return;
         (_fault, _lookAt) = (null, now() + Retry);
         Begin(config, looked => looked.Running && order().Mode == WatchdogMode.Release);
     }
 
     /// <summary>
-    /// Nobody relies on a timer that cannot be switched off. Should this agent die, the next one must have time to come up and to record
-    /// its start, also on a busy host. Who needs the timer again checks and sets it anew.
+    /// Feeds an unneeded timer that cannot be disabled. Its timeout is extended, so that after a crash the next agent has time to start,
+    /// even on a busy host. The device is checked and set again before its next use.
     /// </summary>
     private void KeepIdle(IWatchdogDevice device)
     {
-        (_vetted, _set) = (false, false);
-        if (_stretched) device.Feed();
-        else Stretch(device);
-        _stretched = true;
+        (_isChecked, _isTimeoutSet) = (false, false);
+        if (_isExtended) device.Feed();
+        else ExtendTimeout(device);
+        _isExtended = true;
     }
 
-    private bool Begin(WatchdogConfig config, Func<WatchdogFacts, bool> shall)
+    private bool MayOpen(WatchdogConfig config, WatchdogFacts facts)
+    {
+        if (Refusal(config, facts) is { } refusal) throw new WatchdogException(refusal);
+        return order().MayFeed(now());
+    }
+
+    private bool Begin(WatchdogConfig config, Func<WatchdogFacts, bool> shouldOpen)
     {
         var device = make(config);
         var ours = false;
         try
         {
-            if (!shall(device.Look())) return false;
+            if (!shouldOpen(device.Look())) return false;
             (_facts, _path) = (device.Open(), config.Device);
             return ours = true;
         }
@@ -151,10 +164,10 @@ public sealed class WatchdogController(
         }
     }
 
-    /// <summary>The time-out is set, and read back: others wait by it.</summary>
+    /// <summary>Sets the timeout and reads it back, because the other members' wait depends on it.</summary>
     private void Set(IWatchdogDevice device, WatchdogOrder o)
     {
-        // HPE's comes 9 s before the timeout, and panics the host: one missed second would be enough.
+        // HPE's pretimeout comes 9 s before the timeout and panics the host, so one missed second would be enough.
         if (_facts!.Pretimeout > TimeSpan.Zero)
         {
             if (!order().MayFeed(now())) return;
@@ -172,24 +185,25 @@ public sealed class WatchdogController(
             device.SetTimeout(time);
         }
         var taken = device.ReadTimeout();
-        if (taken == time) _set = true;
+        if (taken == time) _isTimeoutSet = true;
         else Fault(
             $"the device set {taken.TotalSeconds:0} s instead of a timeout of {time.TotalSeconds:0} s: "
             + "configure a timeout that it supports");
     }
 
     /// <summary>
-    /// What was promised is the time after which the host is reset; the next agent gives the device its own part of it again.
+    /// The timeout to set on the device. A feed order carries the total time until the reset, which may span several expiries.
     /// </summary>
     private TimeSpan DeviceTime(WatchdogOrder o) => o.Mode == WatchdogMode.Feed
-        ? TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / Runs(_facts!)))
+        ? TimeSpan.FromSeconds(Math.Floor(o.Timeout.TotalSeconds / ExpiriesUntilReset(_facts!)))
         : o.Timeout;
 
     /// <summary>
-    /// How often its time must run out before it resets the host. Intel's TCO timer only notes the first time: with 10 s it was seen to
+    /// How often the timer must expire before it resets the host. Intel's TCO timer only notes the first expiry: with 10 s it was seen to
     /// leave a host alive for 17 s after its last feeding.
     /// </summary>
-    private static int Runs(WatchdogFacts facts) => facts.Identity.StartsWith("iTCO", StringComparison.OrdinalIgnoreCase) ? 2 : 1;
+    private static int ExpiriesUntilReset(WatchdogFacts facts) =>
+        facts.Identity.StartsWith("iTCO", StringComparison.OrdinalIgnoreCase) ? 2 : 1;
 
     private static string? Refusal(WatchdogConfig config, WatchdogFacts facts) => facts switch
     {
@@ -200,29 +214,31 @@ public sealed class WatchdogController(
             $"{config.Device} ({facts.Identity}) only raises an alarm, and cannot reset the host: run actorha watchdog setup",
         { Nowayout: false } when config.NeedsNowayout =>
             $"{config.Device} ({facts.Identity}) can be disabled by any process: load its driver with nowayout=1, or nowayout = no",
-        { Nowayout: false, MagicClose: false } => $"{config.Device} ({facts.Identity}) stops when its device is closed: an agent that dies would disarm it; load its driver with nowayout=1",
+        { Nowayout: false, MagicClose: false } =>
+            $"{config.Device} ({facts.Identity}) stops when its device is closed: an agent that dies would disarm it; "
+            + "load its driver with nowayout=1",
         _ => null,
     };
 
     private void Fault(string why) => (_fault, _retryAt) = (why, now() + Retry);
 
-    private static void Stretch(IWatchdogDevice device)
+    private static void ExtendTimeout(IWatchdogDevice device)
     {
-        foreach (var farewell in Farewells.TakeWhile(f => f > device.ReadTimeout()))
+        foreach (var timeout in IdleTimeouts.TakeWhile(f => f > device.ReadTimeout()))
         {
             try
             {
-                device.SetTimeout(farewell);
+                device.SetTimeout(timeout);
                 return;
             }
             catch (WatchdogException)
             {
-                // More than this device can: the next shorter one.
+                // The device does not support this timeout, so the next shorter one is tried.
             }
         }
     }
 
-    private void Close() => (_device, _facts, _vetted, _set, _stretched) = (null, null, false, false, false);
+    private void Close() => (_device, _facts, _isChecked, _isTimeoutSet, _isExtended) = (null, null, false, false, false);
 
     private void Forget()
     {

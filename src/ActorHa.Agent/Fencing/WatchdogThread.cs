@@ -5,16 +5,16 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Fencing;
 
 /// <summary>
-/// The watchdog's thread of its own: no actor and no driver call holds it up. It holds a deadline that the mind moves
-/// forward with each committed write; a mind that no longer turns moves nothing.
+/// Feeds the watchdog on a dedicated thread, which no actor or driver can block. It feeds until a deadline that the decision loop extends
+/// with each committed write, so the feeding ends if that loop stalls.
 /// </summary>
 public sealed class WatchdogThread : IDisposable
 {
-    private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly WatchdogController _hand;
-    private readonly Action<WatchdogReport> _say;
+    private readonly WatchdogController _controller;
+    private readonly Action<WatchdogReport> _onReport;
     private readonly ILogger _log;
     private readonly AutoResetEvent _wake = new(false);
     private readonly Thread _thread;
@@ -23,23 +23,23 @@ public sealed class WatchdogThread : IDisposable
 
     /// <summary>Starts the thread; it touches nothing before its first order.</summary>
     /// <param name="make">Makes the device.</param>
-    /// <param name="say">Told when the device stands otherwise than before; called on the thread: hand on and return.</param>
-    /// <param name="now">The clock that orders are given by.</param>
-    /// <param name="log">Where it speaks.</param>
-    public WatchdogThread(Func<WatchdogConfig, IWatchdogDevice> make, Action<WatchdogReport> say, Func<Instant> now, ILogger log)
+    /// <param name="onReport">Called on the watchdog's thread when the device's state changes. It must not block.</param>
+    /// <param name="now">The clock of the orders' deadlines.</param>
+    /// <param name="log">The log.</param>
+    public WatchdogThread(Func<WatchdogConfig, IWatchdogDevice> make, Action<WatchdogReport> onReport, Func<Instant> now, ILogger log)
     {
-        (_say, _log) = (say, log);
-        _hand = new WatchdogController(make, () => Volatile.Read(ref _order), now);
+        (_onReport, _log) = (onReport, log);
+        _controller = new WatchdogController(make, () => Volatile.Read(ref _order), now);
         _thread = new Thread(Run) { Name = "watchdog", IsBackground = true };
         _thread.Start();
     }
 
-    /// <summary>A new order. Any thread; it binds when this returns.</summary>
+    /// <summary>Replaces the order, which is in force when this method returns. Any thread may call it.</summary>
     public void Hold(WatchdogOrder order)
     {
         var before = Interlocked.Exchange(ref _order, order);
         if (before.Mode != order.Mode) WatchdogLog.Ordered(_log, order.Mode, order.Because);
-        // A deadline that has moved on waits for the next turn: it is at most 250 ms away.
+        // A new deadline alone does not wake the thread, whose next step is at most 250 ms away.
         if (before.Mode != order.Mode || order.Mode == WatchdogMode.Hold) _wake.Set();
     }
 
@@ -48,38 +48,38 @@ public sealed class WatchdogThread : IDisposable
     {
         _stop = true;
         _wake.Set();
-        if (!_thread.Join(JoinPatience)) { WatchdogLog.Stuck(_log); return; }
-        _hand.Dispose();
+        if (!_thread.Join(JoinTimeout)) { WatchdogLog.Stuck(_log); return; }
+        _controller.Dispose();
         _wake.Dispose();
     }
 
     private void Run()
     {
-        var said = WatchdogReport.Closed;
+        var reported = WatchdogReport.Closed;
         while (!_stop)
         {
             try
             {
-                var report = _hand.Turn();
-                if (report != said)
+                var report = _controller.Turn();
+                if (report != reported)
                 {
-                    said = report;
+                    reported = report;
                     WatchdogLog.Stands(_log, report.Condition, report.Detail);
-                    _say(report);
+                    _onReport(report);
                 }
             }
-            catch (Exception e) // we are wrong: nothing is fed any more, and the mind is told so
+            catch (Exception e) // This is a bug: stop feeding, and tell the decision loop.
             {
                 WatchdogLog.Failed(_log, e);
-                _say(new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, e.Message));
+                _onReport(new WatchdogReport(WatchdogCondition.Failed, TimeSpan.Zero, e.Message));
                 return;
             }
-            _wake.WaitOne(Every);
+            _wake.WaitOne(Interval);
         }
     }
 }
 
-/// <summary>What the watchdog's thread says. Numbers 320 to 329.</summary>
+/// <summary>The watchdog's log events, numbers 320 to 329.</summary>
 internal static partial class WatchdogLog
 {
     [LoggerMessage(320, LogLevel.Information, "watchdog: {Mode} ({Because})")]

@@ -6,7 +6,7 @@ namespace ActorHa.Agent.Forecasting;
 /// <summary>Turns the core's forecasts into the API's.</summary>
 public static class ForecastMapper
 {
-    /// <summary>What the members' own checks add. No host checks its own fence device.</summary>
+    /// <summary>Extracts the forecast's inputs from the members' status reports. No host checks its own fence device.</summary>
     public static ForecastFacts Facts(ClusterState s, SiteDto? site, IReadOnlyCollection<MemberName> voters)
     {
         var hosts = (site?.Members ?? [])

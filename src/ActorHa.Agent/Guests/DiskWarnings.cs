@@ -3,7 +3,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Guests;
 
-/// <summary>What a host's look at the disks says against a failover, for guests that raise no alarm: stopped and unmanaged ones.</summary>
+/// <summary>Warns of disks that would prevent a failover, for guests that raise no alarm: stopped and unmanaged ones.</summary>
 public static class DiskWarnings
 {
     /// <summary>The findings of <c>actorha doctor</c> for the VMs that have no host.</summary>
@@ -17,7 +17,7 @@ public static class DiskWarnings
             select finding;
     }
 
-    /// <summary>Those for one guest, without the disks that an operator has declared shared.</summary>
+    /// <summary>The findings for one guest, except for disks that an operator has declared shared.</summary>
     internal static IEnumerable<FindingDto> Of(string guest, MemberName host, DiskFacts facts, IReadOnlyList<string> declared)
     {
         const string Declare = "if all hosts reach the same device, list it in the VM's shared-devices";

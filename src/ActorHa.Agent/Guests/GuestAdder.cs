@@ -7,12 +7,12 @@ namespace ActorHa.Agent.Guests;
 /// <summary>Asks a host to protect one of its own guests.</summary>
 public sealed record GuestAddRequested(string Id, string Operator);
 
-/// <summary>Why it has not; null = it has.</summary>
+/// <summary>Says why the guest was not added; null = it was.</summary>
 public sealed record GuestAddAnswered(string? WhyNot);
 
 /// <summary>Lets any member's dashboard protect a guest. Its host reads the definition itself, so a witness supplies only its ID.</summary>
 /// <param name="self">This member.</param>
-/// <param name="addHere">Does it on this host; returns why it failed, or null.</param>
+/// <param name="addHere">Adds a guest of this host; returns why that failed, or null.</param>
 public sealed class GuestAdder(MemberName self, Func<GuestAddRequested, Task<string?>> addHere) : IClusterService
 {
     private const string Name = "guest-add";
@@ -26,10 +26,10 @@ public sealed class GuestAdder(MemberName self, Func<GuestAddRequested, Task<str
         [ClusterMessageType.Of<GuestAddRequested>("guest-add-requested/1"), ClusterMessageType.Of<GuestAddAnswered>("guest-add/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
-        _cluster = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
+        _cluster = context;
     }
 
     /// <summary>Why the guest was not added; null = it was.</summary>

@@ -16,7 +16,7 @@ public sealed class GuestDiskCheck(MemberName self, IUsesStorage storage, TimeSp
         if (DefinitionOf(s, key, files) is not var (guest, definition)) return files;
         try
         {
-            // No VM can have this name, so the look holds up none of theirs.
+            // No VM can have this name, so this check blocks no check of a managed VM.
             var look = storage.LookAtDisksAsync(new(guest.Key), new(guest.Driver, definition), CancellationToken.None);
             var facts = look.WaitAsync(timeout).GetAwaiter().GetResult();
             List<string> warnings = [.. DiskWarnings.Of($"{guest}", self, facts, []).Select(found => $"{found.Problem}; {found.Fix}")];

@@ -18,7 +18,7 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
     private const string Name = "guest-files";
 
     /// <summary>Below the size limit of Akka's messages.</summary>
-    private const int MostBytes = 100_000;
+    private const int MaxBytes = 100_000;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
     private volatile ClusterContext? _cluster;
@@ -31,10 +31,10 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
         [ClusterMessageType.Of<GuestFilesRequested>("guest-files-requested/1"), ClusterMessageType.Of<GuestFilesDto>("guest-files/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
-        _cluster = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(this)), Name);
+        _cluster = context;
     }
 
     /// <summary>The files from a guest's host, with the warnings of the other hosts too.</summary>
@@ -83,7 +83,7 @@ public sealed class GuestFileForwarder(MemberName self, Func<string, GuestFilesD
     private async Task<GuestFilesDto> AnswerAsync(string key)
     {
         var files = await ReadAsync(key);
-        if (Content(key, files).Length > MostBytes)
+        if (Content(key, files).Length > MaxBytes)
             files = GuestFiles.Refused($"its configuration is too large to be sent: run the command on {self}");
         if (Signing() is not var (keys, signer) || !keys.CanSign(signer)) return files;
         return files with { Signature = keys.Sign(signer, Content(key, files)) };

@@ -13,12 +13,12 @@ public sealed partial class NewGuestJob(
     Func<Snapshot?> known, Func<IReadOnlyList<string>, string, CancellationToken, Task<string?>> add, TimeProvider time, ILogger log)
 {
     /// <summary>Keeps the command line short.</summary>
-    private const int MostAtOnce = 100;
+    private const int MaxAtOnce = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     /// <summary>A guest is locked while it is being created or cloned, which takes from seconds to an hour.</summary>
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(10), LongestRetry = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(10), MaxRetry = TimeSpan.FromMinutes(5);
 
     private Dictionary<HostGuest, (long At, TimeSpan Wait)> _tried = [];
 
@@ -46,13 +46,13 @@ public sealed partial class NewGuestJob(
         var wanted = HostInventory.Unmanaged(now.State, now.View.Self).Where(guest => NewGuests.IsToAdd(now.State.Config, guest)).ToList();
         _tried = wanted.Where(_tried.ContainsKey).ToDictionary(guest => guest, guest => _tried[guest]);
         var due = wanted.Where(guest => !_tried.TryGetValue(guest, out var last) || time.GetElapsedTime(last.At) >= last.Wait);
-        foreach (var guests in due.Take(MostAtOnce).GroupBy(guest => guest.IsTagged ? "the tag actorha" : "the policy new-guests").ToList())
+        foreach (var guests in due.Take(MaxAtOnce).GroupBy(guest => guest.IsTagged ? "the tag actorha" : "the policy new-guests").ToList())
         {
             if (await add([.. guests.Select(NewGuests.IgnoreEntry)], guests.Key, stop) is { } why) NotAdded(log, why);
             foreach (var guest in guests)
             {
                 var wait = _tried.TryGetValue(guest, out var last) ? last.Wait * 2 : FirstRetry;
-                _tried[guest] = (time.GetTimestamp(), wait < LongestRetry ? wait : LongestRetry);
+                _tried[guest] = (time.GetTimestamp(), wait < MaxRetry ? wait : MaxRetry);
             }
         }
     }

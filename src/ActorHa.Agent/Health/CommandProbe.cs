@@ -10,7 +10,9 @@ namespace ActorHa.Agent.Health;
 /// <summary>Runs a program whose exit code says whether a guest answers. The codes are those of monitoring plugins.</summary>
 internal static class CommandProbe
 {
-    /// <summary>A plugin's UNKNOWN, and a shell's codes for a program that it cannot run.</summary>
+    /// <summary>
+    /// The exit codes that say nothing about the guest: a plugin's UNKNOWN, and a shell's for a program that it cannot run.
+    /// </summary>
     private static readonly int[] CannotCheck = [3, 126, 127];
 
     /// <summary>A child that has inherited the output may keep it open after the program has exited.</summary>

@@ -27,7 +27,7 @@ public sealed partial class HealthJob(
 
     private static Instant Now => MonotonicClock.System.Now;
 
-    /// <summary>Something has changed. It does not block.</summary>
+    /// <summary>Makes the job run its next step soon, without blocking.</summary>
     public void Wake() => _wake.Writer.TryWrite(true);
 
     /// <summary>Monitors until cancelled.</summary>

@@ -17,8 +17,8 @@ internal static class TcpProbe
     }
 
     /// <summary>A connection to the URI's host and port, or why there is none.</summary>
-    /// <param name="target">Where to.</param>
-    /// <param name="limit">For the message.</param>
+    /// <param name="target">The host and port.</param>
+    /// <param name="limit">The timeout to name in a failure's message.</param>
     /// <param name="timeout">Ends the attempt.</param>
     public static async Task<(Socket? Socket, ProbeAnswer? Failure)> ConnectAsync(Uri target, TimeSpan limit, CancellationToken timeout)
     {

@@ -4,29 +4,29 @@ using ActorHa.Core.Wire;
 
 namespace ActorHa.Agent.Heartbeats;
 
-/// <summary>What this member says of itself.</summary>
+/// <summary>Supplies the content of this member's heartbeats.</summary>
 public interface IHeartbeatSource
 {
     /// <summary>
-    /// Fills in incarnation, health, mind age, configuration number and journal index. Called on the beat thread before each
-    /// beat: a snapshot without locks, waits and allocations. All else is set by the thread.
+    /// Fills in the incarnation, health, decision loop's age, configuration number and journal index. It is called on the sending thread
+    /// before each heartbeat, and must not lock, wait or allocate. The thread sets all other fields.
     /// </summary>
     void Fill(ref Beat beat);
 }
 
-/// <summary>Who wants to know what came. Called on the receiving thread: hand on and return.</summary>
+/// <summary>Receives incoming heartbeats. Its methods run on the receiving thread, and must not block.</summary>
 public interface IHeartbeatSink
 {
-    /// <summary>A peer's beat that is news.</summary>
-    /// <param name="beat">The beat; copy what shall be kept.</param>
+    /// <summary>Called for each new, authentic heartbeat.</summary>
+    /// <param name="beat">The heartbeat, valid only during the call.</param>
     /// <param name="receivedAt">When the kernel received it, on this process's monotonic clock. Per peer it never goes back.</param>
     void Heard(in Beat beat, Instant receivedAt);
 
-    /// <summary>A datagram was dropped; counted already.</summary>
+    /// <summary>Called after a datagram was dropped and counted.</summary>
     void Refused(BeatRefusal why);
 }
 
-/// <summary>Who sends, how often, and from where.</summary>
+/// <summary>The settings of a <see cref="HeartbeatThread"/>.</summary>
 /// <param name="Self">Our name.</param>
 /// <param name="Boot">Our kernel's boot id.</param>
 /// <param name="Run">Our agent run.</param>
@@ -36,12 +36,13 @@ public interface IHeartbeatSink
 /// <param name="Interval">Time between two beats before the journal is read, at least 10 ms.</param>
 /// <param name="RaisePriority">Whether to ask the system for real-time priority.</param>
 public sealed record HeartbeatOptions(
-    MemberName Self, BootId Boot, AgentRun Run, string Cluster, ReadOnlyMemory<byte> Key, IPEndPoint Bind, TimeSpan Interval, bool RaisePriority = true);
+    MemberName Self, BootId Boot, AgentRun Run, string Cluster, ReadOnlyMemory<byte> Key, IPEndPoint Bind, TimeSpan Interval,
+        bool RaisePriority = true);
 
 /// <summary>Where a peer listens.</summary>
 public sealed record HeartbeatPeer(MemberName Name, IPEndPoint Address);
 
-/// <summary>What the heartbeat has seen, for the status page.</summary>
+/// <summary>The counts of sent and received heartbeats, for the status.</summary>
 /// <param name="Sent">Beats sent (each to all peers).</param>
 /// <param name="Late">Beats sent more than an interval after their time: the thread was held up.</param>
 /// <param name="SendFailures">Datagrams that the system did not take.</param>

@@ -32,7 +32,7 @@ internal sealed class HeartbeatLinks : IDisposable
 
     public LinkPlan Plan { get; }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>The state of the links. Any thread may read it.</summary>
     public LinkView View => _monitor.View;
 
     /// <summary>Why sockets are not open, by link.</summary>
@@ -56,7 +56,7 @@ internal sealed class HeartbeatLinks : IDisposable
         }
     }
 
-    /// <summary>Sending thread only.</summary>
+    /// <summary>Sends a datagram to a peer on each further link. Only the sending thread may call it.</summary>
     public void Send(int peer, ReadOnlySpan<byte> datagram)
     {
         foreach (var link in _links)

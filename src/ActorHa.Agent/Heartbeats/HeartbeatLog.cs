@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Heartbeats;
 
-/// <summary>What the heartbeat says. Numbers 120 to 129.</summary>
+/// <summary>The heartbeat's log events, numbers 120 to 129.</summary>
 internal static partial class HeartbeatLog
 {
     [LoggerMessage(120, LogLevel.Information, "sending heartbeats from {Address}, priority: {Priority}")]

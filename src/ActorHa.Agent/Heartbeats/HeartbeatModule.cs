@@ -9,8 +9,8 @@ namespace ActorHa.Agent.Heartbeats;
 public sealed class HeartbeatModule : IDisposable
 {
     /// <summary>
-    /// The first beat waits no longer to learn whether this machine is still a member. Without a majority nobody can tell it, and its
-    /// peers must hear it all the same.
+    /// How long the first heartbeat waits for etcd to confirm this machine's membership. Without a majority there is no answer, and the
+    /// peers must still get heartbeats.
     /// </summary>
     private static readonly TimeSpan MembershipWithin = TimeSpan.FromSeconds(2);
 
@@ -29,7 +29,7 @@ public sealed class HeartbeatModule : IDisposable
         {
             OnNewGeneration = agent.Commands.Tell,
 
-            // Peers know a beat by its name alone, and would take those of a replaced machine for its successor's.
+            // A heartbeat identifies its sender only by name, so peers would mistake a replaced machine for its successor.
             MaySend = () => agent.Parts.IsMembershipKnown()
                 ? agent.Parts.WhyExcluded() is null
                 : MonotonicClock.System.Now - _started > MembershipWithin,

@@ -21,7 +21,8 @@ internal sealed unsafe partial class HeartbeatSocket : IDisposable
     private const int SolSocket = 1, SoTimestampNs = 35, DontWait = 0x40, NoSignal = 0x4000;
     private const int TryAgain = 11, Interrupted = 4;
 
-    private static readonly bool Native = OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
+    private static readonly bool Native =
+        OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
 
     private readonly Socket _socket;
     private readonly MonotonicClock _clock;
@@ -42,7 +43,8 @@ internal sealed unsafe partial class HeartbeatSocket : IDisposable
         catch (SocketException e)
         {
             _socket.Dispose();
-            throw new IOException($"member.heartbeat.listen: found {bind}, expected an address of this machine and a free port ({e.Message})", e);
+            throw new IOException(
+                $"member.heartbeat.listen: found {bind}, expected an address of this machine and a free port ({e.Message})", e);
         }
     }
 
@@ -54,7 +56,9 @@ internal sealed unsafe partial class HeartbeatSocket : IDisposable
         if (!Native) return SendPortably(datagram, to);
         fixed (byte* bytes = datagram)
         fixed (byte* address = to.Buffer.Span)
-            return SendTo(_socket.SafeHandle, bytes, (nuint)datagram.Length, DontWait | NoSignal, address, (uint)to.Size) >= 0 ? 0 : Marshal.GetLastPInvokeError();
+            return SendTo(_socket.SafeHandle, bytes, (nuint)datagram.Length, DontWait | NoSignal, address, (uint)to.Size) >= 0
+                ? 0
+                : Marshal.GetLastPInvokeError();
     }
 
     /// <summary>Waits for a datagram.</summary>
@@ -111,22 +115,24 @@ internal sealed unsafe partial class HeartbeatSocket : IDisposable
             var length = ReceiveMessage(_socket.SafeHandle, &message, DontWait);
             error = length >= 0 ? 0 : Marshal.GetLastPInvokeError();
             if (error is TryAgain or Interrupted) error = 0; // a datagram with a bad checksum wakes us for nothing
-            // This clock first: if we are held up before reading the other one, the beat looks older, not fresher.
+            // The monotonic clock is read before the wall clock. A stall in between then makes the heartbeat look older, not fresher.
             var now = _clock.Now;
             arrived = length >= 0 ? now - AgeOf(message) : default;
             return (int)length;
         }
     }
 
-    // The stamp is wall-clock time, and so is what it is held against, at once; only the difference is used. A step of the
-    // wall clock in between falsifies the age of those few datagrams that wait at that moment: backwards they look fresh
-    // (never fresher than now), forwards they look old, until the next beat.
+    // The kernel's timestamp is wall-clock time, so only its difference from the current wall-clock time is used. A step of that clock
+    // falsifies the age of the few datagrams that are queued at that moment: a step back makes them look fresh, and a step forward old,
+    // until the next heartbeat.
     private static TimeSpan AgeOf(in Message message)
     {
         var header = (ControlHeader*)message.Control;
-        if (message.ControlLength < (nuint)(sizeof(ControlHeader) + 2 * sizeof(long)) || header->Level != SolSocket || header->Type != SoTimestampNs) return TimeSpan.Zero;
+        if (message.ControlLength < (nuint)(sizeof(ControlHeader) + 2 * sizeof(long))) return TimeSpan.Zero;
+        if (header->Level != SolSocket || header->Type != SoTimestampNs) return TimeSpan.Zero;
         var stamp = (long*)(header + 1); // struct timespec: seconds, nanoseconds
-        var age = DateTime.UtcNow.Ticks - DateTime.UnixEpoch.Ticks - stamp[0] * TimeSpan.TicksPerSecond - stamp[1] / TimeSpan.NanosecondsPerTick;
+        var age =
+            DateTime.UtcNow.Ticks - DateTime.UnixEpoch.Ticks - stamp[0] * TimeSpan.TicksPerSecond - stamp[1] / TimeSpan.NanosecondsPerTick;
         return new TimeSpan(Math.Max(age, 0));
     }
 

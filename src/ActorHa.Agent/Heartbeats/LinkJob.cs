@@ -73,7 +73,7 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         var (links, now) = (thread.Links!, MonotonicClock.System.Now);
         var hasChanged = links.Look();
         if (!hasChanged && now < _retryAt) return;
-        // Also without a change: the decision loop may have started since.
+        // The view is sent even if it is unchanged, because the decision loop may have started since.
         var view = _allowsRoutes ? links.View : links.View with { Routes = LinkView.Empty.Routes };
         agent.Commands.Tell(new LinksSaid(view));
         _retryAt = now + Without;
@@ -129,7 +129,7 @@ internal sealed class LinkJob(AgentContext agent, HeartbeatThread thread, IReadO
         }
         catch (Exception e) when (e is IOException or JsonException or FormatException or ArgumentException)
         {
-            // The journal has them too.
+            // The links will be read from the journal.
             return nothing;
         }
 

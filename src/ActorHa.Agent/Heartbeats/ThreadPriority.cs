@@ -15,7 +15,7 @@ public enum HeartbeatScheduling
     RealTime,
 }
 
-/// <summary>What a thread got, and why not more.</summary>
+/// <summary>The priority that a thread got, and why it got no higher one.</summary>
 public sealed record HeartbeatPriority(HeartbeatScheduling Kind, string Detail)
 {
     /// <inheritdoc/>

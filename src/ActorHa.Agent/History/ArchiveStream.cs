@@ -4,37 +4,38 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>The hand on a <see cref="ArchiveWriter"/>: each order is answered, or fails.</summary>
+/// <summary>An asynchronous client of an <see cref="ArchiveWriter"/>. Each request completes or throws.</summary>
 internal sealed class ArchiveStream : IAsyncDisposable
 {
-    /// <summary>Longer than the plugin's own patience with its database.</summary>
+    /// <summary>This timeout is longer than the persistence plugin's own database timeout.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan EndWithin = TimeSpan.FromSeconds(5);
     private readonly IActorRef _writer;
 
-    private ArchiveStream(long line, IActorRef writer, long index, string hash) =>
-        (Line, _writer, Index, Hash) = (line, writer, index, hash);
+    private ArchiveStream(long generation, IActorRef writer, long index, string hash) =>
+        (Line, _writer, Index, Hash) = (generation, writer, index, hash);
 
-    /// <summary>The journal's line.</summary>
+    /// <summary>The journal generation.</summary>
     public long Line { get; }
 
-    /// <summary>Index of the newest entry that is kept; 0 = none.</summary>
+    /// <summary>The index of the newest archived entry; 0 = none.</summary>
     public long Index { get; private set; }
 
-    /// <summary>Hash of its bytes; empty where there is none.</summary>
+    /// <summary>The hash of the newest archived entry; empty if there is none.</summary>
     public string Hash { get; private set; }
 
-    /// <summary>Begins where the copy of that line ends.</summary>
-    public static async Task<ArchiveStream> OpenAsync(ActorSystem actors, DbConnection connection, long line, CancellationToken cancel)
+    /// <summary>Starts a writer that continues after the last archived entry of a generation.</summary>
+    public static async Task<ArchiveStream> OpenAsync(
+        ActorSystem actors, DbConnection connection, long generation, CancellationToken cancel)
     {
         var begun = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var props = Props.Create(() => new ArchiveWriter(line, begun));
+        var props = Props.Create(() => new ArchiveWriter(generation, begun));
         var writer = actors.ActorOf(Props.Create(() => new ArchiveSupervisor(props)));
         try
         {
             var index = await begun.Task.WaitAsync(TimeLimit, cancel);
             return new ArchiveStream(
-                line, writer, index, index == 0 ? "" : JournalCodec.Hash(HistorySchema.Entry(connection, line, index)));
+                generation, writer, index, index == 0 ? "" : JournalCodec.Hash(HistorySchema.Entry(connection, generation, index)));
         }
         catch
         {
@@ -43,14 +44,14 @@ internal sealed class ArchiveStream : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps the next entries, all or none.</summary>
+    /// <summary>Archives the next entries atomically.</summary>
     public async Task KeepAsync(IReadOnlyList<byte[]> entries, CancellationToken cancel)
     {
         await AskAsync(new KeepEntries(entries), cancel);
         (Index, Hash) = (Index + entries.Count, JournalCodec.Hash(entries[^1]));
     }
 
-    /// <summary>Keeps the state that they have led to.</summary>
+    /// <summary>Archives the state at this head.</summary>
     public Task KeepAsync(JournalHead head, ClusterState state, CancellationToken cancel) =>
         AskAsync(new KeepState(ArchivedState.Write(head, state)), cancel);
 
@@ -63,7 +64,7 @@ internal sealed class ArchiveStream : IAsyncDisposable
         }
         catch (TaskCanceledException)
         {
-            // It waits for a database that does not answer, and ends when that does.
+            // The writer is blocked on the database, and stops when that answers.
         }
     }
 

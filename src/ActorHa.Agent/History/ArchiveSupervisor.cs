@@ -3,8 +3,7 @@ using Akka.Actor;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Stands between a <see cref="ArchiveWriter"/> and the mind, in whose system it lives: there whoever fails ends the agent. A copy that
-/// fails ends alone.
+/// Supervises an <see cref="ArchiveWriter"/>, so that its failure stops only the writer. A failed top-level actor would end the agent.
 /// </summary>
 public sealed class ArchiveSupervisor(Props writer) : UntypedActor
 {

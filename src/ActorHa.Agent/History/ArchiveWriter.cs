@@ -4,8 +4,8 @@ using Akka.Persistence;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Keeps the entries of one line of the journal, each under its own index, in the journal's own bytes, and the state that they have led
-/// to. It knows nothing of what they say. A write that fails ends it, as Akka has it: <see cref="JournalArchiver"/> begins another.
+/// Stores the entries of one journal generation as opaque bytes under their indexes, and snapshots of the state. Akka stops this actor
+/// when a write fails, and <see cref="JournalArchiver"/> starts another.
 /// </summary>
 internal sealed class ArchiveWriter : UntypedPersistentActor
 {
@@ -13,22 +13,22 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
     private IActorRef _asker = ActorRefs.Nobody;
     private long _saving;
 
-    /// <param name="line">The journal's line.</param>
-    /// <param name="begun">Told the index of the newest entry that is there.</param>
-    public ArchiveWriter(long line, TaskCompletionSource<long> begun)
+    /// <param name="generation">The journal generation.</param>
+    /// <param name="begun">Completed with the index of the newest archived entry.</param>
+    public ArchiveWriter(long generation, TaskCompletionSource<long> begun)
     {
-        (PersistenceId, _begun) = (IdOf(line), begun);
+        (PersistenceId, _begun) = (IdOf(generation), begun);
         (JournalPluginId, SnapshotPluginId) = (PersistenceConfig.Journal, PersistenceConfig.Snapshots);
     }
 
     /// <inheritdoc/>
     public override string PersistenceId { get; }
 
-    /// <summary>It needs no more than the next number: who wants what is kept reads it there.</summary>
+    /// <summary>Nothing is replayed, because the writer needs only the last sequence number.</summary>
     public override Recovery Recovery => Recovery.None;
 
-    /// <summary>The name under which the entries of a line stand.</summary>
-    public static string IdOf(long line) => $"journal-{line}";
+    /// <summary>The persistence ID of a journal generation.</summary>
+    public static string IdOf(long generation) => $"journal-{generation}";
 
     /// <inheritdoc/>
     protected override void OnRecover(object message)
@@ -54,7 +54,7 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
                 SaveSnapshot(keep.Bytes);
                 break;
             case SaveSnapshotSuccess saved when saved.Metadata.SequenceNr == _saving:
-                // Who begins from a state wants the newest.
+                // Only the newest snapshot is ever loaded.
                 DeleteSnapshots(new SnapshotSelectionCriteria(_saving - 1));
                 Answer(Status.Success.Instance);
                 break;
@@ -80,8 +80,8 @@ internal sealed class ArchiveWriter : UntypedPersistentActor
     }
 }
 
-/// <summary>Keep these, the next ones: all or none.</summary>
+/// <summary>Asks the writer to store the next entries atomically.</summary>
 internal sealed record KeepEntries(IReadOnlyList<byte[]> Entries);
 
-/// <summary>Keep the state that they have led to.</summary>
+/// <summary>Asks the writer to store the state after the last entry.</summary>
 internal sealed record KeepState(byte[] Bytes);

@@ -4,15 +4,15 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>A state as a copy keeps it: a line that says after which entry it stands, and the state's own form.</summary>
+/// <summary>The format of a snapshot in the history database: a line with the journal's head, followed by the encoded state.</summary>
 public static class ArchivedState
 {
     /// <summary>The stored form.</summary>
     public static byte[] Write(JournalHead head, ClusterState state) =>
         [.. Encoding.UTF8.GetBytes($"{head}\n"), .. JournalCodec.Encode(state)];
 
-    /// <summary>The newest one of a copy; null where there is none.</summary>
-    /// <exception cref="FormatException">What stands there is no state.</exception>
+    /// <summary>Reads the newest snapshot; null if there is none.</summary>
+    /// <exception cref="FormatException">The snapshot is damaged.</exception>
     /// <exception cref="UnknownEntryException">Another version wrote it.</exception>
     public static (JournalHead Head, ClusterState State)? Newest(DbConnection connection) =>
         connection.Scalar<byte[]>("select snapshot from snapshot order by created desc limit 1") is { } bytes ? Read(bytes) : null;

@@ -3,44 +3,44 @@ using System.Data.Common;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Where a member's copy of the journal lies: a file of its own, or a schema of its own in a PostgreSQL database. What stands there
-/// authorises nothing, so it may be lost, damaged or thrown away at any time.
+/// A member's archive of the journal, in an SQLite file or a PostgreSQL schema. Its content authorises nothing, so it may be lost,
+/// damaged or discarded at any time.
 /// </summary>
 public abstract class HistoryDatabase
 {
-    /// <summary>Its name for people.</summary>
+    /// <summary>The database's name in messages.</summary>
     public abstract string Name { get; }
 
-    /// <summary>How it is reached, by the plugin as well; may hold a password.</summary>
+    /// <summary>The connection string, which the persistence plugin uses too. It may contain a password.</summary>
     internal abstract string ConnectionString { get; }
 
-    /// <summary>What the plugin calls its kind.</summary>
+    /// <summary>The persistence plugin's name for this kind of database.</summary>
     internal abstract string Provider { get; }
 
-    /// <summary>Type of a column that numbers its rows.</summary>
+    /// <summary>The SQL type of an auto-incrementing primary key.</summary>
     internal abstract string Numbered { get; }
 
     /// <summary>Type of a column of bytes.</summary>
     internal abstract string Bytes { get; }
 
-    /// <summary>Type of a column of moments, as people read them there.</summary>
+    /// <summary>The SQL type of a human-readable timestamp.</summary>
     internal abstract string Moments { get; }
 
-    /// <summary>Whether there is anything yet; where that cannot be known without asking, there may be.</summary>
+    /// <summary>False only if the database is known not to exist yet.</summary>
     internal virtual bool Exists => true;
 
     /// <summary>Whether it was deleted since it was prepared: open connections would go on writing to a file that nobody finds.</summary>
     internal virtual bool IsGone => false;
 
-    /// <summary>Whether a fault says that what stands there may be damaged.</summary>
+    /// <summary>Whether an exception suggests that the database is corrupt.</summary>
     internal virtual bool IsDamage(Exception fault) => false;
 
-    /// <summary>Makes the place ready for tables.</summary>
-    /// <param name="check">Look for damage, which reads all of it, and throw away what is damaged.</param>
-    /// <returns>Why something was thrown away; null = nothing was.</returns>
+    /// <summary>Creates the file or schema if it is missing.</summary>
+    /// <param name="check">Whether to read the whole database, and discard it if it is corrupt.</param>
+    /// <returns>Why the database was discarded; null = it was not.</returns>
     internal abstract string? Prepare(bool check);
 
-    /// <summary>A moment as its column takes it.</summary>
+    /// <summary>Converts a timestamp into the value for its column.</summary>
     internal abstract object Moment(DateTimeOffset at);
 
     /// <summary>A connection that is not open yet.</summary>
@@ -63,10 +63,10 @@ public abstract class HistoryDatabase
     }
 }
 
-/// <summary>Short words for commands.</summary>
+/// <summary>Extension methods for parameterised SQL commands.</summary>
 public static class Sql
 {
-    /// <summary>A command with its values.</summary>
+    /// <summary>Creates a command with named parameters.</summary>
     public static DbCommand Command(this DbConnection connection, string text, params ReadOnlySpan<(string Name, object? Value)> values)
     {
         var command = connection.CreateCommand();
@@ -75,7 +75,7 @@ public static class Sql
         return command;
     }
 
-    /// <summary>Gives a value its name; again where the command is used again.</summary>
+    /// <summary>Adds a parameter, or replaces its value.</summary>
     public static void Set(this DbCommand command, string name, object? value)
     {
         if (command.Parameters.Contains(name))
@@ -88,14 +88,14 @@ public static class Sql
         command.Parameters.Add(parameter);
     }
 
-    /// <summary>Carries it out.</summary>
+    /// <summary>Executes a statement that returns no rows.</summary>
     public static void Execute(this DbConnection connection, string text, params ReadOnlySpan<(string Name, object? Value)> values)
     {
         using var command = connection.Command(text, values);
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Its one answer; null where there is none.</summary>
+    /// <summary>Executes a query for a single value; the default value if there is none.</summary>
     public static T? Scalar<T>(this DbConnection connection, string text, params ReadOnlySpan<(string Name, object? Value)> values)
     {
         using var command = connection.Command(text, values);

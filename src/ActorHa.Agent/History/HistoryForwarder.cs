@@ -25,7 +25,7 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
 {
     private const string Name = "history";
     private const int PartBytes = 64 << 10;
-    private const int MostBytes = 8 << 20;
+    private const int MaxBytes = 8 << 20;
 
     // With two hosts, less than the 10 s for which actorha waits.
     private static readonly TimeSpan HostTimeout = TimeSpan.FromSeconds(4);
@@ -40,10 +40,10 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
         [ClusterMessageType.Of<HistoryRequested>("history-requested/1"), ClusterMessageType.Of<HistoryPart>("history-part/1")];
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Responder(answerHere)), Name);
-        _cluster = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(answerHere)), Name);
+        _cluster = context;
     }
 
     /// <summary>This member's own answer, or a host's if that is incomplete for lack of a database.</summary>
@@ -75,7 +75,7 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
         var id = Guid.NewGuid().ToString("N");
         try
         {
-            while (answer.Length < MostBytes)
+            while (answer.Length < MaxBytes)
             {
                 var part = await responder.Ask<HistoryPart>(new HistoryRequested(id, query, (int)answer.Length), timeout.Token);
                 if (part.Bytes.Length == 0) return null;
@@ -92,13 +92,13 @@ public sealed class HistoryForwarder(Func<HistoryQuery, HistoryDto> answerHere, 
 
     private sealed class Responder : ReceiveActor
     {
-        private const int MostUnfinished = 4;
+        private const int MaxUnfinished = 4;
         private readonly OrderedDictionary<string, byte[]> _unfinished = [];
 
         public Responder(Func<HistoryQuery, HistoryDto> answer) => Receive<HistoryRequested>(request =>
         {
             if (request.Offset == 0) _unfinished[request.Id] = JsonSerializer.SerializeToUtf8Bytes(answer(request.Query), ApiContract.Json);
-            if (_unfinished.Count > MostUnfinished) _unfinished.RemoveAt(0);
+            if (_unfinished.Count > MaxUnfinished) _unfinished.RemoveAt(0);
             Sender.Tell(PartFor(request));
         });
 

@@ -24,7 +24,7 @@ internal static class HistoryGaps
     {
         using var transaction = connection.BeginTransaction();
 
-        // The copy of an earlier generation may hold the entries that the copy of this one skips.
+        // The archive of an earlier generation may hold the entries that this one skips.
         var held = connection.Scalar<long>(
             "select coalesce(max(entry), 0) from history where not lost and entry < @index", ("index", index));
         if (held + 1 < index)

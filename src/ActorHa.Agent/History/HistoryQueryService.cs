@@ -4,36 +4,36 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>Answers questions about everything that ever happened: the newest entries out of memory, all others out of the copy.</summary>
+/// <summary>Answers history queries: the newest entries from memory, and older ones from the history database.</summary>
 /// <param name="readModel">The newest entries, without a gap.</param>
-/// <param name="database">The copy; null = there is none.</param>
+/// <param name="database">The history database; null = there is none.</param>
 public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatabase? database)
 {
     /// <summary>Finds entries.</summary>
-    public HistoryAnswer Find(HistoryQuery question)
+    public HistoryAnswer Find(HistoryQuery query)
     {
         var recent = readModel.Entries(null, int.MaxValue);
-        var wanted = recent.Where(e => question.Wants(e.Entry)).Select(e => new FoundEntry(e.Entry, e.Learned, false)).ToList();
+        var wanted = recent.Where(e => query.Wants(e.Entry)).Select(e => new FoundEntry(e.Entry, e.Learned, false)).ToList();
         var first = recent.Count > 0 ? HistoryQuery.PositionOf(recent[0].Entry) : long.MaxValue;
-        var isEnough = question switch
+        var isEnough = query switch
         {
             { Behind: { } behind } => behind + 1 >= first,
             { After: { } after } => after + 1 >= JournalHead.IndexOf(first),
-            _ => wanted.Count > question.Most,
+            _ => wanted.Count > query.Most,
         };
-        var (older, isCut, missing) = isEnough || first == 1 ? new([], false, null) : Older(question, first, recent.Count);
-        List<FoundEntry> all = isCut && question.IsForward ? [.. older] : [.. older, .. wanted];
-        var more = isCut || all.Count > question.Most;
-        return new(question.IsForward ? [.. all.Take(question.Most)] : [.. all.TakeLast(question.Most)], more, missing);
+        var (older, isCut, missing) = isEnough || first == 1 ? new([], false, null) : Older(query, first, recent.Count);
+        List<FoundEntry> all = isCut && query.IsForward ? [.. older] : [.. older, .. wanted];
+        var more = isCut || all.Count > query.Most;
+        return new(query.IsForward ? [.. all.Take(query.Most)] : [.. all.TakeLast(query.Most)], more, missing);
     }
 
-    private HistoryAnswer Older(HistoryQuery question, long first, int recent)
+    private HistoryAnswer Older(HistoryQuery query, long first, int recent)
     {
         try
         {
             if (database?.Exists != true)
                 return new([], false, $"only the newest {recent} entries are available: the others are not archived yet");
-            var (found, isCut) = HistorySearch.Find(database, question, first, question.Most + 1);
+            var (found, isCut) = HistorySearch.Find(database, query, first, query.Most + 1);
             return new(found, isCut, Gap(database, first));
         }
         catch (Exception e) when (e is DbException or TimeoutException or UnknownEntryException or IOException)
@@ -53,8 +53,8 @@ public sealed class HistoryQueryService(ClusterReadModel readModel, HistoryDatab
     }
 }
 
-/// <summary>What was found.</summary>
+/// <summary>The result of a history query.</summary>
 /// <param name="Entries">In rising order.</param>
-/// <param name="More">There are more, before these or behind them.</param>
-/// <param name="Missing">What could not be looked at; null = nothing.</param>
+/// <param name="More">More entries match, before or after these.</param>
+/// <param name="Missing">Says which entries could not be searched; null = all were.</param>
 public sealed record HistoryAnswer(IReadOnlyList<FoundEntry> Entries, bool More, string? Missing);

@@ -3,12 +3,12 @@ using System.Data.Common;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// The tables of a copy. Those of Akka.Persistence.Sql are made here and not by the plugin, which does it only as it starts: a copy
-/// that is thrown away while the agent runs is made anew without it.
+/// Creates the history database's tables. Akka.Persistence.Sql would create its own only when it starts, but a discarded database must be
+/// rebuilt while the agent runs.
 /// </summary>
 internal static class HistorySchema
 {
-    /// <summary>What the plugin writes: entries and snapshots, by its own names for them.</summary>
+    /// <summary>The plugin's tables for entries and snapshots, and our table of metadata.</summary>
     private const string Kept = """
         create table if not exists journal (
           ordering {numbered},
@@ -33,32 +33,32 @@ internal static class HistorySchema
           value text not null);
         """;
 
-    /// <summary>Makes those that are missing.</summary>
+    /// <summary>Creates the tables that are missing.</summary>
     public static void Make(HistoryDatabase database, DbConnection connection) => connection.Execute(Typed(database, Kept));
 
-    /// <summary>Throws all away that they hold.</summary>
+    /// <summary>Drops all tables.</summary>
     public static void Drop(DbConnection connection)
     {
         foreach (var table in new[] { HistoryTable.Name, "journal", "snapshot", "about" })
             connection.Execute($"drop table if exists {table}");
     }
 
-    /// <summary>What is written about the copy itself.</summary>
+    /// <summary>Reads a value of the metadata.</summary>
     public static string? About(DbConnection connection, string name) =>
         connection.Scalar<string>("select value from about where name = @name", ("name", name));
 
-    /// <summary>Writes it.</summary>
+    /// <summary>Writes a value of the metadata.</summary>
     public static void Note(DbConnection connection, string name, string value) =>
         connection.Execute(
             "insert into about (name, value) values (@name, @value) on conflict (name) do update set value = excluded.value",
             ("name", name), ("value", value));
 
-    /// <summary>An entry of the copy of a line; null where there is none.</summary>
-    public static byte[]? Entry(DbConnection connection, long line, long index) => connection.Scalar<byte[]>(
+    /// <summary>Reads an archived entry of a journal generation; null if there is none.</summary>
+    public static byte[]? Entry(DbConnection connection, long generation, long index) => connection.Scalar<byte[]>(
         "select message from journal where persistence_id = @id and sequence_number = @index",
-        ("id", ArchiveWriter.IdOf(line)), ("index", index));
+        ("id", ArchiveWriter.IdOf(generation)), ("index", index));
 
-    /// <summary>A text with the types of this kind of database.</summary>
+    /// <summary>Replaces the placeholders in SQL text with this database's column types.</summary>
     public static string Typed(HistoryDatabase database, string text) => text
         .Replace("{numbered}", database.Numbered, StringComparison.Ordinal)
         .Replace("{bytes}", database.Bytes, StringComparison.Ordinal)

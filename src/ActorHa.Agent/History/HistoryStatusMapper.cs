@@ -3,24 +3,24 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>What the status page says of the copy.</summary>
-/// <param name="member">Whose copy it is.</param>
-/// <param name="standing">How it stands now.</param>
-public sealed class HistoryStatusMapper(MemberName member, Func<ArchiveStatus> standing)
+/// <summary>Describes the history database in the status.</summary>
+/// <param name="member">This member.</param>
+/// <param name="status">Returns the archiver's status.</param>
+public sealed class HistoryStatusMapper(MemberName member, Func<ArchiveStatus> status)
 {
-    /// <summary>An agent's first start has years to copy; what is missed in a second is not worth a word.</summary>
-    private const long Behind = 1000;
+    /// <summary>A backlog of more entries than this is reported, as after an agent's first start.</summary>
+    private const long MaxQuietBacklog = 1000;
 
-    /// <summary>What needs a person.</summary>
-    public IEnumerable<AlarmDto> Alarms => standing() is { Fault: { } fault } s
+    /// <summary>An alarm if the history cannot be written.</summary>
+    public IEnumerable<AlarmDto> Alarms => status() is { Fault: { } fault } s
         ? [AlarmKind.HistoryNotKept.Raise(
             $"the history cannot be written on {member}{(s.Index > 0 ? $" since entry {s.Index}" : "")}: {fault}", member.Value)]
         : [];
 
-    /// <summary>What is still to be copied.</summary>
+    /// <summary>Reports the progress on a large backlog.</summary>
     public IEnumerable<RefusalDto> Refusals(long newest)
     {
-        if (standing() is { Fault: null, Index: > 0 } s && newest - s.Index > Behind)
+        if (status() is { Fault: null, Index: > 0 } s && newest - s.Index > MaxQuietBacklog)
             yield return new(member.Value, $"the history is being archived: {s.Index} of {newest} entries done");
     }
 }

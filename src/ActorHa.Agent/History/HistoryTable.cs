@@ -5,15 +5,14 @@ using ActorHa.Core;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// The copy as a plain table, for questions: by <c>actorha history</c>, and by people who know SQL. Made of the entries that are kept, and
-/// made anew from them where another version has made it.
+/// A table with one row for each event, for <c>actorha history</c> and for users' own SQL. It is derived from the archived entries, and
+/// rebuilt if its format has changed.
 /// </summary>
 internal sealed class HistoryTable(HistoryDatabase database)
 {
-    /// <summary>Its name.</summary>
     public const string Name = "history";
 
-    /// <summary>Rises with whatever changes its rows: columns, or what <see cref="HistoryFact"/> finds in an entry.</summary>
+    /// <summary>Increase this version when the columns change, or what <see cref="HistoryFact"/> extracts from an entry.</summary>
     private const string Version = "1";
     private const string VersionNote = "history version";
     private const int AtOnce = 200;
@@ -51,7 +50,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
         select message from journal where persistence_id = @id and sequence_number > @after order by sequence_number limit @most
         """;
 
-    /// <summary>Makes it where it is missing, or another version's.</summary>
+    /// <summary>Creates the table if it is missing or has another version.</summary>
     public void Make(DbConnection connection)
     {
         if (HistorySchema.About(connection, VersionNote) == Version) return;
@@ -63,14 +62,14 @@ internal sealed class HistoryTable(HistoryDatabase database)
         whole.Commit();
     }
 
-    /// <summary>Takes in what the copies of all lines up to this one hold and the table does not yet.</summary>
+    /// <summary>Adds the archived entries that the table lacks, for all generations up to the newest.</summary>
     public void Fill(DbConnection connection, long newest, CancellationToken cancel)
     {
         for (var line = 1L; line <= newest; line++)
             while (Fill(connection, line)) cancel.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Some of it; false = nothing is left.</summary>
+    /// <summary>Adds one batch. Returns false if nothing was left to add.</summary>
     private bool Fill(DbConnection connection, long line)
     {
         var entries = new List<JournalEntry>();
@@ -88,7 +87,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
         return entries.Count > 0;
     }
 
-    /// <summary>Takes entries in that the copy of a line holds.</summary>
+    /// <summary>Adds the rows for archived entries of a generation.</summary>
     public void Add(DbConnection connection, long line, IReadOnlyList<JournalEntry> entries)
     {
         using var whole = connection.BeginTransaction();
@@ -109,7 +108,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
                 row.Set("vm", fact.Vm);
                 row.ExecuteNonQuery();
             }
-            // What stood behind the place where a line was given up happened all the same.
+            // Entries that a restore has removed from the journal stay in the history, marked as lost.
             if (entry.Events.Any(e => e is JournalRestored))
                 connection.Execute(Lose, ("line", entry.Lineage), ("entry", entry.Index));
         }
@@ -117,7 +116,7 @@ internal sealed class HistoryTable(HistoryDatabase database)
         whole.Commit();
     }
 
-    /// <summary>Index of the newest entry of a line's copy that it holds.</summary>
+    /// <summary>The index of a generation's newest entry in the table.</summary>
     public static long Filled(DbConnection connection, long line) =>
         long.TryParse(HistorySchema.About(connection, FilledNote(line)), CultureInfo.InvariantCulture, out var index) ? index : 0;
 

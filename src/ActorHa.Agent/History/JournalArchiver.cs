@@ -8,59 +8,58 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// Follows the mind through the journal, some steps behind, and keeps what it has read: every entry, and now and then the state. It reads
-/// the entries itself, so nothing waits for it, nothing is held in memory for it, and what it missed it finds: after a full disk, an
-/// absent database, an agent's first start. It decides nothing.
+/// Copies every entry that the decision loop has read into the history database, and periodically the state. It reads the journal itself,
+/// so nothing waits or is buffered for it, and it catches up after a full disk, a database outage or a first start. It decides nothing.
 /// </summary>
-/// <param name="database">Where it is kept.</param>
-/// <param name="cluster">The member's cluster: a copy of another is thrown away.</param>
-/// <param name="actors">The system that its actor lives in.</param>
+/// <param name="database">The history database.</param>
+/// <param name="cluster">The cluster's name. A database of another cluster is discarded.</param>
+/// <param name="actors">The actor system for the writer.</param>
 /// <param name="journal">Where entries are read.</param>
-/// <param name="readModel">How far the mind is.</param>
-/// <param name="pace">When it works.</param>
-/// <param name="log">Where it says what it does.</param>
+/// <param name="readModel">Says how far the decision loop has read.</param>
+/// <param name="timing">The delays and timeouts.</param>
+/// <param name="log">The log.</param>
 public sealed class JournalArchiver(
     HistoryDatabase database,
     string cluster,
     ActorSystem actors,
     IJournalStore journal,
     ClusterReadModel readModel,
-    ArchiveTiming pace,
+    ArchiveTiming timing,
     ILogger log)
     : IDisposable
 {
     private const string ClusterNote = "cluster";
-    private const int MostWaits = 5;
+    private const int MaxWaits = 5;
     private readonly SemaphoreSlim _woken = new(0, 1);
     private readonly HistoryTable _history = new(database);
     private JournalFollower? _follower;
     private bool _check = true;
-    private bool _told;
+    private bool _isPluginConfigured;
 
-    /// <summary>How it stands, for the status page.</summary>
+    /// <summary>The archiver's progress and last fault.</summary>
     public ArchiveStatus Standing { get; private set; } = new(0, null);
 
     /// <summary>Told the position up to which the database holds the journal; 0 while that is not known.</summary>
     public Action<long> OnArchived { get; init; } = _ => { };
 
-    /// <summary>The mind has read more. Called by it alone; returns at once.</summary>
+    /// <summary>Signals new entries, without blocking. Only the decision loop may call it.</summary>
     public void Wake()
     {
         if (_woken.CurrentCount == 0) _woken.Release();
     }
 
-    /// <summary>Runs until cancelled. Whatever is wrong is said, and tried again.</summary>
+    /// <summary>Runs until cancelled. Every failure is reported and retried.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         try
         {
-            await Task.Delay(pace.Settle, cancel);
-            var pause = pace.RetryFirst;
+            await Task.Delay(timing.Settle, cancel);
+            var pause = timing.RetryFirst;
             while (true)
             {
                 var before = Standing.Index;
                 await TryAsync(cancel);
-                pause = Standing.Index > before ? pace.RetryFirst : Longer(pause);
+                pause = Standing.Index > before ? timing.RetryFirst : Longer(pause);
                 await Task.Delay(pause, cancel);
             }
         }
@@ -70,8 +69,8 @@ public sealed class JournalArchiver(
         }
     }
 
-    /// <summary>Twice as long, and no longer than the longest: a database may be away for weeks.</summary>
-    private TimeSpan Longer(TimeSpan pause) => pause * 2 < pace.RetryMost ? pause * 2 : pace.RetryMost;
+    /// <summary>Doubles a pause up to its maximum, because a database may be down for weeks.</summary>
+    private TimeSpan Longer(TimeSpan pause) => pause * 2 < timing.RetryMost ? pause * 2 : timing.RetryMost;
 
     /// <inheritdoc/>
     public void Dispose() => _woken.Dispose();
@@ -84,7 +83,7 @@ public sealed class JournalArchiver(
         }
         catch (Exception e) when (!cancel.IsCancellationRequested)
         {
-            // A database may fail in any way: it costs the copy a pause, and nobody else anything.
+            // Any failure of the database only delays the archive.
             if (Standing.Fault is null) HistoryLog.Fails(log, database.Name, e.Message);
             Standing = Standing with { Fault = e.Message };
             OnArchived(0);
@@ -92,7 +91,7 @@ public sealed class JournalArchiver(
         }
     }
 
-    /// <summary>Until something fails, or the database is deleted.</summary>
+    /// <summary>Archives until something fails, or the database is deleted.</summary>
     private async Task KeepAsync(CancellationToken cancel)
     {
         if (database.Prepare(_check) is { } damage) HistoryLog.ThrownAway(log, database.Name, damage);
@@ -104,7 +103,7 @@ public sealed class JournalArchiver(
             while (!database.IsGone)
             {
                 if (readModel.Now is { ReadOnly: null, Head.Index: > 0 } to) await FollowAsync(connection, to, cancel);
-                await _woken.WaitAsync(pace.Look, cancel);
+                await _woken.WaitAsync(timing.Look, cancel);
                 await WaitForCalmAsync(cancel);
             }
 
@@ -120,9 +119,9 @@ public sealed class JournalArchiver(
     /// <summary>A failover or a migration comes first: the database would take the processor and the disk while a guest is down.</summary>
     private async Task WaitForCalmAsync(CancellationToken cancel)
     {
-        await Task.Delay(pace.Calm, cancel);
-        for (var waits = 0; waits < MostWaits && readModel.Now is { State: var state } && IsBusy(state); waits++)
-            await Task.Delay(pace.Calm, cancel);
+        await Task.Delay(timing.Calm, cancel);
+        for (var waits = 0; waits < MaxWaits && readModel.Now is { State: var state } && IsBusy(state); waits++)
+            await Task.Delay(timing.Calm, cancel);
     }
 
     private static bool IsBusy(ClusterState s) =>
@@ -134,12 +133,12 @@ public sealed class JournalArchiver(
         {
             if (_follower?.Line != to.Head.Lineage)
             {
-                // What was copied of a line that was given up stays: it happened.
+                // The archived entries of the previous generation are kept.
                 await CloseAsync();
-                if (!_told) PersistenceConfig.Give(actors, database);
-                _told = true;
-                var copy = await ArchiveStream.OpenAsync(actors, connection, to.Head.Lineage, cancel);
-                _follower = new(copy, _history, connection, journal, pace, log);
+                if (!_isPluginConfigured) PersistenceConfig.Give(actors, database);
+                _isPluginConfigured = true;
+                var archive = await ArchiveStream.OpenAsync(actors, connection, to.Head.Lineage, cancel);
+                _follower = new(archive, _history, connection, journal, timing, log);
             }
             if (!await _follower.FollowAsync(to, index => NoteArchived(to.Head with { Index = index }), cancel))
             {
@@ -158,8 +157,8 @@ public sealed class JournalArchiver(
         }
         catch (JournalUnavailableException)
         {
-            // That is said elsewhere, and louder; the copy is well.
-            await Task.Delay(pace.RetryFirst, cancel);
+            // Other alarms report an unavailable journal, and the database is not at fault.
+            await Task.Delay(timing.RetryFirst, cancel);
             Wake();
         }
     }
@@ -194,21 +193,21 @@ public sealed class JournalArchiver(
     }
 }
 
-/// <summary>How a copy stands.</summary>
-/// <param name="Index">The newest entry that it holds, as far as this agent knows.</param>
-/// <param name="Fault">Why it does not go on; null while it does.</param>
+/// <summary>The progress of a <see cref="JournalArchiver"/>.</summary>
+/// <param name="Index">The newest archived entry, as far as this agent knows.</param>
+/// <param name="Fault">Why archiving fails; null while it works.</param>
 public sealed record ArchiveStatus(long Index, string? Fault);
 
-/// <summary>When a copy works: it has time, everything else comes first.</summary>
+/// <summary>The delays of a <see cref="JournalArchiver"/>, which let all other work go first.</summary>
 public sealed record ArchiveTiming
 {
-    /// <summary>Nothing is done for so long after the agent's start.</summary>
+    /// <summary>The delay after the agent's start.</summary>
     public TimeSpan Settle { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>From news to the copy of it.</summary>
+    /// <summary>The delay between a new entry and its archiving.</summary>
     public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>It looks so often without having heard of news.</summary>
+    /// <summary>The polling interval while no new entries are signalled.</summary>
     public TimeSpan Look { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>First pause after a fault; doubles.</summary>
@@ -217,10 +216,10 @@ public sealed record ArchiveTiming
     /// <summary>Longest pause after a fault.</summary>
     public TimeSpan RetryMost { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Patience with one reading of the journal.</summary>
+    /// <summary>The timeout of one read of the journal.</summary>
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Entries after which the state is kept anew: as many are read at most by who begins from it.</summary>
+    /// <summary>The number of entries between two snapshots, which limits what a starting agent must replay.</summary>
     public int StateEvery { get; init; } = 1000;
 }
 

@@ -5,18 +5,18 @@ using Akka.Persistence.Sql;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// What an actor system must be told so that the copy's actor can live in it. It is told when that is needed: to read the plugin's settings
-/// costs an agent's start a tenth of a second.
+/// The Akka.Persistence settings for <see cref="ArchiveWriter"/>. They are added at first use, because parsing them would delay the
+/// agent's start by a tenth of a second.
 /// </summary>
 internal static class PersistenceConfig
 {
-    /// <summary>The plugin that keeps entries. Named by who uses it: the system's own choice is a journal in memory.</summary>
+    /// <summary>The plugin that stores entries. An actor must name it, because the default journal is in memory.</summary>
     public const string Journal = "akka.persistence.journal.sql";
 
-    /// <summary>The plugin that keeps states.</summary>
+    /// <summary>The plugin that stores snapshots.</summary>
     public const string Snapshots = "akka.persistence.snapshot-store.sql";
 
-    /// <summary>Tells it, once and before the first copy is opened there.</summary>
+    /// <summary>Adds the settings to an actor system. Call it once, before the first writer starts.</summary>
     public static void Give(ActorSystem actors, HistoryDatabase database) => actors.Settings.InjectTopLevelFallback(Of(database));
 
     private static Config Of(HistoryDatabase database)
@@ -26,7 +26,7 @@ internal static class PersistenceConfig
             {
               connection-string = "{{to}}"
               provider-name = "{{database.Provider}}"
-              # The tables are made by CopyTables.
+              # The tables are made by HistorySchema.
               auto-initialize = off
               default.journal.use-writer-uuid-column = off
               # One writer. A batch as one text would be twice as large as the batch itself.

@@ -6,18 +6,18 @@ using Npgsql;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>A copy in a schema of a PostgreSQL database. Each member has its own: they can share a database.</summary>
+/// <summary>A history database in PostgreSQL. Each member has its own schema, so members can share a database.</summary>
 public sealed class PostgresHistory : HistoryDatabase
 {
-    private const int LongestName = 63; // PostgreSQL cuts what is longer, and two members would share a schema
+    private const int MaxName = 63; // PostgreSQL cuts what is longer, and two members would share a schema
     private readonly string _schema;
     private readonly NpgsqlConnectionStringBuilder _to;
 
-    /// <param name="connection">Server, database, user: as Npgsql reads it.</param>
+    /// <param name="connection">An Npgsql connection string.</param>
     /// <param name="password">The user's password; null where the server needs none.</param>
     /// <param name="cluster">The member's cluster.</param>
     /// <param name="member">The member.</param>
-    /// <exception cref="ArgumentException">Npgsql does not know what stands there.</exception>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public PostgresHistory(string connection, string? password, string cluster, MemberName member)
     {
         _schema = NameOf($"actorha.{cluster}.{member}");
@@ -59,6 +59,6 @@ public sealed class PostgresHistory : HistoryDatabase
     /// <inheritdoc/>
     protected override DbConnection Make() => new NpgsqlConnection(ConnectionString);
 
-    private static string NameOf(string whole) => whole.Length <= LongestName ? whole
-        : $"{whole[..(LongestName - 9)]}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)))[..8]}";
+    private static string NameOf(string whole) => whole.Length <= MaxName ? whole
+        : $"{whole[..(MaxName - 9)]}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(whole)))[..8]}";
 }

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.History;
 
 /// <summary>
-/// What a starting agent finds in its copy: a state to begin from, if the journal confirms it, and the old entries that people will ask
-/// about. It is read past the actor and its plugin, which need longer to start than all of this, and nobody waits for it.
+/// Loads the newest archived state for a starting agent, which uses it if the journal confirms it. It also loads the old entries that the
+/// status refers to. It reads the tables directly, because the persistence plugin starts slowly. Nothing waits for it.
 /// </summary>
-/// <param name="database">The copy.</param>
-/// <param name="readModel">Gets the entries that the state speaks of.</param>
-/// <param name="log">Where it says why there is nothing.</param>
+/// <param name="database">The history database.</param>
+/// <param name="readModel">Receives the entries that the state refers to.</param>
+/// <param name="log">The log.</param>
 public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel readModel, ILogger log)
 {
     /// <summary>The newest state; null where there is none, or none that can be read.</summary>
@@ -25,29 +25,29 @@ public sealed class SnapshotLoader(HistoryDatabase database, ClusterReadModel re
             readModel.Recall(Entries(connection, head.Lineage, state));
             return new StateCopied(head, state);
         }
-        catch (Exception e) // damaged, absent, another version's: the journal has it all
+        catch (Exception e) // The snapshot is damaged, missing or of another version. The agent reads the journal instead.
         {
             HistoryLog.NoStart(log, database.Name, e.Message);
             return null;
         }
     }
 
-    /// <summary>Since when a VM runs, why a host was asked for: for people alone.</summary>
-    private static IEnumerable<JournalEntry> Entries(DbConnection connection, long line, ClusterState state)
+    /// <summary>The entries that the status needs, for example to say since when a VM runs, or why a host is being fenced.</summary>
+    private static IEnumerable<JournalEntry> Entries(DbConnection connection, long generation, ClusterState state)
     {
-        foreach (var index in SpokenOf(state).Where(i => i > 0).Distinct())
-            if (NewestEntry(connection, line, index) is { } entry) yield return JournalCodec.Decode(entry);
+        foreach (var index in ReferencedIndexes(state).Where(i => i > 0).Distinct())
+            if (NewestEntry(connection, generation, index) is { } entry) yield return JournalCodec.Decode(entry);
     }
 
-    /// <summary>The copy of a generation lacks the entries that were deleted before it began.</summary>
-    private static byte[]? NewestEntry(DbConnection connection, long line, long index)
+    /// <summary>Also searches earlier generations, because a generation's archive lacks the entries deleted before it began.</summary>
+    private static byte[]? NewestEntry(DbConnection connection, long generation, long index)
     {
-        for (; line > 0; line--)
-            if (HistorySchema.Entry(connection, line, index) is { } entry) return entry;
+        for (; generation > 0; generation--)
+            if (HistorySchema.Entry(connection, generation, index) is { } entry) return entry;
         return null;
     }
 
-    private static IEnumerable<long> SpokenOf(ClusterState state) =>
+    private static IEnumerable<long> ReferencedIndexes(ClusterState state) =>
     [
         state.Maintenance?.Index ?? 0,
         .. Observing.ReportMapper.EntriesOf(state),

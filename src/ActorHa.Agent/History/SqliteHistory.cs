@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorHa.Agent.History;
 
-/// <summary>A copy in a file of the member's state directory.</summary>
+/// <summary>A history database in an SQLite file in the member's state directory.</summary>
 public sealed class SqliteHistory : HistoryDatabase
 {
     /// <summary>Name of the file.</summary>
@@ -18,7 +18,7 @@ public sealed class SqliteHistory : HistoryDatabase
     private readonly string _path;
     private bool _wasPrepared;
 
-    /// <param name="stateDirectory">The folder it lies in.</param>
+    /// <param name="stateDirectory">The folder of the file.</param>
     public SqliteHistory(string stateDirectory)
     {
         _path = Path.Combine(stateDirectory, FileName);
@@ -54,7 +54,7 @@ public sealed class SqliteHistory : HistoryDatabase
     {
         var damage = check && Exists ? Damage() : null;
         if (damage is not null || (_wasPrepared && IsGone)) Delete();
-        // Entries hold what VMs are started with: for root alone. What SQLite lays beside the file gets its mode.
+        // Only root may read the file, because entries contain VM definitions. SQLite's auxiliary files inherit its mode.
         var create = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) create.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using (new FileStream(_path, create))
@@ -62,7 +62,7 @@ public sealed class SqliteHistory : HistoryDatabase
             // An empty file is an empty database.
         }
         using var connection = Open();
-        // Who asks for the history does not wait for who writes it; once for each file.
+        // With a write-ahead log, readers do not wait for the writer. The setting is stored in the file.
         connection.Execute("pragma journal_mode = wal");
         _wasPrepared = true;
         return damage;
@@ -71,7 +71,7 @@ public sealed class SqliteHistory : HistoryDatabase
     /// <inheritdoc/>
     protected override DbConnection Make() => new SqliteConnection(ConnectionString);
 
-    /// <summary>Damage in the middle of a file is not noticed before that very page is read.</summary>
+    /// <summary>Checks the whole file, because SQLite otherwise notices a damaged page only when it reads it.</summary>
     private string? Damage()
     {
         try
@@ -86,7 +86,7 @@ public sealed class SqliteHistory : HistoryDatabase
         }
     }
 
-    /// <summary>With what lies beside it: a log of another file would be played into the new one.</summary>
+    /// <summary>Removes the database with its auxiliary files, because SQLite would replay an old log into the new file.</summary>
     private void Delete()
     {
         using (var idle = new SqliteConnection(ConnectionString)) SqliteConnection.ClearPool(idle);

@@ -7,20 +7,19 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Hooks;
 
 /// <summary>
-/// Where a person has set a hook, VMs that came later are made to ask it, too: those that were configured since, and all of them once the
-/// last host has the hook. A hypervisor that names a script for each VM starts none whose script is missing. Who leaves the cluster gets
-/// back what it had.
+/// Installs hooks, and attaches them to the managed VMs once every host has them: a hypervisor that names a script for each VM cannot
+/// start it where the script is missing. A VM that is released gets its previous hook setting back.
 /// </summary>
 /// <param name="list">Folder with the list of managed VMs.</param>
 /// <param name="hooks">The hooks that this host may have.</param>
 /// <param name="hosts">All hosts; none while the list is older than what the cluster knows.</param>
-/// <param name="ask">Asks all members for their words.</param>
-/// <param name="log">What was done, and what could not be.</param>
+/// <param name="ask">Collects the members' status reports.</param>
+/// <param name="log">The log.</param>
 public sealed class HookInstaller(
     string list, IReadOnlyList<IHook> hooks, Func<IEnumerable<MemberName>> hosts, Func<Task<SiteDto>> ask, ILogger log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1), Soon = TimeSpan.FromSeconds(1);
-    private string _said = "";
+    private string _loggedProblem = "";
     private bool _waitsForOthers;
 
     /// <summary>The hooks that this host installs by itself where they are missing.</summary>
@@ -29,7 +28,7 @@ public sealed class HookInstaller(
     /// <summary>Has another value when the list of managed VMs may have changed.</summary>
     public Func<long> ListVersion { get; init; } = () => 0;
 
-    /// <summary>Looks at once when the list has changed, and once a minute, until it is told to stop.</summary>
+    /// <summary>Checks the hooks whenever the list has changed, and once a minute, until cancelled.</summary>
     public Task RunAsync(CancellationToken stop)
     {
         var time = TimeProvider.System;
@@ -50,7 +49,7 @@ public sealed class HookInstaller(
     public bool IsDue(HookState hook) =>
         hook.IsInstalled ? hook is { IsToFinish: true, IsOn: false } or { IsOn: true, Vms: 0 } : hook.Obstacle is null && IsWanted(hook);
 
-    /// <summary>Looks once.</summary>
+    /// <summary>Installs and attaches the hooks that are due.</summary>
     public async Task LookAsync()
     {
         _waitsForOthers = false;
@@ -104,18 +103,18 @@ public sealed class HookInstaller(
         Complain(string.Join("; ", report.Trouble));
     }
 
-    /// <summary>Once for each trouble, not once a minute.</summary>
+    /// <summary>Logs a problem once, and not at every check.</summary>
     private void Complain(string trouble)
     {
-        if (trouble.Length > 0 && trouble != _said) HookLog.Trouble(log, trouble);
-        _said = trouble;
+        if (trouble.Length > 0 && trouble != _loggedProblem) HookLog.Trouble(log, trouble);
+        _loggedProblem = trouble;
     }
 
     private async Task<bool> IsEverywhereAsync(string driver)
     {
-        var words = (await ask()).Members.ToDictionary(m => m.Name, m => m.Word?.Hooks);
+        var reports = (await ask()).Members.ToDictionary(m => m.Name, m => m.Word?.Hooks);
         var all = hosts().ToList();
-        return all.Count > 0 && all.TrueForAll(h => words.GetValueOrDefault(h.Value)?.IsInstalled(driver) == true);
+        return all.Count > 0 && all.TrueForAll(h => reports.GetValueOrDefault(h.Value)?.IsInstalled(driver) == true);
     }
 }
 

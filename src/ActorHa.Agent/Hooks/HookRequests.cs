@@ -15,7 +15,7 @@ namespace ActorHa.Agent.Hooks;
 public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, Task<AnswerCommand>> decide, TimeProvider time)
 {
     /// <summary>The hypervisor holds the VM's lock meanwhile, and Proxmox VE's other tasks wait ten seconds for it.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -27,13 +27,13 @@ public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, T
     /// <summary>Whether this member is part of a majority.</summary>
     public Func<bool> IsQuorate { get; init; } = () => true;
 
-    /// <summary>Accepted when the journal has granted the start. What usually passes within seconds is waited for.</summary>
+    /// <summary>Accepts the request when the journal has granted the start. A temporary refusal is retried for some seconds.</summary>
     /// <exception cref="TimeoutException">The outcome is not known. The hook then refuses.</exception>
     public async Task<CommandResult> AnswerAsync(HookRequestCommand request)
     {
         // Without a majority, the journal and the hypervisor's own files may both hang for longer than the hook waits.
         var answer = Task.Run(() => DecideAsync(request));
-        while (await Task.WhenAny(answer, Task.Delay(Longest, time)) != answer)
+        while (await Task.WhenAny(answer, Task.Delay(MaxWait, time)) != answer)
             if (!IsQuorate()) return NoQuorum;
         return await answer is { Accepted: false } && !IsQuorate() ? NoQuorum : await answer;
     }
@@ -49,7 +49,7 @@ public sealed class HookRequests(IFollowsOperations? hypervisor, Func<Command, T
         for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time))
         {
             var answer = await decide(command);
-            if (!answer.IsTemporary || time.GetElapsedTime(began) > Longest) return CommandGateway.ResultOf(answer);
+            if (!answer.IsTemporary || time.GetElapsedTime(began) > MaxWait) return CommandGateway.ResultOf(answer);
         }
     }
 }

@@ -14,25 +14,25 @@ namespace ActorHa.Agent.Hooks;
 public sealed record HookFolders(string List, string Permits);
 
 /// <summary>
-/// Keeps for the hypervisors' hooks what they must know while no agent runs: which VMs are managed, whose they are, and whether maintenance
-/// lets everybody start them. It writes beside the mind, which waits for no disk.
+/// Writes the files that hooks need even while no agent runs: which VMs are managed, which host owns each, and whether maintenance lets
+/// anybody start them. It runs in the background, so that the decision loop never waits for a disk.
 /// </summary>
 /// <param name="self">This host.</param>
-/// <param name="readModel">What the mind knows.</param>
-/// <param name="folders">Where it is kept.</param>
+/// <param name="readModel">The decision loop's published state.</param>
+/// <param name="folders">The folders of the files.</param>
 /// <param name="hooks">The hooks that this host may have.</param>
-/// <param name="retry">Pause before what could not be written is tried again.</param>
+/// <param name="retry">The pause before a failed write is retried.</param>
 public sealed class ManagedListWriter(
     MemberName self, ClusterReadModel readModel, HookFolders folders, IReadOnlyList<IHook> hooks, TimeSpan? retry = null)
 {
-    /// <summary>A cluster's file system may hang; who asks for this member's word has no time.</summary>
+    /// <summary>How long a status report waits for the state of the hooks, whose cluster file system may hang.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(200);
 
     private readonly TimeSpan _retry = retry ?? TimeSpan.FromSeconds(10);
     private readonly ManagedList _list = new(folders.List);
     private readonly Lock _looking = new();
 
-    // Only the newest counts.
+    // Holds the newest state that is still to be written.
     private readonly Channel<ClusterState> _states = Channel.CreateBounded<ClusterState>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
@@ -45,7 +45,7 @@ public sealed class ManagedListWriter(
     private Task<IReadOnlyList<HookDto>> _look = Task.FromResult<IReadOnlyList<HookDto>>([]);
     private IReadOnlyList<HookDto> _found = [];
 
-    /// <summary>Why the list is not what the cluster is; null when it is, or is just being written.</summary>
+    /// <summary>Why the last write failed; null if it succeeded.</summary>
     public string? Fault { get; private set; }
 
     /// <summary>The list has the VMs of the newest configuration, and a majority has just confirmed that it is the newest.</summary>
@@ -61,7 +61,7 @@ public sealed class ManagedListWriter(
     /// <summary>Says <see cref="HookDto.Due"/>.</summary>
     public Func<HookState, bool> IsDue { get; set; } = _ => false;
 
-    /// <summary>What needs a person.</summary>
+    /// <summary>An alarm if the list cannot be written.</summary>
     public IEnumerable<AlarmDto> Alarms
     {
         get
@@ -73,7 +73,8 @@ public sealed class ManagedListWriter(
     }
 
     /// <summary>
-    /// Takes the mind's newest state, at each of its turns. What an agent reads of the past while it starts is older than the list.
+    /// Queues the newest state after each run of the decision loop. A starting agent's replayed states are older than the list, and are
+    /// ignored.
     /// </summary>
     public void Turned()
     {
@@ -108,7 +109,7 @@ public sealed class ManagedListWriter(
         }
     }
 
-    /// <summary>Null after a pause without one: a write may have failed, or somebody may have deleted the list.</summary>
+    /// <summary>Waits for a new state. Returns null after a pause, so that a failed write or a deleted list is repaired.</summary>
     private async Task<ClusterState?> NewerAsync(CancellationToken stop)
     {
         using var pause = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -123,14 +124,14 @@ public sealed class ManagedListWriter(
         }
     }
 
-    /// <summary>What this host says of its hooks.</summary>
+    /// <summary>The state of this host's hooks, for its status report.</summary>
     public HooksDto Say()
     {
         Task<IReadOnlyList<HookDto>> look;
         lock (_looking)
         {
             if (_look.IsCompletedSuccessfully) _found = _look.Result;
-            // One that hangs is not asked again before it answers.
+            // No second check starts while one hangs.
             if (_look.IsCompleted) _look = Task.Run(Look);
             look = _look;
         }
@@ -168,7 +169,7 @@ public sealed class ManagedListWriter(
         {
             if (!_list.Exists) (_kept, _written) = (null, null);
             var managed = Managed(state).ToList();
-            // Most entries change nothing of it.
+            // Most journal entries do not change the list.
             if (_written is null || !managed.SequenceEqual(_written))
                 _written = _list.Write(managed, vm => !state.IsOwned(new VmName(vm))) ? managed : null;
             if (state.Maintenance is { } m) StartPermits.AllowAll(folders.Permits, readModel.EndOf(m, DateTimeOffset.UtcNow));
@@ -200,7 +201,7 @@ public sealed class ManagedListWriter(
 
     private static string OwnerOf(ClusterState state, VmName vm) => state.IsOwned(vm) ? state.Vm(vm).Owner!.Host.Value : "";
 
-    /// <summary>By what the hypervisor knows a VM. A domain is the same one under any name, as long as it has its UUID.</summary>
+    /// <summary>The IDs under which the hypervisor knows a VM. A libvirt domain is also recognised by its UUID, under any name.</summary>
     private static IEnumerable<string> Ids(VmName name, VmConfig vm)
     {
         if (ProxmoxKind.Of(vm.Driver) is not null) yield return vm.Definition;

@@ -19,7 +19,7 @@ public sealed class AgentContext(MemberSettings settings, MemberIdentity who, Ag
     /// <summary>This member's own file.</summary>
     public MemberSettings Settings => settings;
 
-    /// <summary>Who this agent is.</summary>
+    /// <summary>This agent's identity.</summary>
     public MemberIdentity Who => who;
 
     /// <summary>Keeps the drivers from acting until the journal says that the cluster is protected.</summary>

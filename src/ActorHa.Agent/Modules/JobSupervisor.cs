@@ -15,7 +15,7 @@ public sealed class JobSupervisor(MemberName self, TimeProvider time, ILogger lo
 {
     private const int FailuresForAlarm = 3;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
 
     /// <summary>A job that has run this long has recovered. It is longer than the interval of the slowest periodic job.</summary>
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(3);
@@ -52,7 +52,7 @@ public sealed class JobSupervisor(MemberName self, TimeProvider time, ILogger lo
             {
                 if (stop.IsCancellationRequested) return;
                 var count = (Recent(job.Failures)?.Count ?? 0) + 1;
-                var pause = TimeSpan.FromSeconds(Math.Min(FirstPause.TotalSeconds * Math.Pow(2, count - 1), LongestPause.TotalSeconds));
+                var pause = TimeSpan.FromSeconds(Math.Min(FirstPause.TotalSeconds * Math.Pow(2, count - 1), MaxPause.TotalSeconds));
                 var delay = Task.Delay(pause, time, stop);
                 job.Failures = new Failures(count, PlainText.Short(cause.Message, 200), time.GetTimestamp(), pause);
                 JobLog.Failed(log, cause, job.Name, pause.TotalSeconds);

@@ -128,7 +128,7 @@ public sealed class FailoverReporter
         var lost = TakeVmsOf(host);
         if (!_requests.Remove(host, out var request))
             request = new Request(entry.When, "", _state.Host(host).Request?.Reason ?? FenceReason.SilentHost, false);
-        // Whoever ordered it knows.
+        // A power-off that an operator has ordered needs no notification.
         if (request.Reason.IsByPerson()) return;
         var cause = Api.HostOutage.Describe(host, request.Reason, request.WasOff);
         Open(new Outage(KeyOf(entry), request.At, cause, request.Because, entry.Because), lost, entry.When);

@@ -5,18 +5,18 @@ namespace ActorHa.Agent.Notifications;
 /// <summary>The title and body of a notification, for every channel. Neither has control characters.</summary>
 public static class NoticeText
 {
-    private const int LongestTitle = 150;
-    private const int LongestLine = 4000;
+    private const int MaxTitle = 150;
+    private const int MaxLine = 4000;
 
     /// <summary>The lines at the end of a body, which are kept when it is shortened: an empty one, the origin, and the command.</summary>
     private const int FooterLines = 3;
 
     /// <summary>One line, such as the subject of a mail.</summary>
     public static string Title(Notice notice) =>
-        PlainText.Short($"[{notice.Cluster}] {Label(notice.Kind)}: {notice.Headline ?? notice.Text}", LongestTitle - 1);
+        PlainText.Short($"[{notice.Cluster}] {Label(notice.Kind)}: {notice.Headline ?? notice.Text}", MaxTitle - 1);
 
     /// <summary>The sentence alone.</summary>
-    public static string Text(Notice notice) => PlainText.Short(notice.Text, LongestLine);
+    public static string Text(Notice notice) => PlainText.Short(notice.Text, MaxLine);
 
     /// <summary>The body. It begins with the result and ends with the command to type.</summary>
     public static IReadOnlyList<string> Body(Notice notice)
@@ -30,7 +30,7 @@ public static class NoticeText
         lines.Add("");
         lines.Add($"Reported by {notice.Member} of the cluster {notice.Cluster} at {notice.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC.");
         lines.Add(NextStep(notice));
-        return [.. lines.Select(line => PlainText.Short(line, LongestLine))];
+        return [.. lines.Select(line => PlainText.Short(line, MaxLine))];
     }
 
     /// <summary>The title and the body as one message, for a chat that has no field for a title.</summary>

@@ -23,8 +23,8 @@ public sealed class NotificationCoordinator : IClusterService
     /// <summary>A member that has just become the sender first learns from the others what was sent.</summary>
     private static readonly TimeSpan Learning = Every * 2;
 
-    private const int MostOutages = 100;
-    private const int LongestAlarm = 1000;
+    private const int MaxOutages = 100;
+    private const int MaxAlarm = 1000;
     private readonly MemberName _self;
     private readonly ClusterReadModel _readModel;
     private readonly Func<IEnumerable<AlarmDto>> _alarms;
@@ -76,7 +76,7 @@ public sealed class NotificationCoordinator : IClusterService
         }
     }
 
-    /// <summary>What people were told, as far as this member knows.</summary>
+    /// <summary>The notifications that were queued, as far as this member knows.</summary>
     public IReadOnlyList<NotifiedItem> Told
     {
         get
@@ -87,13 +87,13 @@ public sealed class NotificationCoordinator : IClusterService
 
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
-    private ImmutableSortedDictionary<string, NotifyConfig> Ways =>
+    private ImmutableSortedDictionary<string, NotifyConfig> ConfiguredChannels =>
         _readModel.Now?.State.Config.Notify ?? ImmutableSortedDictionary<string, NotifyConfig>.Empty;
 
     /// <inheritdoc/>
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        var system = room.Actors;
+        var system = context.Actors;
         var sender = Props.Create(() => new SenderActor(this));
         system.ActorOf(ClusterSingletonManager.Props(sender, ClusterSingletonManagerSettings.Create(system)), "notices");
         var toIt = ClusterSingletonProxySettings.Create(system).WithBufferSize(0);
@@ -130,13 +130,13 @@ public sealed class NotificationCoordinator : IClusterService
     {
         if (_readModel.Now is null) return;
         var outages = ReadJournal();
-        var ways = Ways;
+        var channels = ConfiguredChannels;
         lock (_lock)
         {
             var (now, told) = (Now, _scheduler.Told);
             _outages.AddRange(outages);
-            _outages.RemoveAll(outage => ways.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
-            _outages.RemoveRange(0, Math.Max(0, _outages.Count - MostOutages));
+            _outages.RemoveAll(outage => channels.IsEmpty || told.Any(one => one.Item.Key == outage.Key));
+            _outages.RemoveRange(0, Math.Max(0, _outages.Count - MaxOutages));
             var report = new NotificationReport(_self.Value, [.. Alarms(), .. _outages], told) { IsRestored = _isRestored };
             if (_senderSince is null && now - _heard < Unheard)
             {
@@ -144,15 +144,15 @@ public sealed class NotificationCoordinator : IClusterService
                 _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
                 return;
             }
-            // It goes on reporting, or it would never learn that there is a sender again.
+            // This member keeps reporting, or it would never learn that there is a sender again.
             if (_senderSince is null) _report?.Invoke(report with { Outboxes = _copies.Share(_outbox.Queued) });
             _scheduler.Take(report, now);
-            if (ways.IsEmpty || now - _senderSince < Learning) return;
+            if (channels.IsEmpty || now - _senderSince < Learning) return;
             DropTakenOver();
             var (orphans, notices) = (_copies.TakeOver(now), _scheduler.Step(now, _time.GetUtcNow()));
             _outbox.Put(orphans);
             var situation = notices.Count > 0 ? Situation() : null;
-            _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], ways.Keys);
+            _outbox.Put([.. notices.Select(notice => notice with { Situation = situation })], channels.Keys);
             if (orphans.Count + notices.Count > 0) Announce();
         }
     }
@@ -168,7 +168,7 @@ public sealed class NotificationCoordinator : IClusterService
         lock (_lock)
             if (_restored is not null) return;
         var before = _outbox.Waiting;
-        await _outbox.SendAsync(Ways, cancel);
+        await _outbox.SendAsync(ConfiguredChannels, cancel);
         lock (_lock)
             if (_outbox.Waiting != before) Announce();
     }
@@ -185,12 +185,15 @@ public sealed class NotificationCoordinator : IClusterService
     }
 
     private IEnumerable<NotificationItem> Alarms() => _alarms().Select(alarm =>
-        new NotificationItem($"alarm/{AlarmIdentity.KeyOf(alarm)}", alarm.Name, PlainText.Short(alarm.Because, LongestAlarm), Lasts: true)
+        new NotificationItem($"alarm/{AlarmIdentity.KeyOf(alarm)}", alarm.Name, PlainText.Short(alarm.Because, MaxAlarm), Lasts: true)
         {
             Subject = alarm.Subject,
         });
 
-    /// <summary>Only once, and only of what was restored: two members that took over from each other must not both drop.</summary>
+    /// <summary>
+    /// Drops the restored notifications that another member has taken over. This happens only once, because two members that took over
+    /// from each other must not both drop them.
+    /// </summary>
     private void DropTakenOver()
     {
         if (_restored is null) return;

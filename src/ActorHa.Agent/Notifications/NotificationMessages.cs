@@ -2,7 +2,7 @@ namespace ActorHa.Agent.Notifications;
 
 // These records go between members. Members of 0.2.0 know only the positional fields, and ignore the others.
 
-/// <summary>Something that a member knows and people should.</summary>
+/// <summary>An alarm or event that operators should be notified of.</summary>
 /// <param name="Key">The same on every member that knows it.</param>
 /// <param name="Name">The alarm's runbook, or one of <see cref="NoticeNames"/>.</param>
 /// <param name="Text">The sentence.</param>
@@ -16,10 +16,10 @@ public sealed record NotificationItem(string Key, string Name, string Text, bool
     public string? Subject { get; init; }
 }
 
-/// <summary>That a notification was queued for an item, and how often.</summary>
-/// <param name="Item">What.</param>
-/// <param name="At">When the first one was.</param>
-/// <param name="Times">How often.</param>
+/// <summary>Records that notifications were queued for an item.</summary>
+/// <param name="Item">The alarm or event.</param>
+/// <param name="At">The time of the first notification.</param>
+/// <param name="Times">The number of notifications.</param>
 public sealed record NotifiedItem(NotificationItem Item, DateTimeOffset At, int Times);
 
 /// <summary>A notification that one channel has not accepted yet.</summary>
@@ -33,7 +33,7 @@ public sealed record QueuedNotification(string Target, Notice Notice, string? Re
 }
 
 /// <summary>A copy of one member's outbox.</summary>
-/// <param name="Member">Whose.</param>
+/// <param name="Member">The outbox's owner.</param>
 /// <param name="Queued">What it has yet to deliver.</param>
 /// <param name="TakenOver">Keys of what another member took over while it was silent.</param>
 public sealed record OutboxCopy(string Member, IReadOnlyList<QueuedNotification> Queued, IReadOnlyList<string> TakenOver);

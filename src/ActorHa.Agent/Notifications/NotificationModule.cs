@@ -11,8 +11,8 @@ namespace ActorHa.Agent.Notifications;
 /// <summary>Sends notifications of alarms and failovers.</summary>
 public sealed class NotificationModule : IDisposable
 {
-    /// <summary>A server that restarts is no alarm.</summary>
-    private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);
+    /// <summary>How long a channel must fail before it raises an alarm. A server's restart takes less.</summary>
+    private static readonly TimeSpan AlarmAfter = TimeSpan.FromMinutes(2);
 
     /// <summary>Shorter than the timeout of <c>actorha</c>.</summary>
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(8);
@@ -40,7 +40,7 @@ public sealed class NotificationModule : IDisposable
         agent.Alarms.Add(() => Failing.Concat(Rejected));
     }
 
-    private IEnumerable<AlarmDto> Failing => _outbox.Refusing.Where(r => r.For > Long).Select(r => AlarmKind.NobodyIsTold.Raise(
+    private IEnumerable<AlarmDto> Failing => _outbox.Refusing.Where(r => r.For > AlarmAfter).Select(r => AlarmKind.NobodyIsTold.Raise(
         $"notifications to {r.Target} have been failing for {r.For.TotalMinutes:0} min ({_outbox.Waiting} queued): {r.Why}", r.Target));
 
     private IEnumerable<AlarmDto> Rejected =>
@@ -55,14 +55,14 @@ public sealed class NotificationModule : IDisposable
     /// <summary>Sends a notification to every channel at once, bypassing the outbox.</summary>
     public async Task<CommandResult> TestAsync(NotifyTestCommand command)
     {
-        var ways = _readModel.Now?.State.Config.Notify;
-        if (ways is null) return new CommandResult(false, "the journal has not been read yet");
-        if (ways.IsEmpty) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
+        var channels = _readModel.Now?.State.Config.Notify;
+        if (channels is null) return new CommandResult(false, "the journal has not been read yet");
+        if (channels.IsEmpty) return new CommandResult(false, "no notification channel is configured: cluster.notify is empty");
         var now = DateTimeOffset.UtcNow;
         var text = $"{command.Operator} is testing notifications from {_who.Name}";
         var id = $"test/{_who.Name}@{now.ToUnixTimeMilliseconds()}";
         var notice = new Notice(id, _who.Cluster, _who.Name.Value, NotificationKind.Test, NoticeNames.Test, text, now);
-        var said = await Task.WhenAll(ways.Select(way => TryAsync(way.Key, way.Value, notice)));
+        var said = await Task.WhenAll(channels.Select(channel => TryAsync(channel.Key, channel.Value, notice)));
         return new CommandResult(said.All(s => s.Taken), string.Join("; ", said.Select(s => s.Says)));
     }
 
@@ -73,15 +73,15 @@ public sealed class NotificationModule : IDisposable
         _notified.Save(_coordinator.Told);
     }
 
-    private async Task<(bool Taken, string Says)> TryAsync(string target, NotifyConfig way, Notice notice)
+    private async Task<(bool Taken, string Says)> TryAsync(string target, NotifyConfig channel, Notice notice)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         limit.CancelAfter(TestTimeout);
         try
         {
-            var refused = await _sender.SendAsync(target, way, notice, limit.Token);
+            var refused = await _sender.SendAsync(target, channel, notice, limit.Token);
             if (refused.Count == 0) return (true, $"{target} accepted it");
-            var others = refused.Count < way.List("to").Count() ? "accepted it for the other recipients, but" : "failed:";
+            var others = refused.Count < channel.List("to").Count() ? "accepted it for the other recipients, but" : "failed:";
             return (false, $"{target} {others} {RefusedRecipient.Describe(refused)}");
         }
         catch (OperationCanceledException)

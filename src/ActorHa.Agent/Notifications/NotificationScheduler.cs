@@ -1,53 +1,54 @@
 namespace ActorHa.Agent.Notifications;
 
 /// <summary>
-/// Makes notices of what members report: each thing once, whoever reports it; a lasting alarm again, ever more rarely; its end once nobody
-/// reports it any more. Pure: time is handed in. The desk of one member works for all; the others' know what was told, and can take over.
+/// Turns the members' reports into notifications. Each item is notified once, however many members report it. An active alarm is repeated
+/// at growing intervals, and resolved when no member reports it. One member's scheduler works for all, and the others track it so that
+/// they can take over. This class is pure: the caller supplies the time.
 /// </summary>
 public sealed class NotificationScheduler(string cluster, string member)
 {
-    /// <summary>A member that reports nothing for so long knows nothing any more; what it alone knew is not over for that.</summary>
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+    /// <summary>A report expires after this time, and an alarm is resolved when no valid report has had it for the same time.</summary>
+    private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(30);
 
-    /// <summary>An alarm that comes and goes within this is none for people.</summary>
-    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(10);
+    /// <summary>An alarm that ends within this time is not notified.</summary>
+    private static readonly TimeSpan MinAlarmAge = TimeSpan.FromSeconds(10);
 
-    /// <summary>So long after it was first told an alarm that still stands is told again; then no more.</summary>
-    private static readonly TimeSpan[] Again =
+    /// <summary>The times after its first notification at which an active alarm is repeated.</summary>
+    private static readonly TimeSpan[] RepeatAfter =
         [.. new[] { 1, 4, 24, 48, 72, 96, 120, 144, 168 }.Select(hours => TimeSpan.FromHours(hours))];
 
-    private const int MostTold = 200;
+    private const int MaxPastEvents = 200;
     private readonly Dictionary<string, (NotificationReport Report, TimeSpan At)> _reports = [];
     private readonly Dictionary<string, TimeSpan> _since = [];
     private readonly Dictionary<string, TimeSpan> _gone = [];
-    private readonly Dictionary<string, NotifiedItem> _told = [];
+    private readonly Dictionary<string, NotifiedItem> _notified = [];
 
-    /// <summary>What people were told and is not known to be over.</summary>
-    public IReadOnlyList<NotifiedItem> Told => [.. _told.Values];
+    /// <summary>The items that were notified, and are not known to have ended.</summary>
+    public IReadOnlyList<NotifiedItem> Told => [.. _notified.Values];
 
-    /// <summary>A member reports.</summary>
+    /// <summary>Stores a member's newest report.</summary>
     public void Take(NotificationReport report, TimeSpan now) => _reports[report.Member] = (report, now);
 
-    /// <summary>Another desk has told these, and this one takes over from it.</summary>
-    public void Learn(IEnumerable<NotifiedItem> told)
+    /// <summary>Merges what another scheduler has notified, when this one takes over.</summary>
+    public void Learn(IEnumerable<NotifiedItem> notified)
     {
-        foreach (var item in told)
-            if (!_told.TryGetValue(item.Item.Key, out var known) || known.Times < item.Times) _told[item.Item.Key] = item;
+        foreach (var item in notified)
+            if (!_notified.TryGetValue(item.Item.Key, out var known) || known.Times < item.Times) _notified[item.Item.Key] = item;
     }
 
-    /// <summary>Another desk is at work: what people know is what it has told.</summary>
-    public void Follow(IEnumerable<NotifiedItem> told)
+    /// <summary>Replaces the notified items with those of the active scheduler.</summary>
+    public void Follow(IEnumerable<NotifiedItem> notified)
     {
-        _told.Clear();
-        Learn(told);
+        _notified.Clear();
+        Learn(notified);
     }
 
-    /// <summary>What is to be told now.</summary>
+    /// <summary>Returns the notifications that are due.</summary>
     /// <param name="now">Monotonic time.</param>
-    /// <param name="wall">The clock of people.</param>
+    /// <param name="wall">The wall clock.</param>
     public IReadOnlyList<Notice> Step(TimeSpan now, DateTimeOffset wall)
     {
-        var fresh = _reports.Values.Where(r => now - r.At < Fresh).ToList();
+        var fresh = _reports.Values.Where(r => now - r.At < ReportLifetime).ToList();
         var known = new Dictionary<string, NotificationItem>();
         foreach (var item in fresh.SelectMany(r => r.Report.Items)) known[item.Key] = item;
         foreach (var gone in _since.Keys.Where(k => !known.ContainsKey(k)).ToList()) _since.Remove(gone);
@@ -65,47 +66,48 @@ public sealed class NotificationScheduler(string cluster, string member)
 
     private NotificationKind? KindNow(NotificationItem item, TimeSpan now, DateTimeOffset wall)
     {
-        if (!_told.TryGetValue(item.Key, out var told))
+        if (!_notified.TryGetValue(item.Key, out var notified))
         {
             if (!item.Lasts) return item.Name == NoticeNames.VmDown ? NotificationKind.Alarm : NotificationKind.Recovery;
-            return now - _since[item.Key] >= Settled ? NotificationKind.Alarm : null;
+            return now - _since[item.Key] >= MinAlarmAge ? NotificationKind.Alarm : null;
         }
-        var isDue = item.Lasts && told.Times <= Again.Length && wall - told.At >= Again[told.Times - 1];
+        var isDue = item.Lasts && notified.Times <= RepeatAfter.Length && wall - notified.At >= RepeatAfter[notified.Times - 1];
         return isDue ? NotificationKind.Repeat : null;
     }
 
     private IEnumerable<Notice> Ended(Dictionary<string, NotificationItem> known, int reporting, TimeSpan now, DateTimeOffset wall)
     {
-        foreach (var told in _told.Values.Where(t => !known.ContainsKey(t.Item.Key)).ToList())
+        foreach (var notified in _notified.Values.Where(t => !known.ContainsKey(t.Item.Key)).ToList())
         {
-            // What has happened is kept, so that it is not told again; it is over with the oldest.
-            if (!told.Item.Lasts) continue;
+            // A past event stays in the list, so that it is not notified again. The oldest are dropped below.
+            if (!notified.Item.Lasts) continue;
             if (reporting == 0) continue;
-            if (_gone.TryAdd(told.Item.Key, now) || now - _gone[told.Item.Key] < Fresh) continue;
-            _gone.Remove(told.Item.Key);
-            _told.Remove(told.Item.Key);
-            yield return Resolved(told, wall);
+            if (_gone.TryAdd(notified.Item.Key, now) || now - _gone[notified.Item.Key] < ReportLifetime) continue;
+            _gone.Remove(notified.Item.Key);
+            _notified.Remove(notified.Item.Key);
+            yield return Resolved(notified, wall);
         }
-        var happened = _told.Values.Where(t => !t.Item.Lasts).OrderByDescending(t => t.At);
-        foreach (var old in happened.Skip(MostTold).ToList()) _told.Remove(old.Item.Key);
+        var happened = _notified.Values.Where(t => !t.Item.Lasts).OrderByDescending(t => t.At);
+        foreach (var old in happened.Skip(MaxPastEvents).ToList()) _notified.Remove(old.Item.Key);
     }
 
     private Notice Tell(NotificationItem item, NotificationKind kind, DateTimeOffset wall)
     {
-        var before = _told.GetValueOrDefault(item.Key) ?? new NotifiedItem(item, wall, 0);
-        // Of what has happened only the key is needed later, and all of these go into every report.
+        var before = _notified.GetValueOrDefault(item.Key) ?? new NotifiedItem(item, wall, 0);
+        // A past event is stored without its text, because all stored items go into every report.
         var kept = item.Lasts ? item : new NotificationItem(item.Key, item.Name, "", Lasts: false);
-        _told[item.Key] = before with { Item = kept, Times = before.Times + 1 };
+        _notified[item.Key] = before with { Item = kept, Times = before.Times + 1 };
         return Make(item, kind, wall);
     }
 
     /// <summary>The title leaves the alarm's sentence out, because that reads as if it were still true.</summary>
-    private Notice Resolved(NotifiedItem told, DateTimeOffset wall)
+    private Notice Resolved(NotifiedItem notified, DateTimeOffset wall)
     {
-        var about = told.Item.Subject is { } subject ? $" ({subject})" : "";
-        var headline = $"{told.Item.Name}{about} has ended";
-        var text = $"Resolved: {headline}. Since {told.At.UtcDateTime:yyyy-MM-dd HH:mm} UTC, this alarm had said: \"{told.Item.Text}\"";
-        return Make(told.Item with { Headline = headline, Text = text }, NotificationKind.End, wall);
+        var about = notified.Item.Subject is { } subject ? $" ({subject})" : "";
+        var headline = $"{notified.Item.Name}{about} has ended";
+        var text =
+            $"Resolved: {headline}. Since {notified.At.UtcDateTime:yyyy-MM-dd HH:mm} UTC, this alarm had said: \"{notified.Item.Text}\"";
+        return Make(notified.Item with { Headline = headline, Text = text }, NotificationKind.End, wall);
     }
 
     private Notice Make(NotificationItem item, NotificationKind kind, DateTimeOffset wall) =>

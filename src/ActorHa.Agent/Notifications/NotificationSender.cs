@@ -16,38 +16,39 @@ public sealed class NotificationSender(IReadOnlyDictionary<string, Secret> secre
     private readonly ConcurrentDictionary<(string Target, string Address), (RefusedRecipient Recipient, long At)> _rejected = [];
 
     /// <summary>The recipients of these channels whose last mail was refused permanently while others got it.</summary>
-    public IEnumerable<(string Target, RefusedRecipient Recipient)> Rejected(IReadOnlyDictionary<string, NotifyConfig> ways) =>
+    public IEnumerable<(string Target, RefusedRecipient Recipient)> Rejected(IReadOnlyDictionary<string, NotifyConfig> channels) =>
         from rejected in _rejected
         where time.GetElapsedTime(rejected.Value.At) < Remembered
-        where ways.GetValueOrDefault(rejected.Key.Target)?.List("to").Contains(rejected.Key.Address) == true
+        where channels.GetValueOrDefault(rejected.Key.Target)?.List("to").Contains(rejected.Key.Address) == true
         orderby rejected.Key
         select (rejected.Key.Target, rejected.Value.Recipient);
 
     /// <summary>Sends it, and returns the recipients that were refused.</summary>
     /// <exception cref="DeliveryException">The channel has failed.</exception>
-    public async Task<IReadOnlyList<RefusedRecipient>> SendAsync(string target, NotifyConfig way, Notice notice, CancellationToken cancel)
+    public async Task<IReadOnlyList<RefusedRecipient>> SendAsync(
+        string target, NotifyConfig channel, Notice notice, CancellationToken cancel)
     {
         var own = new ChannelSecrets(target, secrets);
-        switch (way.By)
+        switch (channel.By)
         {
             case "mail":
-                return Remember(target, way, await MailChannel.SendAsync(way, own, notice, cancel));
+                return Remember(target, channel, await MailChannel.SendAsync(channel, own, notice, cancel));
             case "webhook":
-                await WebhookChannel.SendAsync(way, own, notice, cancel);
+                await WebhookChannel.SendAsync(channel, own, notice, cancel);
                 return [];
             case "command":
-                await CommandChannel.RunAsync(way, notice, cancel);
+                await CommandChannel.RunAsync(channel, notice, cancel);
                 return [];
             default:
-                throw new DeliveryException($"unknown notification channel {way.By}");
+                throw new DeliveryException($"unknown notification channel {channel.By}");
         }
     }
 
-    private IReadOnlyList<RefusedRecipient> Remember(string target, NotifyConfig way, IReadOnlyList<RefusedRecipient> refused)
+    private IReadOnlyList<RefusedRecipient> Remember(string target, NotifyConfig channel, IReadOnlyList<RefusedRecipient> refused)
     {
-        foreach (var address in way.List("to")) _rejected.TryRemove((target, address), out _);
+        foreach (var address in channel.List("to")) _rejected.TryRemove((target, address), out _);
         // If all are refused, the outbox keeps the mail and raises the alarm.
-        if (refused.Count >= way.List("to").Count()) return refused;
+        if (refused.Count >= channel.List("to").Count()) return refused;
         foreach (var recipient in refused.Where(r => !r.IsTemporary))
             _rejected[(target, recipient.Address)] = (recipient, time.GetTimestamp());
         return refused;

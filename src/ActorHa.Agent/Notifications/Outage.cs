@@ -10,11 +10,11 @@ namespace ActorHa.Agent.Notifications;
 internal sealed class Outage(string key, DateTimeOffset began, string cause, params string[] details)
 {
     /// <summary>A VM that does not run after this time is reported as down.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxDowntime = TimeSpan.FromMinutes(2);
 
-    private const int MostListed = 20;
-    private const int LongestNames = 50;
-    private DateTimeOffset _dueAt = began + Longest;
+    private const int MaxListed = 20;
+    private const int MaxNames = 50;
+    private DateTimeOffset _dueAt = began + MaxDowntime;
     private bool _wasReported;
 
     public string Key { get; set; } = key;
@@ -31,7 +31,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     /// <summary>Adds a VM that has stopped at this time.</summary>
     public void Add(VmName vm, DateTimeOffset at)
     {
-        if (Leaving is not null && Vms.Count == 0) _dueAt = at + Longest;
+        if (Leaving is not null && Vms.Count == 0) _dueAt = at + MaxDowntime;
         Vms[vm] = null;
     }
 
@@ -39,7 +39,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     public NotificationItem? Report(ClusterState state, DateTimeOffset now)
     {
         // The alarm cluster-stopped says why nothing runs.
-        if (state.IsStopped) _dueAt = now + Longest;
+        if (state.IsStopped) _dueAt = now + MaxDowntime;
         foreach (var unwanted in Vms.Keys.Where(vm => !IsWanted(state, vm)).ToList()) Vms.Remove(unwanted);
         var up = Vms.Keys.Where(vm => HostOf(state, vm) is not null).ToList();
         var down = Vms.Keys.Except(up).ToList();
@@ -56,7 +56,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
             Subject = isAlarm || isComplete ? Key : null,
         };
         foreach (var vm in up) Vms.Remove(vm);
-        (_wasReported, _dueAt) = (_wasReported || isAlarm, now + Longest);
+        (_wasReported, _dueAt) = (_wasReported || isAlarm, now + MaxDowntime);
         return item;
     }
 
@@ -85,7 +85,7 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     private static string Names(IReadOnlyList<VmName> vms)
     {
         var length = 0;
-        var named = vms.TakeWhile(vm => (length += vm.Value.Length + 2) <= LongestNames).ToList();
+        var named = vms.TakeWhile(vm => (length += vm.Value.Length + 2) <= MaxNames).ToList();
         return string.Join(", ", named) + (named.Count < vms.Count ? $" and {vms.Count - named.Count} more" : "");
     }
 
@@ -113,9 +113,9 @@ internal sealed class Outage(string key, DateTimeOffset began, string cause, par
     {
         var missing = down.Select(vm => WhyDown(state, vm));
         var running = up.Select(vm => $"{vm} {(state.HasProbes(vm) ? "answers" : "runs")} on {HostOf(state, vm)}{After(Vms[vm])}");
-        var results = missing.Concat(running).Take(MostListed).ToList();
-        if (Vms.Count > MostListed) results.Add($"{Vms.Count - MostListed} more VMs are not listed");
-        results.AddRange(up.Where(Losses.ContainsKey).Take(MostListed).Select(vm => Losses[vm].Describe()));
+        var results = missing.Concat(running).Take(MaxListed).ToList();
+        if (Vms.Count > MaxListed) results.Add($"{Vms.Count - MaxListed} more VMs are not listed");
+        results.AddRange(up.Where(Losses.ContainsKey).Take(MaxListed).Select(vm => Losses[vm].Describe()));
         return string.Join("; ", results.Concat(details.Where(d => d.Length > 0).Select(d => PlainText.Short(d))));
     }
 

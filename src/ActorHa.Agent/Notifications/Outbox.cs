@@ -7,7 +7,7 @@ namespace ActorHa.Agent.Notifications;
 
 /// <summary>Sends a notification, and returns the recipients that were refused. Throws with the reason if the channel fails.</summary>
 public delegate Task<IReadOnlyList<RefusedRecipient>> SendNotification(
-    string target, NotifyConfig way, Notice notice, CancellationToken cancel);
+    string target, NotifyConfig channel, Notice notice, CancellationToken cancel);
 
 /// <summary>
 /// Keeps notifications on disk until they are accepted: the mail server may be the VM that is failing over, and this agent may be
@@ -15,8 +15,8 @@ public delegate Task<IReadOnlyList<RefusedRecipient>> SendNotification(
 /// </summary>
 public sealed class Outbox
 {
-    private const int MostQueued = 1000;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5), LongestPause = TimeSpan.FromMinutes(5);
+    private const int MaxQueued = 1000;
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5), MaxPause = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly string _path;
     private readonly SendNotification _send;
@@ -27,8 +27,8 @@ public sealed class Outbox
     private readonly List<QueuedNotification> _queued = [];
     private readonly Dictionary<Destination, Attempts> _attempts = [];
 
-    /// <param name="stateDirectory">Where it is kept.</param>
-    /// <param name="send">Sends one.</param>
+    /// <param name="stateDirectory">The folder of the outbox's file.</param>
+    /// <param name="send">Sends one notification.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">The log.</param>
     public Outbox(string stateDirectory, SendNotification send, TimeProvider time, ILogger log)
@@ -55,7 +55,7 @@ public sealed class Outbox
         }
     }
 
-    /// <summary>What waits, oldest first.</summary>
+    /// <summary>The queued notifications, oldest first.</summary>
     public IReadOnlyList<QueuedNotification> Queued
     {
         get
@@ -64,7 +64,7 @@ public sealed class Outbox
         }
     }
 
-    /// <summary>How many wait.</summary>
+    /// <summary>The number of queued notifications.</summary>
     public int Waiting => Queued.Count;
 
     private TimeSpan Now => _time.GetElapsedTime(_began);
@@ -79,7 +79,7 @@ public sealed class Outbox
         if (added.Count == 0) return;
         lock (_lock)
         {
-            var all = _queued.Concat(added).DistinctBy(q => q.Key()).OrderBy(q => q.Notice.At).TakeLast(MostQueued).ToList();
+            var all = _queued.Concat(added).DistinctBy(q => q.Key()).OrderBy(q => q.Notice.At).TakeLast(MaxQueued).ToList();
             _queued.Clear();
             _queued.AddRange(all);
             Save();
@@ -94,15 +94,15 @@ public sealed class Outbox
     }
 
     /// <summary>Sends what is due. Returns when every channel that was tried has answered or timed out.</summary>
-    /// <param name="ways">The channels as configured now; what is queued for others is dropped.</param>
+    /// <param name="channels">The channels as configured now; what is queued for others is dropped.</param>
     /// <param name="cancel">Ends it; nothing is lost.</param>
-    public Task SendAsync(IReadOnlyDictionary<string, NotifyConfig> ways, CancellationToken cancel)
+    public Task SendAsync(IReadOnlyDictionary<string, NotifyConfig> channels, CancellationToken cancel)
     {
         var due = new List<(Destination To, Attempts Attempts)>();
         lock (_lock)
         {
-            if (_queued.RemoveAll(queued => !Destination.Of(queued).IsIn(ways)) > 0) Save();
-            foreach (var gone in _attempts.Keys.Where(to => !to.IsIn(ways)).ToList()) _attempts.Remove(gone);
+            if (_queued.RemoveAll(queued => !Destination.Of(queued).IsIn(channels)) > 0) Save();
+            foreach (var gone in _attempts.Keys.Where(to => !to.IsIn(channels)).ToList()) _attempts.Remove(gone);
             foreach (var to in _queued.Select(Destination.Of).Distinct())
             {
                 if (!_attempts.TryGetValue(to, out var attempts)) _attempts[to] = attempts = new Attempts();
@@ -114,10 +114,10 @@ public sealed class Outbox
             foreach (var (to, attempts) in _attempts)
                 if (!_queued.Exists(queued => Destination.Of(queued) == to)) attempts.Failure = null;
         }
-        return Task.WhenAll(due.Select(one => SendToAsync(one.To, one.Attempts, ways[one.To.Target], cancel)));
+        return Task.WhenAll(due.Select(one => SendToAsync(one.To, one.Attempts, channels[one.To.Target], cancel)));
     }
 
-    private async Task SendToAsync(Destination to, Attempts attempts, NotifyConfig way, CancellationToken cancel)
+    private async Task SendToAsync(Destination to, Attempts attempts, NotifyConfig channel, CancellationToken cancel)
     {
         try
         {
@@ -126,8 +126,8 @@ public sealed class Outbox
                 var notice = StormPolicy.Summarise([.. batch.Select(queued => queued.Notice)]);
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 limit.CancelAfter(TimeLimit);
-                var refused = await _send(to.Target, to.Narrow(way), notice, limit.Token);
-                if (to.MustRetry(way, refused)) throw new DeliveryException(RefusedRecipient.Describe(refused));
+                var refused = await _send(to.Target, to.Narrow(channel), notice, limit.Token);
+                if (to.MustRetry(channel, refused)) throw new DeliveryException(RefusedRecipient.Describe(refused));
                 Accepted(attempts, batch, refused);
                 if (refused.Count > 0) OutboxLog.Refused(_log, to.Target, RefusedRecipient.Describe(refused));
                 var title = NoticeText.Title(notice);
@@ -168,7 +168,7 @@ public sealed class Outbox
         {
             var before = attempts.Failure;
             var doubled = before is null ? FirstPause : before.Pause * 2;
-            var pause = doubled < LongestPause ? doubled : LongestPause;
+            var pause = doubled < MaxPause ? doubled : MaxPause;
             attempts.Failure = new Failure(before?.Since ?? Now, Now + pause, pause, why);
             if (before?.Why == why) return;
         }
@@ -184,7 +184,7 @@ public sealed class Outbox
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It is still in memory, and the disk has an alarm of its own.
+            // The queue is still in memory, and the disk has an alarm of its own.
             OutboxLog.Lost(_log, _path, e.Message);
         }
     }
@@ -194,15 +194,15 @@ public sealed class Outbox
     {
         public static Destination Of(QueuedNotification queued) => new(queued.Target, queued.Recipient);
 
-        public bool IsIn(IReadOnlyDictionary<string, NotifyConfig> ways) =>
-            ways.TryGetValue(Target, out var way) && (Recipient is null || way.List("to").Contains(Recipient));
+        public bool IsIn(IReadOnlyDictionary<string, NotifyConfig> channels) =>
+            channels.TryGetValue(Target, out var channel) && (Recipient is null || channel.List("to").Contains(Recipient));
 
-        public NotifyConfig Narrow(NotifyConfig way) =>
-            Recipient is null ? way : way with { Options = way.Options.SetItem("to.0", Recipient).Remove("to.1") };
+        public NotifyConfig Narrow(NotifyConfig channel) =>
+            Recipient is null ? channel : channel with { Options = channel.Options.SetItem("to.0", Recipient).Remove("to.1") };
 
         /// <summary>A server that refuses every recipient most likely refuses to relay, which an administrator can fix.</summary>
-        public bool MustRetry(NotifyConfig way, IReadOnlyList<RefusedRecipient> refused) => Recipient is null
-            ? refused.Count > 0 && refused.Count >= way.List("to").Count()
+        public bool MustRetry(NotifyConfig channel, IReadOnlyList<RefusedRecipient> refused) => Recipient is null
+            ? refused.Count > 0 && refused.Count >= channel.List("to").Count()
             : refused.Any(r => r.IsTemporary);
 
         public override string ToString() => Recipient is null ? Target : $"{Target} ({Recipient})";

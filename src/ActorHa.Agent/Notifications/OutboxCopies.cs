@@ -12,9 +12,9 @@ public sealed class OutboxCopies(string self)
     public static readonly TimeSpan Silent = TimeSpan.FromSeconds(30);
 
     /// <summary>Akka drops a message of more than 128,000 bytes, and the copies share theirs with the alarms.</summary>
-    private const int MostBytes = 48_000;
+    private const int MaxBytes = 48_000;
 
-    private const int MostTakenOver = 100;
+    private const int MaxTakenOver = 100;
     private readonly Dictionary<string, (OutboxCopy Copy, TimeSpan At)> _copies = [];
 
     /// <summary>Keys of this member's notifications that another member has taken over.</summary>
@@ -25,7 +25,7 @@ public sealed class OutboxCopies(string self)
     {
         var others = _copies.Values.Select(held => held.Copy).Where(copy => copy.Member != self);
         List<OutboxCopy> all = [new(self, own, []), .. others];
-        var share = MostBytes / Math.Max(1, all.Count(copy => copy.Queued.Count > 0));
+        var share = MaxBytes / Math.Max(1, all.Count(copy => copy.Queued.Count > 0));
         return [.. all.Select(copy => copy with { Queued = Newest(copy.Queued, share) })];
     }
 
@@ -54,7 +54,7 @@ public sealed class OutboxCopies(string self)
         {
             if (copy.Member == self || copy.Queued.Count == 0 || now - at < Silent) continue;
             taken.AddRange(copy.Queued);
-            var keys = copy.TakenOver.Concat(copy.Queued.Select(queued => queued.Key())).TakeLast(MostTakenOver);
+            var keys = copy.TakenOver.Concat(copy.Queued.Select(queued => queued.Key())).TakeLast(MaxTakenOver);
             _copies[copy.Member] = (new OutboxCopy(copy.Member, [], [.. keys]), at);
         }
         return taken;

@@ -12,7 +12,7 @@ public sealed class StormPolicy
     /// <summary>Time between two messages after the burst.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMinutes(3);
 
-    private const int MostItems = 50;
+    private const int MaxItems = 50;
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(15);
     private readonly List<(bool OfVms, TimeSpan At)> _sent = [];
 
@@ -41,10 +41,10 @@ public sealed class StormPolicy
         var latest = notices.Reverse().DistinctBy(notice => notice.Topic ?? notice.Id).OrderByDescending(IsBad).ToList();
         var (first, bad) = (latest[0], latest.Count(IsBad));
         var good = IsOfVms(first) ? "recovered" : "resolved";
-        var omitted = latest.Count > MostItems ? $", {latest.Count - MostItems} not listed" : "";
+        var omitted = latest.Count > MaxItems ? $", {latest.Count - MaxItems} not listed" : "";
         var counts = $"summary of {notices.Count} notifications: {bad} active, {latest.Count - bad} {good}{omitted}";
         var lead = Core.PlainText.Short(first.Headline ?? first.Text, 70);
-        var listed = latest.Take(MostItems).ToList();
+        var listed = latest.Take(MaxItems).ToList();
         var text = $"{counts}. {string.Join(". ", listed.Select(item => item.Headline ?? item.Text))}";
         var kind = bad > 0 ? NotificationKind.Alarm : first.Kind;
         var last = notices[^1];

@@ -131,7 +131,9 @@ internal sealed class GatedHypervisor
 
     public ValueTask DisposeAsync() => _inner.DisposeAsync();
 
-    /// <summary>A driver needs the VMs' names to find them, but takes and gives back nothing by a list that is not confirmed.</summary>
+    /// <summary>
+    /// Passes the VMs to the driver, which needs them for its scans. It takes over or gives back VMs only while the list is confirmed.
+    /// </summary>
     private void Tell()
     {
         if (_inner is not IKnowsVms driver) return;

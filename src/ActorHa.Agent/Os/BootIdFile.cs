@@ -2,7 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>Reads the kernel's name of this boot.</summary>
+/// <summary>Reads the kernel's boot ID.</summary>
 public static class BootIdFile
 {
     /// <summary>Where Linux keeps it (random(4)). Several hosts simulated on one machine name files of their own instead.</summary>

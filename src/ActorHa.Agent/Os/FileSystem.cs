@@ -2,13 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>The file system that a folder lies on.</summary>
+/// <summary>The file system that contains a folder.</summary>
 /// <param name="Mount">Where it is mounted.</param>
 /// <param name="Kind">Its kind, as the kernel calls it.</param>
 /// <param name="Total">Its size in bytes.</param>
 /// <param name="Free">What is left for programs that are not root's, in bytes.</param>
-/// <param name="Files">How many files it can have; 0 = it does not say.</param>
-/// <param name="FreeFiles">How many more.</param>
+/// <param name="Files">The number of inodes; 0 = not reported.</param>
+/// <param name="FreeFiles">The number of free inodes.</param>
 /// <param name="ReadOnly">Nothing can be written.</param>
 public sealed partial record FileSystem(string Mount, string Kind, long Total, long Free, long Files, long FreeFiles, bool ReadOnly)
 {
@@ -18,15 +18,15 @@ public sealed partial record FileSystem(string Mount, string Kind, long Total, l
     public static FileSystem? Of(string folder)
     {
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) return null;
-        // struct statvfs, the same in glibc and musl where a long has 64 bits; with room behind it.
-        var said = new long[32];
-        if (Ask(folder, said) != 0) return null;
+        // The buffer holds a struct statvfs with room to spare. Its layout is the same in 64-bit glibc and musl.
+        var fields = new long[32];
+        if (StatVfs(folder, fields) != 0) return null;
         var (mount, kind) = Find(folder);
-        var block = said[1];
-        return new FileSystem(mount, kind, said[2] * block, said[4] * block, said[5], said[7], (said[9] & 1) != 0);
+        var block = fields[1];
+        return new FileSystem(mount, kind, fields[2] * block, fields[4] * block, fields[5], fields[7], (fields[9] & 1) != 0);
     }
 
-    /// <summary>The longest mount point that leads there; of two at one place the later one hides the other.</summary>
+    /// <summary>Finds the longest mount point that contains the folder. A later mount at the same point hides an earlier one.</summary>
     private static (string Mount, string Kind) Find(string folder)
     {
         var (mount, kind) = ("/", "");
@@ -43,5 +43,5 @@ public sealed partial record FileSystem(string Mount, string Kind, long Total, l
     }
 
     [LibraryImport("libc", EntryPoint = "statvfs", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Ask(string path, long[] said);
+    private static partial int StatVfs(string path, long[] fields);
 }

@@ -5,9 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorHa.Agent.Os;
 
 /// <summary>
-/// One agent per host: an exclusive lock on a file in the state directory, held until disposal or the process's end
-/// however it ends. Two agents would each believe to be the only one that starts VMs here. The file is never deleted: a
-/// new one of the same name would be another lock.
+/// Ensures that a host runs only one agent, because each assumes that it alone starts VMs there. It holds an exclusive lock on a file in
+/// the state directory until disposal or the end of the process. The file is never deleted, because a new file would be a different lock.
 /// </summary>
 /// <remarks>
 /// A host whose disk is full or read-only still has VMs to watch. A file that is there can be locked all the same; where there is none, the
@@ -28,7 +27,7 @@ public sealed partial class HostLock : IDisposable
         if (file is null) _later = new Timer(_ => MakeFile(path), null, TryAgain, TryAgain);
     }
 
-    /// <summary>Takes the lock, at once or not at all.</summary>
+    /// <summary>Takes the lock without waiting.</summary>
     /// <param name="stateDirectory">A directory on a local file system; created where it is missing.</param>
     /// <exception cref="HostLockException">Another process holds it, or nothing can be locked: one line for the operator.</exception>
     public static HostLock Take(string stateDirectory)
@@ -40,7 +39,7 @@ public sealed partial class HostLock : IDisposable
             PrivateFiles.MakeFolder(stateDirectory);
             var file = OpenLocked(path);
             var folder = file is null && OperatingSystem.IsLinux() ? LockFolder(stateDirectory) : null;
-            Name(holder);
+            WritePid(holder);
             return new HostLock(path, file, folder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -70,12 +69,12 @@ public sealed partial class HostLock : IDisposable
         catch (Exception e) when (WriteErrors.IsSaidBy(e))
         {
             if (!File.Exists(path)) return null;
-            // A lock asks for no right to write.
+            // A file that is opened read-only can still be locked.
             file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.None);
         }
         try
         {
-            // The runtime has locked it by now (flock(2)), but passes over a file system that cannot lock: ask again.
+            // The runtime has called flock(2), but ignores a file system that cannot lock. This call reports that failure.
             if (OperatingSystem.IsLinux()) Lock(file.SafeFileHandle);
             return file;
         }
@@ -95,15 +94,15 @@ public sealed partial class HostLock : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Tried again.
+            // The timer tries again.
         }
     }
 
-    // What is said of a lock held by another: EWOULDBLOCK (11) on Linux, a sharing violation on Windows.
+    // A lock that another process holds gives EWOULDBLOCK (11) on Linux, and a sharing violation on Windows.
     private static bool IsHeld(Exception e) => e.HResult == (OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : WouldBlock);
 
-    // On a full disk the agent runs all the same: nobody is told its number.
-    private static void Name(string file)
+    // Writes this process's ID for the error message of a second agent.
+    private static void WritePid(string file)
     {
         try
         {
@@ -111,7 +110,7 @@ public sealed partial class HostLock : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The lock is the lock.
+            // The lock works without this file, so a full disk does not stop the agent.
         }
     }
 
@@ -163,5 +162,5 @@ public sealed partial class HostLock : IDisposable
     private static partial int Flock(SafeFileHandle file, int operation);
 }
 
-/// <summary>The host's lock was not to be had. The message is one line for the operator.</summary>
+/// <summary>The host's lock could not be taken. The message is one line for the operator.</summary>
 public sealed class HostLockException(string message, Exception? inner = null) : Exception(message, inner);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>Tells a stop of the agent from a shutdown of its host.</summary>
+/// <summary>Distinguishes a shutdown of the host from a stop of the agent alone.</summary>
 public static class HostShutdown
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);

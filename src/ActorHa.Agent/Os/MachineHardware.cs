@@ -5,9 +5,9 @@ namespace ActorHa.Agent.Os;
 /// <summary>Reads what the firmware says about this machine.</summary>
 public static class MachineHardware
 {
-    private const int LongestValue = 64;
+    private const int MaxValue = 64;
 
-    /// <summary>What boards say whose makers have left the field alone.</summary>
+    /// <summary>The values that firmware reports when the manufacturer has not filled a field in.</summary>
     private static readonly string[] Placeholders =
     [
         "03000200-0400-0500-0006-000700080009", "To be filled by O.E.M.", "Default string", "System Serial Number", "0123456789",
@@ -25,7 +25,7 @@ public static class MachineHardware
 
         string Identity(string name)
         {
-            var text = PlainText.Short(Text(Path.Combine(sysfs, "class/dmi/id"), name), LongestValue);
+            var text = PlainText.Short(Text(Path.Combine(sysfs, "class/dmi/id"), name), MaxValue);
             var isPlaceholder =
                 Placeholders.Contains(text, StringComparer.OrdinalIgnoreCase) || text.Replace("-", "").Distinct().Count() < 2;
             return isPlaceholder ? "" : text;

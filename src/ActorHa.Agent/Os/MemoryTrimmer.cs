@@ -10,7 +10,7 @@ internal static partial class MemoryTrimmer
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
-    /// <summary>Before threads are started: each would get an arena of its own, whose free end no trim returns.</summary>
+    /// <summary>Call this before starting threads. Each would otherwise get its own arena, whose free end cannot be trimmed.</summary>
     public static void UseOneArena()
     {
         const int trimThreshold = -1, mmapThreshold = -3, arenaMax = -8, threshold = 64 * 1024;
@@ -22,7 +22,7 @@ internal static partial class MemoryTrimmer
     {
         using var timer = new PeriodicTimer(Interval);
         await timer.WaitForNextTickAsync(stop);
-        // Only once, for it pauses the heartbeats like any full collection. An idle agent would keep the garbage of its start for hours.
+        // An idle agent would keep the garbage of its start for hours. The collection runs only once, because it pauses the heartbeats.
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         do CallGlibc(() => Trim(0));
         while (await timer.WaitForNextTickAsync(stop));

@@ -16,6 +16,6 @@ public sealed class MonotonicClock(TimeProvider time)
     /// <summary>Now.</summary>
     public Instant Now => new((long)(time.GetTimestamp() * (Int128)TimeSpan.TicksPerSecond / _frequency));
 
-    /// <summary>How long ago that was; null where it never was.</summary>
+    /// <summary>The milliseconds since an instant; null for null.</summary>
     public long? AgeMs(Instant? at) => at is { } then ? (long)(Now - then).TotalMilliseconds : null;
 }

@@ -3,7 +3,7 @@ using System.Net.NetworkInformation;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>The host's own network addresses, to be held against those of its slot in the chassis.</summary>
+/// <summary>Reads this host's network addresses, which are compared with those of its slot in a chassis.</summary>
 public static class NetworkAddresses
 {
     /// <summary>Whether one of this machine's interfaces has an IP address.</summary>
@@ -13,10 +13,12 @@ public static class NetworkAddresses
     /// <summary>
     /// MAC addresses, lower case with colons, sorted, each once. Interfaces without one (loopback, tunnels) are left out.
     /// </summary>
-    /// <param name="interfaces">Names of interfaces; empty = all. All means bridges and the taps of VMs, too: harmless where
-    /// the slot's addresses are looked for among these, not the other way round.</param>
+    /// <param name="interfaces">
+    /// The names of the interfaces; empty = all, including bridges and VMs' taps. Extra addresses do no harm, because the slot's
+    /// addresses are looked up in this list.
+    /// </param>
     /// <exception cref="InvalidDataException">A named interface does not exist: a misspelt name must not shrink the proof.</exception>
-    /// <param name="sysfs">Where the kernel tells of interfaces.</param>
+    /// <param name="sysfs">The sysfs folder of the interfaces.</param>
     public static IReadOnlyList<string> Macs(IReadOnlyCollection<string> interfaces, string sysfs = "/sys/class/net")
     {
         var all = NetworkInterface.GetAllNetworkInterfaces();
@@ -34,8 +36,8 @@ public static class NetworkAddresses
     }
 
     /// <summary>
-    /// The cards' own addresses where they are bonded: all then show the bond's, and the chassis knows theirs. A card counts where it is
-    /// named itself, or what stands on it is: its bond, or a bridge or VLAN on that.
+    /// The permanent addresses of bonded cards. Such cards show the bond's address, but the chassis knows their own. A card is included
+    /// if it is named, or its bond, or a bridge or VLAN on that bond.
     /// </summary>
     private static IEnumerable<string> Permanent(IReadOnlyCollection<string> interfaces, string sysfs)
     {
@@ -49,7 +51,7 @@ public static class NetworkAddresses
             .Select(address => File.ReadAllText(address).Trim().ToLowerInvariant());
     }
 
-    /// <summary>An interface has a link <c>lower_NAME</c> to each that it stands on; the kernel allows no circle.</summary>
+    /// <summary>An interface and all below it, by the links <c>lower_NAME</c>. The kernel allows no cycle.</summary>
     private static List<string> WithAllBelow(string folder)
     {
         try

@@ -1,11 +1,14 @@
 namespace ActorHa.Agent.Os;
 
-/// <summary>Folders and files of the agent's own: whoever could open its lock could hold it, and no agent would start.</summary>
+/// <summary>
+/// Creates files and folders that only the agent's user can open. Another user could otherwise hold the lock, and keep the agent from
+/// starting.
+/// </summary>
 public static class PrivateFiles
 {
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Makes a folder that nobody else can look into. One that is there stays as it is: it may be used by others, too.</summary>
+    /// <summary>Creates a private folder. An existing one keeps its permissions, because others may use it too.</summary>
     public static void MakeFolder(string path)
     {
         if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
@@ -17,7 +20,7 @@ public static class PrivateFiles
     {
         var how = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None };
         if (OperatingSystem.IsWindows()) return new FileStream(path, how);
-        // Before it is opened: an agent of 0.1.0 has left it open to all.
+        // Version 0.1.0 created the file with access for all users.
         if (File.Exists(path)) File.SetUnixFileMode(path, Owner);
         how.UnixCreateMode = Owner;
         return new FileStream(path, how);

@@ -2,15 +2,15 @@ using System.Net.Sockets;
 
 namespace ActorHa.Agent.Os;
 
-/// <summary>Tells a disk on which nothing can be written from other faults: the agent goes on without writing.</summary>
+/// <summary>Recognises the errors of a full or read-only disk, after which the agent continues without writing.</summary>
 public static class WriteErrors
 {
-    // Linux' numbers.
+    // The errno values of Linux.
     private const int NoSpace = 28;
     private const int ReadOnly = 30;
     private const int NoQuota = 122;
 
-    /// <summary>Whether that is what this fault, or what lies behind it, says.</summary>
+    /// <summary>Whether an exception, or one of its inner exceptions, reports a full or read-only disk.</summary>
     public static bool IsSaidBy(Exception? fault) => fault switch
     {
         null => false,

@@ -23,10 +23,10 @@ internal sealed class HostRequests<TRequest, TAnswer>(
     public IEnumerable<ClusterMessageType> Messages =>
         [ClusterMessageType.Of<TRequest>($"{name}-request/1"), ClusterMessageType.Of<HostReply<TAnswer>>($"{name}-reply/1")];
 
-    public void MoveIn(ClusterContext room)
+    public void MoveIn(ClusterContext context)
     {
-        room.Actors.ActorOf(Props.Create(() => new Responder(this)), name);
-        _cluster = room;
+        context.Actors.ActorOf(Props.Create(() => new Responder(this)), name);
+        _cluster = context;
     }
 
     /// <exception cref="BadCommandException">The host has refused or failed.</exception>

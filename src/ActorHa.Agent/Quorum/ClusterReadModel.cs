@@ -2,9 +2,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Quorum;
 
-/// <summary>
-/// What the mind knows, for those who only look: the local interface, the beat, the tests. One writer (Quorum), many readers.
-/// </summary>
+/// <summary>Publishes the decision loop's state and newest entries to other threads, such as those of the API and the heartbeat.</summary>
 public sealed class ClusterReadModel
 {
     /// <summary>Entries kept for the history; older ones are in the journal.</summary>
@@ -14,9 +12,9 @@ public sealed class ClusterReadModel
     public const int MaxEntryBytes = 4 << 20;
 
     private const int TimesKept = 20_000;
-    private const int MostConfigurationText = 2 << 20;
+    private const int MaxConfigurationText = 2 << 20;
     private readonly Queue<ConfigurationApplied> _configurations = new();
-    private readonly Lock _door = new();
+    private readonly Lock _lock = new();
     private readonly Queue<LearnedEntry> _entries = new();
     private readonly Dictionary<long, DateTimeOffset> _when = [];
     private readonly Dictionary<long, JournalEntry> _recalled = [];
@@ -25,7 +23,7 @@ public sealed class ClusterReadModel
     private Snapshot? _now;
     private Snapshot? _first;
 
-    /// <summary>Newest picture; null until the journal was read.</summary>
+    /// <summary>The newest snapshot; null before the decision loop's first run.</summary>
     public Snapshot? Now => Volatile.Read(ref _now);
 
     /// <summary>The state of a configured cluster, while a majority confirms that it is the newest; otherwise null.</summary>
@@ -37,11 +35,11 @@ public sealed class ClusterReadModel
     /// <summary>The newest configurations that were stored whole, with their texts; oldest first.</summary>
     public IReadOnlyList<ConfigurationApplied> Configurations()
     {
-        lock (_door) return [.. _configurations];
+        lock (_lock) return [.. _configurations];
     }
 
-    /// <summary>A new picture.</summary>
-    /// <param name="snapshot">The picture.</param>
+    /// <summary>Publishes a snapshot.</summary>
+    /// <param name="snapshot">The state after a run of the decision loop.</param>
     /// <param name="hasRead">False while the journal is still being read for the first time.</param>
     public void Show(Snapshot snapshot, bool hasRead = true)
     {
@@ -52,9 +50,9 @@ public sealed class ClusterReadModel
     /// <summary>Keeps an entry.</summary>
     public void Keep(JournalEntry entry, DateTimeOffset learned, int bytes = 0)
     {
-        lock (_door)
+        lock (_lock)
         {
-            // The mind has gone on from its copy: what it had read until then is no part of the newest.
+            // The decision loop has skipped ahead to a stored state. The older entries are dropped, so that the list has no gap.
             if (entry.Index > _newest + 1)
             {
                 _entries.Clear();
@@ -67,14 +65,15 @@ public sealed class ClusterReadModel
             foreach (var applied in entry.Events.OfType<ConfigurationApplied>().Where(c => c.Patch is null)) KeepText(applied);
             _when[entry.Index] = entry.When;
             while (_entries.Count > EntriesKept || _entryBytes > MaxEntryBytes) _entryBytes -= _entries.Dequeue().Bytes;
-            if (_when.Count > TimesKept) foreach (var old in _when.Keys.Where(i => i < entry.Index - (TimesKept / 2)).ToList()) _when.Remove(old);
+            if (_when.Count > TimesKept)
+                foreach (var old in _when.Keys.Where(i => i < entry.Index - (TimesKept / 2)).ToList()) _when.Remove(old);
         }
     }
 
     private void KeepText(ConfigurationApplied applied)
     {
         _configurations.Enqueue(applied with { Config = ClusterConfig.None });
-        while (_configurations.Count > EntriesKept || _configurations.Sum(kept => kept.Text.Length) > MostConfigurationText)
+        while (_configurations.Count > EntriesKept || _configurations.Sum(kept => kept.Text.Length) > MaxConfigurationText)
             _configurations.Dequeue();
     }
 
@@ -82,39 +81,43 @@ public sealed class ClusterReadModel
     internal static int LightSize(JournalEntry entry, int bytes) =>
         entry.Events.Any(e => e is ConfigurationApplied) ? JournalCodec.Encode(Light(entry)).Length : bytes;
 
-    /// <summary>A thousand configurations of a megabyte each would not fit into the agent's heap; history tells their digests.</summary>
+    /// <summary>
+    /// Returns an entry without its configuration's text. A thousand texts of a megabyte would not fit into the heap, and the history
+    /// shows only their hashes.
+    /// </summary>
     internal static JournalEntry Light(JournalEntry entry) => !entry.Events.Any(e => e is ConfigurationApplied) ? entry
-        : entry with { Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? c with { Text = "", Config = ClusterConfig.None } : e)] };
+        : entry with
+        {
+            Events = [.. entry.Events.Select(e => e is ConfigurationApplied c ? c with { Text = "", Config = ClusterConfig.None } : e)],
+        };
 
-    /// <summary>Entries behind an index, or the newest; rising.</summary>
+    /// <summary>The entries after an index, or else the newest ones, oldest first.</summary>
     public IReadOnlyList<LearnedEntry> Entries(long? after, int limit)
     {
-        lock (_door) return after is { } a ? [.. _entries.Where(e => e.Entry.Index > a).Take(limit)] : [.. _entries.TakeLast(limit)];
+        lock (_lock) return after is { } a ? [.. _entries.Where(e => e.Entry.Index > a).Take(limit)] : [.. _entries.TakeLast(limit)];
     }
 
-    /// <summary>
-    /// Older entries of which people will ask, those that the state speaks of, in the place of all that were given before.
-    /// </summary>
+    /// <summary>Replaces the set of older entries that are kept because the state refers to them.</summary>
     public void Recall(IEnumerable<JournalEntry> entries)
     {
         var known = entries.Select(Light).ToList();
-        lock (_door)
+        lock (_lock)
         {
             _recalled.Clear();
             foreach (var entry in known) _recalled[entry.Index] = entry;
         }
     }
 
-    /// <summary>One entry; null where it is not at hand.</summary>
+    /// <summary>Finds an entry; null if it is not in memory.</summary>
     public JournalEntry? Find(long index)
     {
-        lock (_door) return _entries.FirstOrDefault(e => e.Entry.Index == index)?.Entry ?? _recalled.GetValueOrDefault(index);
+        lock (_lock) return _entries.FirstOrDefault(e => e.Entry.Index == index)?.Entry ?? _recalled.GetValueOrDefault(index);
     }
 
-    /// <summary>What the newest event says of which that question has an answer; null where none has.</summary>
+    /// <summary>Applies a function to the events, newest first, and returns its first result that is not null.</summary>
     public string? Newest(Func<Event, string?> question)
     {
-        lock (_door)
+        lock (_lock)
         {
             var events = _entries.Reverse().SelectMany(e => Enumerable.Reverse(e.Entry.Events));
             return events.Select(question).FirstOrDefault(answer => answer is not null);
@@ -124,12 +127,12 @@ public sealed class ClusterReadModel
     /// <summary>When an entry was written, by its writer's clock.</summary>
     public DateTimeOffset? When(long index)
     {
-        lock (_door) return _when.TryGetValue(index, out var at) ? at : _recalled.GetValueOrDefault(index)?.When;
+        lock (_lock) return _when.TryGetValue(index, out var at) ? at : _recalled.GetValueOrDefault(index)?.When;
     }
 
-    /// <summary>When that maintenance ends by itself; null = never, or beyond the calendar, as journals of 0.1.0 may say.</summary>
-    /// <param name="maintenance">Hands off.</param>
-    /// <param name="otherwise">Taken for its beginning where its entry is not at hand; null = then nobody knows.</param>
+    /// <summary>When a maintenance period expires; null = never, or at an unrepresentable date, which version 0.1.0 could record.</summary>
+    /// <param name="maintenance">The maintenance period.</param>
+    /// <param name="otherwise">The start to assume if its entry is not in memory. Without one, the result is then null.</param>
     public DateTimeOffset? EndOf(Maintenance maintenance, DateTimeOffset? otherwise = null)
     {
         if (maintenance.For is not { } time) return null;
@@ -145,5 +148,6 @@ public sealed record LearnedEntry(JournalEntry Entry, DateTimeOffset Learned)
     internal int Bytes { get; init; }
 }
 
-/// <summary>A picture of the mind.</summary>
-public sealed record Snapshot(ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);
+/// <summary>The decision loop's state after its last run, for other threads to read.</summary>
+public sealed record Snapshot(
+    ClusterState State, JournalHead Head, long Newest, View View, IReadOnlyList<Refusal> Refusals, string? ReadOnly);

@@ -4,9 +4,9 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Quorum;
 
 /// <summary>
-/// The highest head that this member ever saw, on its own disk: a journal that does not extend it (a restored snapshot, a
-/// card that lost synced writes) makes the agent read-only. It is written in the background, a moment later: if that is
-/// lost, the check only misses the newest entries.
+/// Stores the highest journal head that this member has seen on its own disk. If the journal does not extend that head, as after a
+/// restore or lost writes, the agent becomes read-only. The file is written in the background; if a write is lost, the check misses only
+/// the newest entries.
 /// </summary>
 public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 {
@@ -15,23 +15,23 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 
     private readonly string _path = Path.Combine(stateDirectory, "seen-head");
     private readonly TimeSpan _retry = retry ?? TimeSpan.FromSeconds(10);
-    private readonly Lock _door = new();
+    private readonly Lock _lock = new();
     private JournalHead? _newest;
     private JournalHead? _written;
     private Task _writing = Task.CompletedTask;
     private bool _busy;
 
-    /// <summary>Why the newest one is not on the disk; null when it is, or is just being written.</summary>
+    /// <summary>Why the last write failed; null if it succeeded.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>What needs a person.</summary>
+    /// <summary>An alarm if the file cannot be written.</summary>
     public IEnumerable<AlarmDto> Alarms => Fault is { } why
         ? [AlarmKind.StateNotKept.Raise(
             $"the last journal position that this member has seen cannot be written to its disk: {why}", "journal position")]
         : [];
 
-    /// <summary>What was seen before; null the first time.</summary>
-    /// <exception cref="FormatException">The file is damaged: somebody has to look.</exception>
+    /// <summary>Reads the stored head; null if there is none.</summary>
+    /// <exception cref="FormatException">The file is damaged, and an operator must examine it.</exception>
     public JournalHead? Read()
     {
         if (!File.Exists(_path)) return null;
@@ -46,13 +46,13 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
     }
 
     /// <summary>
-    /// Keeps a head that is higher than what was seen. A shorter journal, while it is being read, must not wipe out the proof
-    /// against it. The replacement is atomic. What cannot be written is tried again until it can: a full disk ends no agent.
+    /// Stores a head atomically if it is the highest so far, so that reading a shorter journal cannot erase the evidence against it. A
+    /// failed write is retried, and does not end the agent.
     /// </summary>
-    /// <returns>Ends when all that was to be kept is on the disk.</returns>
+    /// <returns>A task that completes when the newest head is on disk.</returns>
     public Task Keep(JournalHead head)
     {
-        lock (_door)
+        lock (_lock)
         {
             if (_newest is { } seen && head.Position <= seen.Position) return _writing;
             _newest = head;
@@ -83,7 +83,7 @@ public sealed class SeenHead(string stateDirectory, TimeSpan? retry = null)
 
     private JournalHead? Next()
     {
-        lock (_door)
+        lock (_lock)
         {
             _busy = _newest != _written;
             return _busy ? _newest : null;

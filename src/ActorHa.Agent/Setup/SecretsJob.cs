@@ -20,7 +20,7 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
     private (string Key, RotationStep Step)? _done;
     private string? _obstacle;
 
-    /// <summary>Has the journal and the heartbeats use what the files hold.</summary>
+    /// <summary>Loads the keys for the journal and the heartbeats from their files.</summary>
     public void Load()
     {
         agent.Keys.Load(files, agent.Settings);
@@ -61,7 +61,9 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
         if (isRenewed) SetupLog.Done(log, "this member's certificate was renewed");
     }
 
-    /// <summary>With an expired certificate it cannot read in the journal which members are hosts.</summary>
+    /// <summary>
+    /// Asks every peer for a renewal: with an expired certificate, this member cannot read from the journal which are hosts.
+    /// </summary>
     private async Task<bool> AskHostsAsync(CancellationToken stop)
     {
         foreach (var peer in agent.Settings.Peers.Keys)
@@ -92,7 +94,7 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
     private async Task StepAsync(Rotation rotation, CancellationToken stop)
     {
         if (!_rotation.Has(rotation.Key)) _rotation.Keep(await From(rotation.Host).NextAsync(rotation.Key, stop));
-        // Before the step, so that a restart costs no majority; after it, so that the next member finds this one back.
+        // All voters must be healthy before the step, so that a restart costs no majority, and again before the next member's turn.
         await RequireVotersAsync(rotation, stop);
         if (_done == (rotation.Key, rotation.Step))
         {
@@ -104,7 +106,7 @@ internal sealed class SecretsJob(AgentContext agent, SetupFiles files, Heartbeat
         {
             _rotation.Do(rotation.Step);
             Load();
-            // etcd reads its certificate for each connection, but its CAs only at its start. That also ends the connections that stand.
+            // etcd reads its certificate for each connection, but its CAs only at its start. The restart also closes open connections.
             if (rotation.Step != RotationStep.Use && Host.This.Run("systemctl", ["restart", "actorha-etcd"]) is { } why)
                 throw new IOException(why);
         });

@@ -57,7 +57,7 @@ public sealed class SetupModule
         s.Hosts.Values.Any(host => host is { IsClosed: true, IsLiving: true })
         || s.Vms.Values.Any(vm => vm.Operation is { IsMigration: true });
 
-    /// <summary>Listens for as long as a token is valid, and always on a host that hands out secrets.</summary>
+    /// <summary>Listens for as long as a token is valid, and always on a host that distributes secrets.</summary>
     private async Task ServeAsync(CancellationToken stop)
     {
         var tokens = new TokenStore(_files, _time);

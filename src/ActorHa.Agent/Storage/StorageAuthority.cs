@@ -12,7 +12,7 @@ namespace ActorHa.Agent.Storage;
 public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, Task<AnswerCommand>> decide, Func<Instant> now)
     : IStorageAuthority
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(6);
 
     /// <inheritdoc/>
     public long Index => readModel.Now?.State.Index ?? 0;
@@ -21,8 +21,8 @@ public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, T
     public Policies Policies => readModel.Now?.State.Config.Policies ?? new();
 
     /// <summary>
-    /// Nothing is allowed on a view that a stall has left behind. The caller's thread then waits for a newer one, because a start without
-    /// the eviction waits far longer.
+    /// The storage clients that may be evicted for a VM. A stale view allows none. The call then blocks for a newer view, because a start
+    /// without the eviction would wait far longer.
     /// </summary>
     public IReadOnlyList<StorageClient> Evictable(VmName vm)
     {
@@ -30,7 +30,7 @@ public sealed class StorageAuthority(ClusterReadModel readModel, Func<Command, T
         while (readModel.Now is { ReadOnly: null, State: var s, View: var v })
         {
             var allowed = now() - v.Now < View.TooLate ? Evictions.Allowed(s, v, vm) : [];
-            if (allowed.Count == Evictions.CountAfterStall(s, v, vm) || now() - began > LongestWait) return allowed;
+            if (allowed.Count == Evictions.CountAfterStall(s, v, vm) || now() - began > MaxWait) return allowed;
             Thread.Sleep(50);
         }
         return [];

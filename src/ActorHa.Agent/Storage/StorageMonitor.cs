@@ -10,12 +10,12 @@ namespace ActorHa.Agent.Storage;
 /// <param name="self">This host.</param>
 /// <param name="storage">Its driver.</param>
 /// <param name="readModel">The cluster's state.</param>
-/// <param name="tell">Hears the findings.</param>
+/// <param name="tell">Sends the findings to the decision loop.</param>
 /// <param name="time">The clock.</param>
 public sealed class StorageMonitor(
     MemberName self, IUsesStorage storage, ClusterReadModel readModel, Action<StorageSaid> tell, TimeProvider time)
 {
-    private const int MostAtOnce = 4;
+    private const int MaxAtOnce = 4;
 
     /// <summary>The pause also lets the starts of a failover finish first.</summary>
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(2);
@@ -29,10 +29,10 @@ public sealed class StorageMonitor(
     private (ClusterState? State, (VmName, Subject)[] Vms) _subjects = (null, []);
     private long _rounds;
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Round, time, () => LookAsync(cancel), cancel, atOnce: false);
 
-    /// <summary>Begins the looks that are due, and reports those that have ended. One that hangs holds up no other.</summary>
+    /// <summary>Starts the checks that are due, and reports those that have ended. A check that hangs blocks no other.</summary>
     public async Task LookAsync(CancellationToken cancel)
     {
         if (readModel.Now is not { State: var s }) return;
@@ -51,10 +51,10 @@ public sealed class StorageMonitor(
             var last = _looks.GetValueOrDefault(vm);
             if (last is not null && (!last.Facts.IsCompleted || (last.Subject == subject && !IsDue(last, oldest)))) continue;
             open.Add((_looks[vm] = new(subject, time.GetTimestamp(), LookAtAsync(vm, subject, cancel))).Facts);
-            if (open.Count == MostAtOnce) await AwaitAsync(open, cancel);
+            if (open.Count == MaxAtOnce) await AwaitAsync(open, cancel);
         }
         await AwaitAsync(open, cancel);
-        // What could not be found out leaves the last findings standing.
+        // After a failed check, the previous findings stay valid.
         foreach (var (vm, look) in _looks)
             if (look is { Found: null, Facts.IsCompletedSuccessfully: true }) _facts = _facts.SetItem(vm, look.Found = await look.Facts);
         var hasLooked = await _unmanaged.LookAsync(s, Round, cancel);

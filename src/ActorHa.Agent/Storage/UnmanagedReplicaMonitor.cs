@@ -27,7 +27,7 @@ internal sealed class UnmanagedReplicaMonitor(IUsesStorage storage, TimeProvider
         await ((Task)look).WaitAsync(timeout, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!look.IsCompleted) return false;
         _look = null;
-        // What could not be found out leaves the last findings standing.
+        // After a failed check, the previous findings stay valid.
         if (look.Exception is not null || look.IsCanceled) return false;
         Facts = await look;
         return true;

@@ -19,7 +19,7 @@ public sealed class EditFollower(
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
-    /// <summary>A refusal may pass, as when a host is being fenced.</summary>
+    /// <summary>A refused edit is retried after this time, because the cause may be temporary, such as a fence in progress.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<VmName, UndoneChange> _recorded = [];
@@ -31,17 +31,17 @@ public sealed class EditFollower(
         + $"{PlainText.Short(vm.Value.Refusal!)}. Correct it with virsh edit",
         vm.Key.Value));
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Every, time, LookAsync, cancel);
 
-    /// <summary>One look.</summary>
+    /// <summary>Applies the edits that are due.</summary>
     public async Task LookAsync()
     {
         var attempts = new Dictionary<VmName, Attempt>();
         foreach (var (vm, told) in now()?.View.Described.ToList() ?? [])
         {
             if (told.Undone is { } undone) await RecordAsync(vm, undone);
-            // Read anew for each VM: the one before may have changed the configuration.
+            // The state is read again for each VM, because the previous edit may have changed the configuration.
             if (told.Edit is not { } edit || now() is not ({ IsObserving: false } s, var view)) continue;
             if (s.Config.Vms.GetValueOrDefault(vm)?.Definition != edit.BasedOn) continue;
             var last = _attempts.GetValueOrDefault(vm) is { } known && known.Edit == edit ? known : null;

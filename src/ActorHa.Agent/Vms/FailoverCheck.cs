@@ -19,11 +19,11 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
 {
     private const AlarmKind Alarm = AlarmKind.FailoverWouldFail;
 
-    /// <summary>Alarms travel with the pulses, which have room for few. One missing mount is the same news of every VM.</summary>
-    private const int MostAlarms = 3;
+    /// <summary>Alarms are sent with the quorum probes, which have room for few. VMs that lack the same thing share one alarm.</summary>
+    private const int MaxAlarms = 3;
 
-    /// <summary>They are sent in one message of the management cluster, whose size is limited.</summary>
-    private const int MostLacks = 200, LongestLack = 120;
+    /// <summary>The missing prerequisites are sent in one message of the management cluster, whose size is limited.</summary>
+    private const int MaxLacks = 200, MaxLack = 120;
 
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WhileWell = TimeSpan.FromSeconds(30);
@@ -35,7 +35,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     /// <summary>What this host lacks for a failover.</summary>
     public IReadOnlyList<AlarmDto> Alarms => _alarms;
 
-    /// <summary>The same by the VMs' names; null = nothing.</summary>
+    /// <summary>The missing prerequisite of each VM, by its name; null = none.</summary>
     public IReadOnlyDictionary<string, string>? Lacks { get; private set; }
 
     /// <summary>Hears what each checked VM lacks, whenever that may have changed.</summary>
@@ -64,7 +64,7 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
             if (before is { Missing: "" } && before.Definition == definition && disk is null && !repeated.Contains(vm)) continue;
             var missing = await VmPrerequisiteMonitor.LacksAsync(hypervisor, vm, definition, cancel);
             if (missing.Length == 0) missing = disk ?? "";
-            // Only what is missing twice in a row: a backup may delete its overlay a moment before the journal has followed.
+            // A lack must be seen twice in a row, because a backup may delete its overlay just before the journal records that.
             var isConfirmed = missing.Length > 0 && before is { Missing.Length: > 0 };
             _results[vm] = new Result(definition, missing, isConfirmed, time.GetTimestamp());
             if (isConfirmed || before is { IsConfirmed: true }) Publish();
@@ -90,14 +90,14 @@ public sealed class FailoverCheck(MemberName self, IHypervisor hypervisor, Clust
     private void Publish()
     {
         var lacks = _results.Where(vm => vm.Value.IsConfirmed).OrderBy(vm => vm.Key).GroupBy(vm => vm.Value.Missing, vm => vm.Key).ToList();
-        var alarms = lacks.Take(MostAlarms)
+        var alarms = lacks.Take(MaxAlarms)
             .Select(vms => Alarm.Raise($"{Names(vms)} could not fail over to {self}, which lacks {vms.Key}", $"{self} lacks {vms.Key}"))
             .ToList();
-        if (lacks.Count > MostAlarms)
+        if (lacks.Count > MaxAlarms)
             alarms.Add(Alarm.Raise(
-                $"{Names(lacks.Skip(MostAlarms).SelectMany(vms => vms))} could not fail over to {self} either", self.Value));
+                $"{Names(lacks.Skip(MaxAlarms).SelectMany(vms => vms))} could not fail over to {self} either", self.Value));
         _alarms = alarms;
-        var named = lacks.SelectMany(vms => vms.Select(vm => (vm.Value, PlainText.Short(vms.Key, LongestLack)))).Take(MostLacks);
+        var named = lacks.SelectMany(vms => vms.Select(vm => (vm.Value, PlainText.Short(vms.Key, MaxLack)))).Take(MaxLacks);
         Lacks = lacks.Count == 0 ? null : named.ToDictionary();
         Tell(new(_results.ToImmutableSortedDictionary(vm => vm.Key, vm => vm.Value.IsConfirmed ? PlainText.Short(vm.Value.Missing) : "")));
     }

@@ -7,13 +7,13 @@ using ActorHa.Ports;
 namespace ActorHa.Agent.Vms;
 
 /// <summary>
-/// Looks every few seconds whether what VMs that failed here lacked is there again: storage comes later than the hosts after a power
-/// failure, and nobody sits at the console. Where a look is stuck, as on storage that does not answer, no second one is begun.
+/// Checks every few seconds whether the VMs that failed here now have their prerequisites. After a power failure, storage often returns
+/// later than the hosts. No second check starts while one hangs.
 /// </summary>
 /// <param name="self">This host.</param>
 /// <param name="hypervisor">Knows what a definition needs.</param>
-/// <param name="readModel">What the mind knows.</param>
-/// <param name="tell">Hears what each VM lacks, where there is any to look for.</param>
+/// <param name="readModel">The decision loop's published state.</param>
+/// <param name="tell">Sends the decision loop what each failed VM lacks.</param>
 /// <param name="time">The clock.</param>
 public sealed class VmPrerequisiteMonitor(
     MemberName self, IHypervisor hypervisor, ClusterReadModel readModel, Action<LacksSaid> tell, TimeProvider time)
@@ -21,10 +21,10 @@ public sealed class VmPrerequisiteMonitor(
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private bool _told;
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Every, time, () => LookAsync(cancel), cancel, atOnce: false);
 
-    /// <summary>One look.</summary>
+    /// <summary>Checks each failed VM once.</summary>
     public async Task LookAsync(CancellationToken cancel)
     {
         if (readModel.Now is not { State: var s }) return;
@@ -32,12 +32,12 @@ public sealed class VmPrerequisiteMonitor(
         foreach (var (vm, config) in s.Config.Vms)
             if (s.Vm(vm) is { Wanted: true } state && state.GaveUpOn.Contains(self) && !s.IsOwned(vm))
                 missing[vm] = await LacksAsync(hypervisor, vm, new VmDefinition(config.Driver, config.Definition), cancel);
-        // Told once more when there is nothing left to look for.
+        // A last, empty report clears the previous one.
         if (missing.Count > 0 || _told) tell(new LacksSaid(missing.ToImmutable()));
         _told = missing.Count > 0;
     }
 
-    /// <summary>What a VM lacks here; a look that fails is an answer, too.</summary>
+    /// <summary>Returns what a VM lacks on this host, or the error message if the check fails.</summary>
     internal static async Task<string> LacksAsync(IHypervisor hypervisor, VmName vm, VmDefinition definition, CancellationToken cancel)
     {
         try

@@ -4,7 +4,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Watching;
 
-/// <summary>An alarm's sentence changes with every figure and moment in it, and is the same alarm.</summary>
+/// <summary>Identifies an alarm while the numbers and timestamps in its text change.</summary>
 public static partial class AlarmIdentity
 {
     /// <summary>Only so much of a subject counts, and is passed on to other members.</summary>
@@ -14,7 +14,7 @@ public static partial class AlarmIdentity
     public static string KeyOf(AlarmDto alarm) =>
         $"{alarm.Name}/{(alarm.Subject is { } subject ? PlainText.Short(subject, LongestSubject) : Of(alarm.Because))}";
 
-    /// <summary>What stays of a sentence while its alarm lasts. Names keep their digits: pve1 is not pve2.</summary>
+    /// <summary>Masks the numbers and timestamps in an alarm's text. Names keep their digits, so pve1 differs from pve2.</summary>
     public static string Of(string because) => Figures().Replace(because, "#");
 
     [GeneratedRegex(@"(?<![\w.-])(\d{4}-\d\d-\d\d \d\d:\d\dZ|\d+(\.\d+)?(?![\w-]|\.\d))")]

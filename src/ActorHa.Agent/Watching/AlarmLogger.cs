@@ -3,20 +3,18 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Watching;
 
-/// <summary>
-/// Writes to the log what this member finds wrong beside its mind's refusals, once when it begins and once when it is over.
-/// </summary>
-/// <param name="alarms">What is wrong now.</param>
+/// <summary>Logs each alarm once when it begins and once when it ends. The decision loop logs its own refusals.</summary>
+/// <param name="alarms">Returns the active alarms.</param>
 /// <param name="log">The log.</param>
 public sealed class AlarmLogger(Func<IEnumerable<AlarmDto>> alarms, ILogger log)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(5);
     private Dictionary<string, AlarmDto> _told = [];
 
-    /// <summary>Looks again and again, until cancelled.</summary>
+    /// <summary>Checks periodically until cancelled.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(Every, TimeProvider.System, Look, cancel);
 
-    /// <summary>Looks once.</summary>
+    /// <summary>Logs the changes since the last call.</summary>
     public void Look()
     {
         var now = new Dictionary<string, AlarmDto>();

@@ -8,17 +8,17 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>
-/// Tells that a certificate will end, long before, and that it has ended, by name: else all that is seen is a member that does not answer.
-/// This member's own and the authority's are read from their files, the others' are those that they show.
+/// Raises alarms for certificates that will expire or have expired, which would otherwise show only as a silent member. It reads this
+/// member's and the CA's from their files, and checks those that the other members present.
 /// </summary>
 public sealed class CertificateMonitor
 {
     private const string Authority = "the CA certificate";
 
-    private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
+    private static readonly TimeSpan WarnBefore = TimeSpan.FromDays(30);
     private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
 
-    /// <summary>Connections that stand outlive their certificates: all seems well.</summary>
+    /// <summary>Open connections outlive their certificates, so the cluster seems healthy until one drops.</summary>
     private static readonly AlarmDto NoTolerance =
         new("no-tolerance", "a certificate is not valid: no fault tolerance left, a dropped connection cannot be reopened");
 
@@ -31,8 +31,8 @@ public sealed class CertificateMonitor
     /// <summary>Reads this member's files for the first time.</summary>
     /// <param name="self">This member.</param>
     /// <param name="files">Its files; null = the members use none.</param>
-    /// <param name="shown">What the members show.</param>
-    /// <param name="time">The clock that certificates are held against.</param>
+    /// <param name="shown">Returns the validity of the certificates that the members present.</param>
+    /// <param name="time">The wall clock.</param>
     public CertificateMonitor(
         MemberName self, TlsFiles? files, Func<IReadOnlyDictionary<MemberName, CertificateTerm>> shown, TimeProvider time)
     {
@@ -40,27 +40,27 @@ public sealed class CertificateMonitor
         Read();
     }
 
-    /// <summary>What is wrong with this member's files, or soon will be. Waits for no disk: the mind's pulses say it.</summary>
+    /// <summary>The alarms about this member's own files. Reading them never waits for a disk, because quorum probes carry them.</summary>
     public IReadOnlyList<AlarmDto> Own => [.. Judge(_own)];
 
-    /// <summary>The same of all certificates that are known here, and what follows where one is not valid.</summary>
+    /// <summary>The alarms about all known certificates, and one about the lost fault tolerance if any is invalid.</summary>
     public IReadOnlyList<AlarmDto> All => [.. Judge(Known).Distinct().Concat(WhyNobodyAnswers is null ? [] : [NoTolerance])];
 
-    /// <summary>What ends this, or keeps it from beginning, is why nobody answers; null where no certificate is to blame.</summary>
+    /// <summary>Describes a certificate that has expired or is not valid yet; null if there is none.</summary>
     public string? WhyNobodyAnswers
     {
         get
         {
             var now = _time.GetUtcNow();
             var bad = Known.FirstOrDefault(c => now > c.Term.Until || now < c.Term.From);
-            return bad.Term is null ? null : Say(bad.Whose, bad.Term, now);
+            return bad.Term is null ? null : Describe(bad.Whose, bad.Term, now);
         }
     }
 
     private IEnumerable<(string Whose, CertificateTerm Term)> Known =>
         _files is null ? [] : _own.Concat(_shown().OrderBy(m => m.Key).Select(m => (NameOf(m.Key), m.Value)));
 
-    /// <summary>Reads the files again and again, for they are renewed, until cancelled.</summary>
+    /// <summary>Rereads the files periodically until cancelled, to notice a renewal.</summary>
     public Task RunAsync(CancellationToken cancel) => PeriodicLoop.RunAsync(ReadAgain, TimeProvider.System, Read, cancel);
 
     private static string NameOf(MemberName member) => $"the certificate of {member}";
@@ -69,25 +69,25 @@ public sealed class CertificateMonitor
     {
         var now = _time.GetUtcNow();
         foreach (var (whose, term) in certificates)
-            if (Say(whose, term, now) is { } because) yield return AlarmKind.Certificate.Raise(because, whose);
+            if (Describe(whose, term, now) is { } because) yield return AlarmKind.Certificate.Raise(because, whose);
     }
 
-    /// <summary>What people should know of it now; null = nothing.</summary>
-    private string? Say(string whose, CertificateTerm term, DateTimeOffset now)
+    /// <summary>The alarm's text for a certificate; null if it needs none.</summary>
+    private string? Describe(string whose, CertificateTerm term, DateTimeOffset now)
     {
-        var wayOut = whose == Authority ? "actorha alarm certificate says how to replace it" : "renew it with ops/make-certificates";
-        if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: {wayOut}";
+        var remedy = whose == Authority ? "actorha alarm certificate says how to replace it" : "renew it with ops/make-certificates";
+        if (now > term.Until) return $"{whose} expired on {Day(term.Until)}: {remedy}";
         if (now < term.From)
             return $"{whose} is not valid before {Day(term.From)}, and the clock of {_self} says {Day(now)}: check timedatectl";
-        var life = term.Until - term.From;
-        var soon = life / 3 < Soon ? life / 3 : Soon;
+        var validity = term.Until - term.From;
+        var soon = validity / 3 < WarnBefore ? validity / 3 : WarnBefore;
         if (term.Until - now >= soon) return null;
-        return $"{whose} expires on {Day(term.Until)}, after which connections fail: {wayOut}";
+        return $"{whose} expires on {Day(term.Until)}, after which connections fail: {remedy}";
     }
 
     private static string Day(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-dd HH:mm}Z";
 
-    /// <summary>Half a file, while it is being replaced, says nothing new.</summary>
+    /// <summary>Reads the files. If one is half written, the previous result stays.</summary>
     private void Read()
     {
         if (_files is null) return;
@@ -98,13 +98,13 @@ public sealed class CertificateMonitor
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            // Whoever needs them says so.
+            // The parts that use the certificates report this failure.
         }
     }
 
     /// <summary>
-    /// Of several authorities in the file only those count that this certificate hangs on: one that is being replaced may end. Where none
-    /// does, all are looked at.
+    /// The validity of the CAs in this certificate's chain. Other CAs in the file are being replaced, and may expire. If no chain can be
+    /// built, all are returned.
     /// </summary>
     private static List<CertificateTerm> Signers(X509Certificate2 own, string file)
     {

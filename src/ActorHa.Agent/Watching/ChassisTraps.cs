@@ -9,12 +9,12 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>
-/// Turns traps from a chassis' address into "look now" for the hosts in it, and into nothing else: what a trap says is not
-/// read, and whether it is signed does not matter. Whoever can forge one gains questions, as few as NodeWatchers allow.
+/// Makes the node watchers of a chassis's hosts check them at once when a trap comes from its address. A trap's content and signature are
+/// ignored. A forged trap can only cause checks, whose rate the watchers limit.
 /// </summary>
 public sealed class ChassisTraps(TimeProvider time, ILogger log)
 {
-    /// <summary>Between two hints from one chassis: a flood stays in the receiver, out of the mailboxes.</summary>
+    /// <summary>The minimum time between two hints for one chassis, which keeps a flood of traps out of the mailboxes.</summary>
     private static readonly TimeSpan HintAgain = TimeSpan.FromMilliseconds(100);
 
     private readonly LookNow _look = new();
@@ -34,7 +34,7 @@ public sealed class ChassisTraps(TimeProvider time, ILogger log)
                     where address is not null
                     group watchers[host.Key] by address;
         _watchers = hosts.ToFrozenDictionary(at => at.Key, at => at.Distinct().ToArray());
-        // Only addresses of the configuration are in it, and of no older one.
+        // Forget the addresses of the previous configuration.
         lock (_last) _last.Clear();
     }
 
@@ -53,13 +53,15 @@ public sealed class ChassisTraps(TimeProvider time, ILogger log)
         return watchers.Length;
     }
 
-    /// <summary>Hears until cancelled. A port that cannot be had is said and left: traps are a convenience.</summary>
+    /// <summary>
+    /// Receives traps until cancelled. If the port cannot be bound, it logs that and returns, because traps are optional.
+    /// </summary>
     public async Task RunAsync(IPEndPoint listen, CancellationToken cancel)
     {
         TrapReceiver receiver;
         try
         {
-            // Nobody's password: what counts is where a datagram comes from, and that it is SNMP at all.
+            // No credentials are needed: any well-formed SNMP datagram from the right address counts.
             receiver = new TrapReceiver(
                 listen, TrapUsers.Nobody, (from, _) => Heard(from.Address),
                 (from, why) =>
@@ -77,7 +79,8 @@ public sealed class ChassisTraps(TimeProvider time, ILogger log)
     }
 
     private static IPAddress? AddressOf(ClusterConfig config, string device) =>
-        config.Devices.TryGetValue(device, out var d) && d.Options.TryGetValue("address", out var text) && IPAddress.TryParse(text, out var address)
+        config.Devices.TryGetValue(device, out var d) && d.Options.TryGetValue("address", out var text)
+            && IPAddress.TryParse(text, out var address)
             ? address
             : null;
 }

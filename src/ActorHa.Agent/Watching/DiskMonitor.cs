@@ -5,51 +5,51 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>A folder that a member cannot do without.</summary>
-/// <param name="Path">Where it lies.</param>
-/// <param name="Use">What is kept there, for people.</param>
+/// <param name="Path">The folder's path.</param>
+/// <param name="Use">Describes the folder's content in alarms.</param>
 /// <param name="IsOwn">The agent itself writes there.</param>
 public sealed record NeededFolder(string Path, string Use, bool IsOwn);
 
 /// <summary>
-/// Whether there is room under the folders that a member needs, and whether they can be written. It is told while there is time to act:
-/// etcd ends where its disk is full, and a vote is missing.
+/// Checks that the folders which a member needs are writable and have free space. It warns early, because etcd exits when its disk is
+/// full, and its vote is then missing.
 /// </summary>
-/// <param name="member">Whose disks these are.</param>
-/// <param name="folders">What it needs.</param>
-/// <param name="look">Asks the kernel; null = it does not know the folder.</param>
+/// <param name="member">This member.</param>
+/// <param name="folders">The folders to check.</param>
+/// <param name="look">Returns a folder's file system, or null if that is unknown. By default it asks the kernel.</param>
 public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> folders, Func<string, FileSystem?>? look = null)
 {
     private const long MiB = 1 << 20;
-    private const long Least = 200 * MiB;
-    private const long Plenty = 1024 * MiB;
-    private const int FewFiles = 1000;
+    private const long MinReserve = 200 * MiB;
+    private const long MaxReserve = 1024 * MiB;
+    private const int MinFreeInodes = 1000;
 
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
 
     private readonly Func<string, FileSystem?> _look = look ?? FileSystem.Of;
     private readonly Dictionary<string, string> _refusals = [];
 
-    /// <summary>What is wrong, as last seen.</summary>
+    /// <summary>The alarms of the last check.</summary>
     public IReadOnlyList<AlarmDto> Alarms { get; private set; } = [];
 
-    /// <summary>Looks again and again, until cancelled. On a thread of its own: a file system that hangs keeps only this waiting.</summary>
+    /// <summary>Checks periodically until cancelled, on a dedicated thread because a file system may hang.</summary>
     public Task RunAsync(CancellationToken cancel)
     {
         Task OnItsOwn() => Task.Factory.StartNew(Look, cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return PeriodicLoop.RunAsync(Every, TimeProvider.System, OnItsOwn, cancel);
     }
 
-    /// <summary>Looks once.</summary>
+    /// <summary>Checks all folders once.</summary>
     public void Look()
     {
         var seen = folders.Select(f => (Folder: f, Disk: TryLook(f.Path))).ToList();
-        Try();
+        TestWrites();
         var disks = seen.Where(s => s.Disk is not null).GroupBy(s => s.Disk!.Mount);
         Alarms = [.. disks.Select(d => Judge(d.First().Disk!, [.. d.Select(s => s.Folder)])).OfType<AlarmDto>()];
     }
 
-    /// <summary>What must be left of a file system of this size: a tenth, in bounds; etcd takes 64 MiB at a time.</summary>
-    public static long Needed(long total) => Math.Min(Math.Clamp(total / 10, Least, Plenty), total / 4);
+    /// <summary>The free space that a file system needs: a tenth of its size, within bounds. etcd allocates 64 MiB at a time.</summary>
+    public static long Needed(long total) => Math.Min(Math.Clamp(total / 10, MinReserve, MaxReserve), total / 4);
 
     private FileSystem? TryLook(string folder)
     {
@@ -71,7 +71,7 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> f
             return AlarmKind.DiskReadOnly.Raise($"{what} is read-only: journalctl -k says why; mount -o remount,rw {disk.Mount}", subject);
         if (disk.Free < Needed(disk.Total))
             return AlarmKind.DiskFull.Raise($"{what} has {disk.Free / MiB} of {disk.Total / MiB} MiB left: {MakeRoom(disk)}", subject);
-        if (disk.Files > 0 && disk.FreeFiles < FewFiles)
+        if (disk.Files > 0 && disk.FreeFiles < MinFreeInodes)
             return AlarmKind.DiskFull.Raise(
                 $"{what} has room for {disk.FreeFiles} more files: du --inodes -x {disk.Mount} | sort -n | tail", subject);
         var refusal = on.Select(f => _refusals.GetValueOrDefault(f.Path)).FirstOrDefault(why => why is not null);
@@ -82,8 +82,10 @@ public sealed class DiskMonitor(MemberName member, IReadOnlyList<NeededFolder> f
         ? $"du -axm {disk.Mount} | sort -n | tail shows what uses the space"
         : "journalctl --vacuum-size=100M and apt-get clean make room";
 
-    /// <summary>A disk that fails, or a quota, shows only when something is written: ext4 may stop and still say "rw".</summary>
-    private void Try()
+    /// <summary>
+    /// Writes a test file, because a failing disk or a quota shows only then: ext4 may refuse writes and still report "rw".
+    /// </summary>
+    private void TestWrites()
     {
         _refusals.Clear();
         foreach (var folder in folders.Where(f => f.IsOwn && Directory.Exists(f.Path)))

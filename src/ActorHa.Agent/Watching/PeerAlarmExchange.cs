@@ -7,33 +7,33 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Agent.Watching;
 
 /// <summary>
-/// What is wrong with a member's own machine, told to all others with its pulses: they stand beside the journal, also where the members
-/// form no cluster among themselves, and nothing is decided by them.
+/// Exchanges each member's local alarms and observations through its quorum probes (pulses). These are stored in etcd beside the journal,
+/// so they arrive even without the management cluster. No decision depends on them.
 /// </summary>
 /// <param name="self">This member.</param>
-/// <param name="own">What it finds wrong with its machine.</param>
+/// <param name="own">Returns this member's local alarms.</param>
 /// <param name="time">The clock.</param>
 public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto>> own, TimeProvider time)
 {
-    private const int Most = 8;
-    private const int Longest = 400;
-    private const int MostPaused = 100;
-    private const int MostReplicas = 250;
+    private const int MaxAlarms = 8;
+    private const int MaxAlarmLength = 400;
+    private const int MaxPaused = 100;
+    private const int MaxReplicas = 250;
 
-    /// <summary>A member's pulse stays when it dies; then others tell of it.</summary>
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+    /// <summary>A dead member's last probe stays in etcd, so its alarms are ignored after this time.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
 
-    private readonly Lock _door = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<MemberName, Note> _heard = [];
 
-    /// <summary>What is wrong with the machines of the other members that pulse.</summary>
+    /// <summary>The alarms in the other members' recent probes.</summary>
     public IReadOnlyList<AlarmDto> Alarms
     {
         get
         {
-            lock (_door)
+            lock (_lock)
             {
-                var others = _heard.Where(n => time.GetElapsedTime(n.Value.At) < Fresh).OrderBy(n => n.Key);
+                var others = _heard.Where(n => time.GetElapsedTime(n.Value.At) < MaxAge).OrderBy(n => n.Key);
                 return [.. others.SelectMany(n => n.Value.Alarms)];
             }
         }
@@ -57,15 +57,15 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     /// </summary>
     public IReadOnlyCollection<MemberName>? UnreachedBy(MemberName member)
     {
-        lock (_door)
-            return _heard.TryGetValue(member, out var note) && time.GetElapsedTime(note.At) < Fresh ? note.Unreached : null;
+        lock (_lock)
+            return _heard.TryGetValue(member, out var note) && time.GetElapsedTime(note.At) < MaxAge ? note.Unreached : null;
     }
 
     /// <summary>The newest snapshot that a host says it has of a replicated VM, without its name; null = none.</summary>
     public ReplicaSnapshot? SnapshotOn(MemberName host, VmName vm)
     {
         if (host == self) return DisksHere()?.GetValueOrDefault(vm)?.Replication?.Snapshot;
-        lock (_door)
+        lock (_lock)
             return _heard.GetValueOrDefault(host)?.Replicas is { } told && told.TryGetValue(vm.Value, out var at) ? new("", at) : null;
     }
 
@@ -73,25 +73,25 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     public int? CopiedPercent(MemberName host, VmName vm)
     {
         if (host == self) return CopiedHere() is { } own && own.TryGetValue(vm, out var percent) ? percent : null;
-        lock (_door) return _heard.GetValueOrDefault(host)?.Copied is { } told && told.TryGetValue(vm.Value, out var said) ? said : null;
+        lock (_lock) return _heard.GetValueOrDefault(host)?.Copied is { } told && told.TryGetValue(vm.Value, out var said) ? said : null;
     }
 
     /// <summary>Whether a host says that this VM's guest is paused there.</summary>
     public bool IsPaused(MemberName host, VmName vm)
     {
         if (host == self) return PausedHere().Contains(vm);
-        lock (_door)
-            return _heard.TryGetValue(host, out var note) && time.GetElapsedTime(note.At) < Fresh && note.Paused.Contains(vm.Value);
+        lock (_lock)
+            return _heard.TryGetValue(host, out var note) && time.GetElapsedTime(note.At) < MaxAge && note.Paused.Contains(vm.Value);
     }
 
-    /// <summary>A pulse: when it was sent, and what is wrong here.</summary>
+    /// <summary>Encodes this member's probe: its time, followed by its alarms and observations.</summary>
     public byte[] Write(Instant sent)
     {
         // Each kind of alarm gets a place before any gets a second.
         var inTurn = own().GroupBy(a => a.Name).SelectMany(kind => kind.Index()).OrderBy(a => a.Index).Select(a => a.Item);
-        var notes = inTurn.Take(Most).Select(ItemOf).ToList();
-        if (PausedHere().Take(MostPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
-        if (CopiedHere()?.Take(MostPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
+        var notes = inTurn.Take(MaxAlarms).Select(ItemOf).ToList();
+        if (PausedHere().Take(MaxPaused).Select(vm => vm.Value).ToList() is { Count: > 0 } paused) notes.Add(new Item(Paused: paused));
+        if (CopiedHere()?.Take(MaxPaused).ToDictionary(vm => vm.Key.Value, vm => vm.Value) is { Count: > 0 } copied)
             notes.Add(new Item(Copied: copied));
         if (ReplicasHere() is { Count: > 0 } replicas) notes.Add(new Item(Replicas: replicas));
         if (UnreachedHere().Select(voter => voter.Value).ToList() is { Count: > 0 } unreached) notes.Add(new Item(Unreached: unreached));
@@ -102,17 +102,17 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         return pulse;
     }
 
-    /// <summary>What tells one pulse of a member from the next.</summary>
+    /// <summary>A probe's timestamp as text, which distinguishes it from the member's other probes.</summary>
     public static string SignOf(ReadOnlyMemory<byte> pulse) => Convert.ToHexString(pulse.Span[..Math.Min(sizeof(long), pulse.Length)]);
 
-    /// <summary>The newest pulse of each member.</summary>
+    /// <summary>Takes in the newest probe of each member.</summary>
     public void Read(IReadOnlyDictionary<MemberName, ReadOnlyMemory<byte>> pulses)
     {
-        lock (_door)
+        lock (_lock)
         {
             foreach (var (member, pulse) in pulses)
             {
-                // Another machine of a member's name has its own alarm.
+                // A second machine that uses a member's name is reported by another alarm.
                 if (member == self || Namesakes.MemberOf(member) is not null) continue;
                 var sign = SignOf(pulse);
                 if (_heard.GetValueOrDefault(member)?.Sign != sign) _heard[member] = NoteOf(sign, Parse(pulse));
@@ -122,12 +122,12 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
 
     private Dictionary<string, DateTimeOffset>? ReplicasHere() => DisksHere()
         ?.Where(vm => vm.Value.Replication is { Snapshot: not null } facts && facts.Home != self)
-        .Take(MostReplicas)
+        .Take(MaxReplicas)
         .ToDictionary(vm => vm.Key.Value, vm => vm.Value.Replication!.Snapshot!.TakenAt);
 
     private static Item ItemOf(AlarmDto alarm) => new(
         alarm.Name,
-        PlainText.Short(alarm.Because, Longest),
+        PlainText.Short(alarm.Because, MaxAlarmLength),
         alarm.Since,
         Subject: alarm.Subject is null ? null : PlainText.Short(alarm.Subject, AlarmIdentity.LongestSubject));
 
@@ -135,7 +135,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
     {
         var alarms = items.Where(n => n is { Name: not null, Because: not null })
             .Select(n => new AlarmDto(n.Name!, n.Because!, n.Since) { Subject = n.Subject });
-        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(Most)], [.. items.SelectMany(n => n.Paused ?? []).Take(MostPaused)])
+        return new Note(sign, time.GetTimestamp(), [.. alarms.Take(MaxAlarms)], [.. items.SelectMany(n => n.Paused ?? []).Take(MaxPaused)])
         {
             Copied = items.Find(n => n.Copied is not null)?.Copied,
             Replicas = items.Find(n => n.Replicas is not null)?.Replicas,
@@ -143,7 +143,7 @@ public sealed class PeerAlarmExchange(MemberName self, Func<IEnumerable<AlarmDto
         };
     }
 
-    /// <summary>What cannot be read says nothing: another version may have written it.</summary>
+    /// <summary>An unreadable probe is ignored, because another version may have written it.</summary>
     private static List<Item> Parse(ReadOnlyMemory<byte> pulse)
     {
         if (pulse.Length <= sizeof(long)) return [];

@@ -1,9 +1,9 @@
 namespace ActorHa.Agent.Watching;
 
-/// <summary>How those work who look at something again and again while the agent runs.</summary>
+/// <summary>Runs the loop of a periodic background job.</summary>
 internal static class PeriodicLoop
 {
-    /// <summary>Looks at once, or after the first pause, and then so often, until cancelled.</summary>
+    /// <summary>Calls a function at an interval until cancelled, first at once or after one interval.</summary>
     public static async Task RunAsync(TimeSpan every, TimeProvider time, Func<Task> look, CancellationToken cancel, bool atOnce = true)
     {
         using var timer = new PeriodicTimer(every, time);
@@ -18,7 +18,7 @@ internal static class PeriodicLoop
         }
     }
 
-    /// <summary>The same for a look that waits for nothing.</summary>
+    /// <summary>Calls a synchronous function at an interval until cancelled.</summary>
     public static Task RunAsync(TimeSpan every, TimeProvider time, Action look, CancellationToken cancel, bool atOnce = true) =>
         RunAsync(every, time, () =>
         {

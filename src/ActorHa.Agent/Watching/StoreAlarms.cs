@@ -4,13 +4,17 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Watching;
 
-/// <summary>What people should know of the journal's store before it matters. Every member reads the figures of all, and says so.</summary>
+/// <summary>Derives early warnings from etcd's metrics. Every member reads the metrics of all members.</summary>
 public static class StoreAlarms
 {
-    /// <summary>With another member lost each decision waits for this disk, some of them for two syncs.</summary>
+    /// <summary>
+    /// The sync time from which a disk counts as slow. With another member lost, each decision waits for one or two of its syncs.
+    /// </summary>
     public static readonly TimeSpan SlowDisk = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>From this part of its quota on only what keeps VMs running is written. etcd counts its file, used or not.</summary>
+    /// <summary>
+    /// Above this share of etcd's quota, only entries that keep VMs running are written. The whole file counts, used or not.
+    /// </summary>
     public const double NearlyFull = 0.8;
 
     /// <summary>Why etcd has little room left; empty = it has enough, or nobody knows.</summary>
@@ -30,14 +34,14 @@ public static class StoreAlarms
         }
     }
 
-    /// <summary>Who is behind the path that drops large packets, as one member finds it.</summary>
-    /// <param name="self">Who has tried.</param>
-    /// <param name="voters">How many others it has tried.</param>
-    /// <param name="lost">Who of them was reached by small packets alone.</param>
+    /// <summary>An alarm that names the members behind a network path that drops large packets.</summary>
+    /// <param name="self">The member that has tested the paths.</param>
+    /// <param name="voters">The number of peers that it has tested.</param>
+    /// <param name="lost">The peers that only small packets have reached.</param>
     public static AlarmDto? Behind(MemberName self, int voters, IReadOnlyList<MemberName> lost)
     {
         if (lost.Count == 0) return null;
-        // All of them cannot be behind it: this one is.
+        // If all peers are affected, the fault is at this member.
         var behind = lost.Count == voters && voters > 1 ? self.Value : string.Join(", ", lost);
         var between = $"{self} and {string.Join(", ", lost)}";
         return AlarmKind.LargePackets.Raise($"{behind} is behind a path that drops large packets, which are lost between {between}: "
@@ -50,7 +54,7 @@ public static class StoreAlarms
 
     private static string SayFull(MemberName member, StoreFigures store)
     {
-        // What is not in use comes back.
+        // Defragmentation frees the unused space.
         var way = store.Used < store.Quota * NearlyFull / 2 ? "etcdctl defrag there" : "a larger --quota-backend-bytes on every member";
         return $"{SayPart(member, store)}, {store.Bytes >> 20} of {store.Quota >> 20} MiB: "
             + $"at 100 % it rejects writes and no VM can fail over; {way} makes room";

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorHa.Agent.Actors;
 
-/// <summary>Where a system's own messages go.</summary>
+/// <summary>Passes the agent's logger to an actor system.</summary>
 public sealed class AkkaLogSetup(ILogger log) : Akka.Actor.Setup.Setup
 {
     /// <summary>The log.</summary>
@@ -15,49 +15,49 @@ public sealed class AkkaLogSetup(ILogger log) : Akka.Actor.Setup.Setup
 }
 
 /// <summary>
-/// Hands what Akka itself says to the agent's log. What lasts it says again each second: the same line is kept back for a minute.
+/// Forwards Akka's own messages to the agent's log. Akka repeats a lasting fault every second, so repeats are suppressed for a minute.
 /// </summary>
 public sealed partial class AkkaLog : ActorBase, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    private const int MostLines = 200;
-    private static readonly TimeSpan Again = TimeSpan.FromMinutes(1);
-    private readonly Dictionary<string, long> _said = [];
+    private const int MaxLines = 200;
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(1);
+    private readonly Dictionary<string, long> _loggedAt = [];
     private readonly ILogger? _log = Context.System.Settings.Setup.Get<AkkaLogSetup>().Select(s => s.Log).GetOrElse(null!);
 
     /// <inheritdoc/>
     protected override bool Receive(object message)
     {
         if (message is InitializeLogger) Sender.Tell(new LoggerInitialized());
-        if (message is LogEvent said) Say(said);
+        if (message is LogEvent logEvent) Write(logEvent);
         return true;
     }
 
-    private void Say(LogEvent said)
+    private void Write(LogEvent logEvent)
     {
-        var text = FirstOf(said.Message?.ToString());
-        var line = said.Cause is { } cause ? $"{text} ({cause.GetType().Name}: {FirstOf(cause.Message)})" : text;
-        // With each try a connection has another number and another port.
+        var text = FirstLine(logEvent.Message?.ToString());
+        var line = logEvent.Cause is { } cause ? $"{text} ({cause.GetType().Name}: {FirstLine(cause.Message)})" : text;
+        // Numbers are ignored, because each connection attempt has another ID and another port.
         var kind = Numbers().Replace(line, "");
         var now = TimeProvider.System.GetTimestamp();
-        if (_said.TryGetValue(kind, out var last) && TimeProvider.System.GetElapsedTime(last, now) < Again) return;
-        if (_said.Count >= MostLines) _said.Clear();
-        _said[kind] = now;
-        var level = LevelOf(said);
+        if (_loggedAt.TryGetValue(kind, out var last) && TimeProvider.System.GetElapsedTime(last, now) < RepeatAfter) return;
+        if (_loggedAt.Count >= MaxLines) _loggedAt.Clear();
+        _loggedAt[kind] = now;
+        var level = LevelOf(logEvent);
         if (_log is not null) AkkaLines.Said(_log, level, line);
     }
 
-    private static Microsoft.Extensions.Logging.LogLevel LevelOf(LogEvent said) => said switch
+    private static Microsoft.Extensions.Logging.LogLevel LevelOf(LogEvent logEvent) => logEvent switch
     {
-        // Connections come and go, each with errors of its own. Who is not reached, and why, the site system says itself.
-        _ when IsOfRemoting(said.LogClass) || IsOfRemoting(said.Cause?.GetType()) => Microsoft.Extensions.Logging.LogLevel.Debug,
+        // Every lost connection causes errors. ClusterStateReporter already logs which member is unreachable, and why.
+        _ when IsOfRemoting(logEvent.LogClass) || IsOfRemoting(logEvent.Cause?.GetType()) => Microsoft.Extensions.Logging.LogLevel.Debug,
         Error => Microsoft.Extensions.Logging.LogLevel.Error,
         Warning => Microsoft.Extensions.Logging.LogLevel.Warning,
         Info => Microsoft.Extensions.Logging.LogLevel.Information,
         _ => Microsoft.Extensions.Logging.LogLevel.Debug,
     };
 
-    /// <summary>Advice and stacks stand below it.</summary>
-    private static string FirstOf(string? text) => text?.Split('\n')[0].TrimEnd() ?? "";
+    /// <summary>Returns the first line, without Akka's advice and stack trace.</summary>
+    private static string FirstLine(string? text) => text?.Split('\n')[0].TrimEnd() ?? "";
 
     [GeneratedRegex("[0-9a-f]*[0-9][0-9a-f]*", RegexOptions.CultureInvariant)]
     private static partial Regex Numbers();

@@ -4,8 +4,8 @@ using Akka.Actor.Internal;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// Whoever fails ends the agent, and the init system starts a new run: peers do the rest. By default Akka makes a fresh actor at once,
-/// which would not know of the SET that the one before has sent, nor of the start that the journal permits.
+/// Ends the agent when any actor fails, so that the init system starts a new one. Akka's default is to restart the actor, which would
+/// then know neither of a power-off command that it had sent, nor of a start that the journal permits.
 /// </summary>
 public sealed class EscalatingStrategy : SupervisorStrategyConfigurator
 {

@@ -6,20 +6,20 @@ using Akka.Event;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// Akka's timers on a <see cref="TimeProvider"/>: exact to some milliseconds, never early, and at rest nothing wakes. Akka's own wheel
-/// turns a hundred times a second, and is late by up to two turns.
+/// Runs Akka's timers on a <see cref="TimeProvider"/>. They are accurate to a few milliseconds, never fire early, and cost nothing when
+/// idle. Akka's own timer wheel ticks a hundred times a second, and is late by up to two ticks.
 /// </summary>
 public sealed class ExactScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
-    private static readonly TimeSpan Coarse = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
 
-    // Akka makes a scheduler by its class name, in the thread that makes the system, and hands it nothing of ours.
+    // Passes the clock to the constructor, which Akka calls by reflection on the thread that creates the system.
     [ThreadStatic]
-    private static TimeProvider? _given;
+    private static TimeProvider? _nextTimeProvider;
 
-    private readonly TimeProvider _time = _given ?? TimeProvider.System;
-    private readonly long _began = (_given ?? TimeProvider.System).GetTimestamp();
-    private volatile bool _over;
+    private readonly TimeProvider _time = _nextTimeProvider ?? TimeProvider.System;
+    private readonly long _began = (_nextTimeProvider ?? TimeProvider.System).GetTimestamp();
+    private volatile bool _isDisposed;
 
     /// <inheritdoc/>
     public override TimeSpan MonotonicClock => _time.GetElapsedTime(_began);
@@ -30,22 +30,22 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
     /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
 
-    /// <summary>Makes a system whose timers follow a clock.</summary>
+    /// <summary>Creates an actor system whose timers use this clock.</summary>
     public static ActorSystem With(TimeProvider time, Func<ActorSystem> make)
     {
-        _given = time;
+        _nextTimeProvider = time;
         try
         {
             return make();
         }
         finally
         {
-            _given = null;
+            _nextTimeProvider = null;
         }
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _over = true;
+    public void Dispose() => _isDisposed = true;
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
@@ -76,12 +76,12 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
 
     private void Set(TimeSpan delay, TimeSpan? every, Action work, ICancelable? cancelable)
     {
-        if (_over || cancelable is { IsCancellationRequested: true }) return;
-        new Alarm(this, every, work, cancelable).Start(delay);
+        if (_isDisposed || cancelable is { IsCancellationRequested: true }) return;
+        new ScheduledAction(this, every, work, cancelable).Start(delay);
     }
 
-    /// <summary>One timer. The system's timer holds it while it is armed.</summary>
-    private sealed class Alarm(ExactScheduler owner, TimeSpan? every, Action work, ICancelable? cancelable)
+    /// <summary>One scheduled action. The system's timer keeps it from being collected while it is pending.</summary>
+    private sealed class ScheduledAction(ExactScheduler owner, TimeSpan? every, Action work, ICancelable? cancelable)
     {
         private ITimer? _timer;
         private CancellationTokenRegistration _cancelled;
@@ -90,21 +90,21 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
         public void Start(TimeSpan delay)
         {
             _due = owner.MonotonicClock + delay;
-            _timer = owner._time.CreateTimer(_ => Ring(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            // Before it is set: one that rings at once ends this as well.
+            _timer = owner._time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            // Register before starting the timer, so that a timer that fires at once can dispose the registration.
             if (cancelable is not null) _cancelled = cancelable.Token.Register(_timer.Dispose);
             _timer.Change(delay, Timeout.InfiniteTimeSpan);
         }
 
-        private void Ring()
+        private void OnTimer()
         {
-            if (owner._over || cancelable is { IsCancellationRequested: true }) return;
-            // The system's timers count whole milliseconds of a coarse clock and may be some early. Whoever then finds that it is not time
-            // yet, and has asked for no other message, would wait for ever.
+            if (owner._isDisposed || cancelable is { IsCancellationRequested: true }) return;
+            // The system's timers use a coarse clock, and can fire a few milliseconds early. An actor that is woken before its deadline
+            // may set no new timer, and would then wait for ever.
             var rest = _due - owner.MonotonicClock;
             if (rest > TimeSpan.Zero)
             {
-                _timer!.Change(rest + Coarse, Timeout.InfiniteTimeSpan);
+                _timer!.Change(rest + TimerResolution, Timeout.InfiniteTimeSpan);
                 return;
             }
             if (every is { } pause)
@@ -127,7 +127,7 @@ public sealed class ExactScheduler(Config config, ILoggingAdapter log) : Schedul
             {
                 work();
             }
-            catch (Exception e) // on a thread of the pool it would end the process
+            catch (Exception e) // On a pool thread, the exception would end the process.
             {
                 owner.Log.Error(e, "a timer callback failed");
             }

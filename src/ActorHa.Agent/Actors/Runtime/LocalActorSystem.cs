@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// The actor system named <i>mind</i>: the decision loop and its worker actors. It is local: no peer, handshake or certificate can
+/// The actor system of the decision loop and its worker actors. It is local: no peer, handshake or certificate can
 /// end it. This folder adds what the rules need and Akka lacks: a message knows how long it waited
 /// (<see cref="StateMachineActor{TMessage}"/>), a mailbox is bounded and counts what it drops (<see cref="TimestampingMailbox"/>),
 /// timers follow a <see cref="TimeProvider"/> and are never early (<see cref="ExactScheduler"/>), and an actor that fails ends the
@@ -16,9 +16,9 @@ namespace ActorHa.Agent.Actors;
 /// </summary>
 public sealed class LocalActorSystem : IAsyncDisposable
 {
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
-    // No shutdown hook: the last way out of a stuck mind is Environment.Exit, which must wait for nobody.
+    // The shutdown hook is off, because a stalled agent ends with Environment.Exit, which must not wait for any actor.
     private static readonly Config Ours = ConfigurationFactory.ParseString($$"""
         akka {
           loggers = ["{{typeof(AkkaLog).AssemblyQualifiedName}}"]
@@ -39,48 +39,49 @@ public sealed class LocalActorSystem : IAsyncDisposable
         }
         """);
 
-    private readonly ActorRuntime _room;
+    private readonly ActorRuntime _runtime;
     private readonly ILogger _log;
 
     /// <summary>Starts the system; it has no actors yet.</summary>
-    /// <param name="log">Where its messages go.</param>
-    /// <param name="time">All time of all its actors.</param>
-    /// <param name="more">Settings of parts that live in it as well; ours come first.</param>
+    /// <param name="log">Receives Akka's own messages.</param>
+    /// <param name="time">The clock of all actors and timers.</param>
+    /// <param name="more">Further Akka settings. They cannot override those of this class.</param>
     public LocalActorSystem(ILogger log, TimeProvider time, Config? more = null)
     {
         _log = log;
-        _room = new ActorRuntime(time, log);
+        _runtime = new ActorRuntime(time, log);
         var config = Ours.WithFallback(more ?? Config.Empty);
-        Actors = ExactScheduler.With(time, () => ActorSystems.Start("mind", config, _room, new AkkaLogSetup(log)));
+        Actors = ExactScheduler.With(time, () => ActorSystems.Start("mind", config, _runtime, new AkkaLogSetup(log)));
     }
 
-    /// <summary>Akka's own face of it: actors are started here.</summary>
+    /// <summary>The Akka system, in which actors are started.</summary>
     public ActorSystem Actors { get; }
 
-    /// <summary>Ends when an actor has failed, which is the whole agent's failure. Never ends otherwise.</summary>
-    public Task<Escalation> Escalated => _room.Escalated.Task;
+    /// <summary>Completes only when an actor has failed, which must end the agent.</summary>
+    public Task<Escalation> Escalated => _runtime.Escalated.Task;
 
     /// <summary>Every mailbox.</summary>
-    public IEnumerable<MailboxStatus> Mailboxes => _room.Queues.Select(q => q.Status);
+    public IEnumerable<MailboxStatus> Mailboxes => _runtime.Queues.Select(q => q.Status);
 
-    /// <summary>Who loses messages.</summary>
+    /// <summary>One alarm for each actor whose mailbox has dropped messages.</summary>
     public IEnumerable<AlarmDto> Alarms => Mailboxes.Where(m => m.Dropped > 0)
         .Select(m => AlarmKind.MailboxFull.Raise($"{m.Actor} lost {m.Dropped} messages: it is too slow"));
 
     /// <summary>
-    /// Letters that wait or are in hand, and effects under way. 0: nothing will happen before somebody tells something or time goes on.
+    /// The number of messages that are queued or being processed, plus the running effects. At 0, nothing happens until a message is sent
+    /// or a timer fires.
     /// </summary>
-    public int Unfinished => _room.Unfinished;
+    public int Unfinished => _runtime.Unfinished;
 
     /// <summary>
-    /// Ends all actors. Each finishes the message in hand; those that wait are dropped: effects follow from the committed state, so nothing
-    /// in a mailbox is worth a slow shutdown. False: somebody is stuck, and is abandoned.
+    /// Stops all actors after their current message. Queued messages are dropped, which is safe because all actions follow from the
+    /// committed state. Returns false if an actor is blocked and was abandoned.
     /// </summary>
     public async Task<bool> StopAsync()
     {
         var ended = Actors.Terminate();
-        if (await Task.WhenAny(ended, Task.Delay(StopPatience)) == ended) return true;
-        ActorLog.Abandoned(_log, StopPatience.TotalSeconds);
+        if (await Task.WhenAny(ended, Task.Delay(StopTimeout)) == ended) return true;
+        ActorLog.Abandoned(_log, StopTimeout.TotalSeconds);
         return false;
     }
 
@@ -89,11 +90,13 @@ public sealed class LocalActorSystem : IAsyncDisposable
 }
 
 /// <summary>Why the whole agent has to stop.</summary>
-/// <param name="Actor">Who failed.</param>
-/// <param name="Reason">For the operator.</param>
+/// <param name="Actor">The name of the actor that failed.</param>
+/// <param name="Reason">A sentence for the operator.</param>
 public sealed record Escalation(string Actor, string Reason);
 
-/// <summary>What the actors of one mind share. Akka hands it to whatever it makes by a class name.</summary>
+/// <summary>
+/// The clock, log and counters that the local actors share. It is an Akka setup, so that classes created by reflection can find it.
+/// </summary>
 internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.Setup.Setup
 {
     private int _unfinished;
@@ -109,8 +112,8 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
     public int Unfinished => Volatile.Read(ref _unfinished);
 
     public static ActorRuntime Of(ActorSystem system) =>
-        system.Settings.Setup.Get<ActorRuntime>() is { HasValue: true, Value: var room }
-            ? room
+        system.Settings.Setup.Get<ActorRuntime>() is { HasValue: true, Value: var runtime }
+            ? runtime
             : throw new InvalidOperationException($"{system.Name} is not the local actor system");
 
     public void Begin() => Interlocked.Increment(ref _unfinished);
@@ -119,7 +122,7 @@ internal sealed class ActorRuntime(TimeProvider time, ILogger log) : Akka.Actor.
 
     public void Fail(string actor, Exception cause)
     {
-        // What went wrong while it was made, Akka and the runtime wrap.
+        // Akka and reflection wrap an exception that is thrown while an actor is created.
         var reason = (cause is ActorInitializationException ? cause.GetBaseException() : cause).Message;
         if (Escalated.TrySetResult(new Escalation(actor, $"{actor} failed: {reason}"))) ActorLog.Escalated(log, cause, actor);
     }

@@ -10,17 +10,17 @@ namespace ActorHa.Agent.Actors;
 /// lost what it had sent and received, and nothing would send that again.
 /// </summary>
 /// <typeparam name="TMessage">The type of its messages. Any other message is a bug, and fails the actor.</typeparam>
-#pragma warning disable CA1001 // The token has neither timer nor wait handle, and effects may still look at it when the actor is gone.
+#pragma warning disable CA1001 // The token source has no timer or wait handle, and effects may use its token after the actor stops.
 public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQueue<TimestampingQueue>
     where TMessage : class
 #pragma warning restore CA1001
 {
-    private readonly ActorRuntime _room = ActorRuntime.Of(Context.System);
+    private readonly ActorRuntime _runtime = ActorRuntime.Of(Context.System);
     private readonly CancellationTokenSource _ended = new();
     private Instant _since;
 
     /// <summary>The monotonic clock, now.</summary>
-    protected Instant Now => _room.Clock.Now;
+    protected Instant Now => _runtime.Clock.Now;
 
     /// <summary>How long the current message has waited since it was sent, or since its timer was due.</summary>
     protected TimeSpan Waited => Now - _since is { Ticks: > 0 } waited ? waited : TimeSpan.Zero;
@@ -29,8 +29,8 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     protected abstract void Take(TMessage message);
 
     /// <summary>
-    /// Tells the actor itself a message after a time, never before it by <see cref="Now"/>. Once the result is cancelled the message does
-    /// not arrive, even if it waits in the mailbox already.
+    /// Sends this actor a message after a delay, and never early by <see cref="Now"/>. Cancelling the result suppresses the message, even
+    /// if it is already in the mailbox.
     /// </summary>
     protected ICancelable After(TimeSpan delay, TMessage message)
     {
@@ -44,25 +44,24 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
     }
 
     /// <summary>
-    /// Runs an effect outside the mailbox, on a thread of the pool, and tells the actor its outcome. Failure, also cancellation, becomes a
-    /// message as well: nothing is lost.
+    /// Runs an effect on the thread pool, and sends its outcome to this actor. A failure or cancellation becomes a message too.
     /// </summary>
-    /// <param name="effect">The effect. Its token is cancelled when the actor ends: for what may be given up.</param>
+    /// <param name="effect">The effect. Its token is cancelled when the actor stops.</param>
     /// <param name="failed">Turns an exception into a message.</param>
     protected void Pipe(Func<CancellationToken, Task<TMessage>> effect, Func<Exception, TMessage> failed)
     {
         var self = Self;
         var ended = _ended.Token;
-        _room.Begin();
+        _runtime.Begin();
         _ = Task.Run(async () =>
         {
             try
             {
-                self.Tell(new TimestampedMessage(await OutcomeAsync(effect, failed, ended), _room.Clock.Now, null), ActorRefs.NoSender);
+                self.Tell(new TimestampedMessage(await OutcomeAsync(effect, failed, ended), _runtime.Clock.Now, null), ActorRefs.NoSender);
             }
             finally
             {
-                _room.End();
+                _runtime.End();
             }
         }, CancellationToken.None);
     }
@@ -86,7 +85,7 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         }
         finally
         {
-            _room.End();
+            _runtime.End();
         }
     }
 
@@ -100,9 +99,9 @@ public abstract class StateMachineActor<TMessage> : ActorBase, IRequiresMessageQ
         {
             return await effect(ended);
         }
-        catch (Exception refusal) // A failed effect is reported as a message.
+        catch (Exception failure) // A failed effect is reported as a message.
         {
-            return failed(refusal);
+            return failed(failure);
         }
     }
 }

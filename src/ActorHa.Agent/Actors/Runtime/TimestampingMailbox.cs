@@ -7,7 +7,8 @@ using Akka.Dispatch.MessageQueues;
 namespace ActorHa.Agent.Actors;
 
 /// <summary>
-/// Makes the mailboxes of the trades. Akka's bounded one blocks whoever tells, for seconds, and drops the actor's own timers as well.
+/// Creates the mailboxes of the state machines' actors. Akka's bounded mailbox is unsuitable: it blocks the sender for seconds, and drops
+/// the actor's own timers too.
 /// </summary>
 public sealed class TimestampingMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<TimestampingQueue>
@@ -17,34 +18,35 @@ public sealed class TimestampingMailbox(Settings settings, Config config)
     /// <inheritdoc/>
     public override IMessageQueue Create(IActorRef owner, ActorSystem system)
     {
-        var room = ActorRuntime.Of(system);
-        var queue = new TimestampingQueue(owner?.Path.Name ?? "", _capacity, room);
-        room.Queues.Add(queue);
+        var runtime = ActorRuntime.Of(system);
+        var queue = new TimestampingQueue(owner?.Path.Name ?? "", _capacity, runtime);
+        runtime.Queues.Add(queue);
         return queue;
     }
 }
 
 /// <summary>
-/// One queue in order of arrival. What others tell is stamped with its time, and refused and counted beyond the capacity: the world tells
-/// it again with the next beat, the next reading. What the actor has ordered itself (timers, outcomes of effects) always gets in: it must
-/// not be lost, and is as much as was ordered.
+/// A bounded FIFO queue that timestamps its messages. When it is full, messages from others are dropped and counted; the next heartbeat
+/// or reading replaces them. The actor's own timers and outcomes of effects are always accepted, because nothing would repeat them, and
+/// the actor limits their number.
 /// </summary>
 public sealed class TimestampingQueue : IMessageQueue, ISemantics
 {
-    private readonly ConcurrentQueue<Envelope> _letters = new();
+    private readonly ConcurrentQueue<Envelope> _envelopes = new();
     private readonly string _owner;
     private readonly int _capacity;
-    private readonly ActorRuntime _room;
+    private readonly ActorRuntime _runtime;
     private long _dropped;
     private int _dropping;
 
-    internal TimestampingQueue(string owner, int capacity, ActorRuntime room) => (_owner, _capacity, _room) = (owner, capacity, room);
+    internal TimestampingQueue(string owner, int capacity, ActorRuntime runtime) =>
+        (_owner, _capacity, _runtime) = (owner, capacity, runtime);
 
     /// <inheritdoc/>
-    public bool HasMessages => !_letters.IsEmpty;
+    public bool HasMessages => !_envelopes.IsEmpty;
 
     /// <inheritdoc/>
-    public int Count => _letters.Count;
+    public int Count => _envelopes.Count;
 
     internal MailboxStatus Status => new(_owner, Count, Interlocked.Read(ref _dropped));
 
@@ -53,49 +55,49 @@ public sealed class TimestampingQueue : IMessageQueue, ISemantics
     {
         switch (envelope.Message)
         {
-            // Akka's own: it looks for them before the actor does.
+            // Akka handles these messages itself, and would not recognise them in a wrapper.
             case IAutoReceivedMessage:
-                _letters.Enqueue(envelope);
+                _envelopes.Enqueue(envelope);
                 return;
             case TimestampedMessage:
                 break;
-            case var told when _letters.Count >= _capacity:
-                Drop(told);
+            case var message when _envelopes.Count >= _capacity:
+                Drop(message);
                 return;
-            case var told:
-                envelope = new Envelope(new TimestampedMessage(told, _room.Clock.Now, null), envelope.Sender);
+            case var message:
+                envelope = new Envelope(new TimestampedMessage(message, _runtime.Clock.Now, null), envelope.Sender);
                 break;
         }
-        _room.Begin();
-        _letters.Enqueue(envelope);
+        _runtime.Begin();
+        _envelopes.Enqueue(envelope);
     }
 
     /// <inheritdoc/>
     public bool TryDequeue(out Envelope envelope)
     {
-        if (!_letters.TryDequeue(out envelope)) return false;
-        if (_dropping == 1 && _letters.Count <= _capacity / 2 && Interlocked.Exchange(ref _dropping, 0) == 1)
-            ActorLog.MailboxHasRoom(_room.Log, _owner, Interlocked.Read(ref _dropped));
+        if (!_envelopes.TryDequeue(out envelope)) return false;
+        if (_dropping == 1 && _envelopes.Count <= _capacity / 2 && Interlocked.Exchange(ref _dropping, 0) == 1)
+            ActorLog.MailboxHasRoom(_runtime.Log, _owner, Interlocked.Read(ref _dropped));
         return true;
     }
 
     /// <inheritdoc/>
     public void CleanUp(IActorRef owner, IMessageQueue deadletters)
     {
-        while (_letters.TryDequeue(out var left))
-            if (left.Message is TimestampedMessage) _room.End();
+        while (_envelopes.TryDequeue(out var left))
+            if (left.Message is TimestampedMessage) _runtime.End();
             else deadletters.Enqueue(owner, left);
     }
 
-    private void Drop(object told)
+    private void Drop(object message)
     {
         Interlocked.Increment(ref _dropped);
-        if (Interlocked.Exchange(ref _dropping, 1) == 0) ActorLog.MailboxFull(_room.Log, _owner, _capacity, told.GetType().Name);
+        if (Interlocked.Exchange(ref _dropping, 1) == 0) ActorLog.MailboxFull(_runtime.Log, _owner, _capacity, message.GetType().Name);
     }
 }
 
-/// <summary>A mailbox at a glance.</summary>
-/// <param name="Actor">Whose it is.</param>
+/// <summary>The counters of one mailbox.</summary>
+/// <param name="Actor">The name of its actor.</param>
 /// <param name="Waiting">Messages that wait.</param>
 /// <param name="Dropped">Messages dropped because it was full.</param>
 public sealed record MailboxStatus(string Actor, int Waiting, long Dropped);

@@ -8,7 +8,7 @@ namespace ActorHa.Agent.Notifications.Channels;
 /// <summary>Reads one channel's secrets for one delivery, and removes all that it has read from the server's answers.</summary>
 internal sealed class ChannelSecrets(string channel, IReadOnlyDictionary<string, Secret> secrets)
 {
-    private const int LongestAnswer = 200;
+    private const int MaxAnswer = 200;
 
     /// <summary>Shorter parts of an address, such as "api", are common words.</summary>
     private const int ShortestPart = 4;
@@ -37,7 +37,7 @@ internal sealed class ChannelSecrets(string channel, IReadOnlyDictionary<string,
         foreach (var secret in _hidden.OrderByDescending(secret => secret.Length))
             answer = answer.Replace(secret, "***", StringComparison.OrdinalIgnoreCase);
         // Cut before the blanks are collapsed: the end of a partly read answer may be the beginning of a secret.
-        return string.Join(' ', PlainText.Short(answer, LongestAnswer).Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        return string.Join(' ', PlainText.Short(answer, MaxAnswer).Split(' ', StringSplitOptions.RemoveEmptyEntries));
     }
 
     private string? Read(string name)

@@ -10,9 +10,9 @@ namespace ActorHa.Agent.Notifications.Channels;
 /// <summary>Runs a program with the notification on its standard input and in its environment.</summary>
 internal static class CommandChannel
 {
-    public static async Task RunAsync(NotifyConfig way, Notice notice, CancellationToken cancel)
+    public static async Task RunAsync(NotifyConfig channel, Notice notice, CancellationToken cancel)
     {
-        var words = way.List("command").ToArray();
+        var words = channel.List("command").ToArray();
         using var program = Start(words, notice);
         try
         {
@@ -58,7 +58,7 @@ internal static class CommandChannel
         }
         catch (IOException)
         {
-            // It does not want to read.
+            // The program does not read its input.
         }
     }
 }

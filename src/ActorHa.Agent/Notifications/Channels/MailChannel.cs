@@ -15,18 +15,18 @@ internal static class MailChannel
 {
     /// <summary>Sends it to all recipients that the server accepts, and returns the others.</summary>
     public static async Task<IReadOnlyList<RefusedRecipient>> SendAsync(
-        NotifyConfig way, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
+        NotifyConfig channel, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
     {
-        var trust = new ServerTrust(way);
-        using var mail = Compose(way, notice);
+        var trust = new ServerTrust(channel);
+        using var mail = Compose(channel, notice);
         // A private CA seldom publishes a revocation list, and a public one may be out of reach during an outage.
-        using var client = new Client(way, secrets) { CheckCertificateRevocation = false };
+        using var client = new Client(channel, secrets) { CheckCertificateRevocation = false };
         client.ServerCertificateValidationCallback = trust.Accepts;
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await ConnectAsync(client, socket, way, cancel);
-            if (way.Options.TryGetValue("user", out var user))
+            await ConnectAsync(client, socket, channel, cancel);
+            if (channel.Options.TryGetValue("user", out var user))
                 await client.AuthenticateAsync(user, secrets.Password() ?? throw ChannelSecrets.Missing(secrets.PasswordKey), cancel);
             await client.SendAsync(mail, cancel);
         }
@@ -36,20 +36,20 @@ internal static class MailChannel
         }
         catch (Exception e) when (e is not (DeliveryException or OperationCanceledException))
         {
-            throw new DeliveryException(Explain(e, way, trust, secrets, client.IsConnected));
+            throw new DeliveryException(Explain(e, channel, trust, secrets, client.IsConnected));
         }
         await QuitAsync(client, cancel);
         return client.Refused;
     }
 
-    private static MimeMessage Compose(NotifyConfig way, Notice notice)
+    private static MimeMessage Compose(NotifyConfig channel, Notice notice)
     {
-        var from = MailboxAddress.Parse(way.Options["from"]);
+        var from = MailboxAddress.Parse(channel.Options["from"]);
         // The same on every member, so that mail programs can hide a duplicate.
         var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{notice.Cluster}/{notice.Id}")))[..32];
         var mail = new MimeMessage { Subject = NoticeText.Title(notice), Date = notice.At, MessageId = $"{id}@{from.Domain}" };
         mail.From.Add(from);
-        mail.To.AddRange(way.List("to").Select(MailboxAddress.Parse));
+        mail.To.AddRange(channel.List("to").Select(MailboxAddress.Parse));
         mail.Headers.Add("Auto-Submitted", "auto-generated");
         mail.Body = new TextPart("plain") { Text = string.Join('\n', NoticeText.Body(notice)) + "\n" };
         // A line may be longer than SMTP allows.
@@ -57,10 +57,10 @@ internal static class MailChannel
         return mail;
     }
 
-    private static async Task ConnectAsync(Client client, Socket socket, NotifyConfig way, CancellationToken cancel)
+    private static async Task ConnectAsync(Client client, Socket socket, NotifyConfig channel, CancellationToken cancel)
     {
-        var server = new Uri($"smtp://{way.Options["server"]}");
-        var security = way.Options["security"] switch
+        var server = new Uri($"smtp://{channel.Options["server"]}");
+        var security = channel.Options["security"] switch
         {
             "tls" => SecureSocketOptions.SslOnConnect,
             "none" => SecureSocketOptions.None,
@@ -78,7 +78,8 @@ internal static class MailChannel
         catch (OperationCanceledException) when (security != SecureSocketOptions.SslOnConnect)
         {
             throw new DeliveryException(
-                $"{way.Options["server"]} does not answer: check the firewall; if the port expects TLS, as 465 does, set security = tls");
+                $"{channel.Options["server"]} does not answer: check the firewall; "
+                + "if the port expects TLS, as 465 does, set security = tls");
         }
     }
 
@@ -108,18 +109,18 @@ internal static class MailChannel
         }
     }
 
-    private static string Explain(Exception failure, NotifyConfig way, ServerTrust trust, ChannelSecrets secrets, bool isConnected)
+    private static string Explain(Exception failure, NotifyConfig channel, ServerTrust trust, ChannelSecrets secrets, bool isConnected)
     {
-        var server = way.Options["server"];
+        var server = channel.Options["server"];
         var text = secrets.Clean(failure.Message);
         return failure switch
         {
-            AuthenticationException => $"{server} refused the login of {way.Options["user"]} ({text}): check {secrets.PasswordKey}",
+            AuthenticationException => $"{server} refused the login of {channel.Options["user"]} ({text}): check {secrets.PasswordKey}",
             ServiceNotAuthenticatedException => $"{server} requires a login ({text}): set user, and {secrets.PasswordKey}",
             NotSupportedException when isConnected => $"{server} offers no login that can be used: check security, or remove user",
             NotSupportedException => $"{server} does not offer STARTTLS: use another port, or security = none in a closed network",
             SmtpCommandException { ErrorCode: SmtpErrorCode.SenderNotAccepted } e =>
-                $"{server} refused the sender {way.Options["from"]} ({(int)e.StatusCode} {text}): check from",
+                $"{server} refused the sender {channel.Options["from"]} ({(int)e.StatusCode} {text}): check from",
             SmtpCommandException e => $"{server} refused the mail ({(int)e.StatusCode} {text})",
             _ when trust.Explain(failure, server) is { } reason => reason,
             SslHandshakeException => $"the TLS handshake with {server} failed: port 465 needs security = tls, 587 and 25 need starttls",
@@ -128,7 +129,7 @@ internal static class MailChannel
     }
 
     /// <summary>MailKit gives up at the first refused recipient unless these methods are overridden.</summary>
-    private sealed class Client(NotifyConfig way, ChannelSecrets secrets) : SmtpClient
+    private sealed class Client(NotifyConfig channel, ChannelSecrets secrets) : SmtpClient
     {
         public List<RefusedRecipient> Refused { get; } = [];
 
@@ -136,7 +137,7 @@ internal static class MailChannel
         {
             var code = (int)response.StatusCode;
             var answer = $"{code} {secrets.Clean(response.Response)}";
-            var written = way.List("to")
+            var written = channel.List("to")
                 .Where(to => MailboxAddress.Parse(to).Address.Equals(mailbox.Address, StringComparison.OrdinalIgnoreCase));
             Refused.AddRange(written.Select(to => new RefusedRecipient(to, answer, IsTemporary: code < 500)));
         }

@@ -16,10 +16,10 @@ internal sealed class ServerTrust
     private readonly X509Certificate2Collection? _authorities;
     private string? _fault;
 
-    /// <summary>Reads the channel's <c>ca-file</c> anew, so that a replaced file needs no restart.</summary>
-    public ServerTrust(NotifyConfig way)
+    /// <summary>Reads the channel's <c>ca-file</c> each time, so that a replaced file needs no restart.</summary>
+    public ServerTrust(NotifyConfig channel)
     {
-        if (!way.Options.TryGetValue("ca-file", out _caFile)) return;
+        if (!channel.Options.TryGetValue("ca-file", out _caFile)) return;
         try
         {
             _authorities = AuthorityFile.Read(File.ReadAllBytes(_caFile));

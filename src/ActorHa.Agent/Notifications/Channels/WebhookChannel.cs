@@ -8,16 +8,16 @@ namespace ActorHa.Agent.Notifications.Channels;
 /// <summary>Posts a notification in the channel's format. No message of this class names any part of a secret address.</summary>
 internal static class WebhookChannel
 {
-    private const int MostAnswerBytes = 8192;
+    private const int MaxAnswerBytes = 8192;
 
-    public static async Task SendAsync(NotifyConfig way, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
+    public static async Task SendAsync(NotifyConfig channel, ChannelSecrets secrets, Notice notice, CancellationToken cancel)
     {
-        var isSecret = WebhookOptions.Secrets(way).Contains(WebhookOptions.Url);
-        var url = isSecret ? SecretUrl(secrets) : new Uri(way.Options["url"]);
+        var isSecret = WebhookOptions.Secrets(channel).Contains(WebhookOptions.Url);
+        var url = isSecret ? SecretUrl(secrets) : new Uri(channel.Options["url"]);
         var server = isSecret ? "the server" : url.Authority;
-        var format = WebhookFormats.Of(way);
-        using var request = Request(url, format.Compose(notice, way), way, secrets);
-        var trust = new ServerTrust(way);
+        var format = WebhookFormats.Of(channel);
+        using var request = Request(url, format.Compose(notice, channel), channel, secrets);
+        var trust = new ServerTrust(channel);
         // Notifications are rare, so no connection is kept. A redirect would take the secret headers to another server.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false };
         handler.SslOptions.RemoteCertificateValidationCallback = trust.Accepts;
@@ -43,14 +43,14 @@ internal static class WebhookChannel
         WebhookOptions.ParseUrl(secrets.Required(WebhookOptions.Url))
         ?? throw new DeliveryException($"{secrets.KeyOf(WebhookOptions.Url)} must contain only an HTTP URL without a user name");
 
-    private static HttpRequestMessage Request(Uri url, WebhookMessage message, NotifyConfig way, ChannelSecrets secrets)
+    private static HttpRequestMessage Request(Uri url, WebhookMessage message, NotifyConfig channel, ChannelSecrets secrets)
     {
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase) { ["User-Agent"] = $"ActorHa/{Readers.Today}" };
         headers["Content-Type"] = message.ContentType;
         foreach (var (name, value) in message.Headers) headers[name] = value;
         if (secrets.Password() is { } token) headers["Authorization"] = HeaderValue($"Bearer {token}", secrets.PasswordKey);
-        foreach (var (name, value) in WebhookOptions.Headers(way)) headers[name] = value;
-        foreach (var name in WebhookOptions.Secrets(way).Where(name => name != WebhookOptions.Url))
+        foreach (var (name, value) in WebhookOptions.Headers(channel)) headers[name] = value;
+        foreach (var name in WebhookOptions.Secrets(channel).Where(name => name != WebhookOptions.Url))
             headers[name] = HeaderValue(secrets.Required(name), secrets.KeyOf(name));
 
         if (message.Query is { } query) url = new UriBuilder(url) { Query = url.Query.Length > 1 ? $"{url.Query}&{query}" : query }.Uri;
@@ -66,7 +66,7 @@ internal static class WebhookChannel
 
     private static async Task<string> BeginningAsync(HttpResponseMessage answer, CancellationToken cancel)
     {
-        var bytes = new byte[MostAnswerBytes];
+        var bytes = new byte[MaxAnswerBytes];
         try
         {
             await using var stream = await answer.Content.ReadAsStreamAsync(cancel);
