@@ -14,10 +14,10 @@ internal sealed record RenderedOverview(byte[] Html, string Tag, long JournalInd
 /// <summary>Makes everything that the dashboard sends, on one worker. What all clients see alike is made once for all of them.</summary>
 internal sealed class DashboardContent : IDisposable
 {
-    private const int MostWaiting = 64;
+    private const int MaxWaiting = 64;
     private static readonly TimeSpan Keep = TimeSpan.FromMilliseconds(500);
 
-    private readonly Worker _worker = new("dashboard", MostWaiting);
+    private readonly Worker _worker = new("dashboard", MaxWaiting);
     private readonly PageRenderer _renderer = new();
     private readonly IDashboardSource _source;
     private readonly TimeProvider _time;

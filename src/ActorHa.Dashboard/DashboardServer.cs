@@ -15,7 +15,7 @@ namespace ActorHa.Dashboard;
 /// </summary>
 public sealed class DashboardServer : IAsyncDisposable
 {
-    /// <summary>An open page holds one or two.</summary>
+    /// <summary>The limit of concurrent connections. An open page holds one or two.</summary>
     public const int MostConnections = 256;
 
     private const int ConnectionsPerSecond = 50, RequestsPerSecond = 200, BufferBytes = 16 << 10;
@@ -23,7 +23,7 @@ public sealed class DashboardServer : IAsyncDisposable
 
     private readonly TokenBucketRateLimiter _connections = Limiter(ConnectionsPerSecond);
     private readonly TokenBucketRateLimiter _requests = Limiter(RequestsPerSecond);
-    private readonly Worker _passwords = new("dashboard login", mostWaiting: 4);
+    private readonly Worker _passwords = new("dashboard login", maxWaiting: 4);
     private readonly CancellationTokenSource _stopping = new();
     private readonly DashboardContent _content;
     private readonly DashboardFiles _files;
@@ -57,7 +57,7 @@ public sealed class DashboardServer : IAsyncDisposable
         _app.UseAuthentication().Run(routes.AnswerAsync);
     }
 
-    /// <summary>Where it listens, once it does.</summary>
+    /// <summary>The server's address, once it has started.</summary>
     public Uri Address => new(_app.Urls.First());
 
     /// <summary>Listens.</summary>
@@ -97,7 +97,7 @@ public sealed class DashboardServer : IAsyncDisposable
         kestrel.Listen(settings.Listen, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
-            // Before the TLS handshake, which is computed on the pool's threads.
+            // Connections are limited before the TLS handshake, which runs on the pool's threads.
             listen.Use(next => async connection =>
             {
                 using var turn = await _connections.AcquireAsync();

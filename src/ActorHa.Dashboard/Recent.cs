@@ -1,6 +1,6 @@
 namespace ActorHa.Dashboard;
 
-/// <summary>A value that all clients share. It is made when somebody asks and it is too old, and never twice at the same time.</summary>
+/// <summary>Caches a value for all clients. It is computed on demand when it has expired, and never twice at the same time.</summary>
 internal sealed class Recent<T>(TimeSpan keep, TimeProvider time, Func<Task<T>> make)
 {
     private readonly Lock _lock = new();

@@ -16,7 +16,7 @@ internal static class Responses
     public static async Task SendAsync(HttpContext context, string type, Task<byte[]> body) =>
         await SendAsync(context, 200, type, await body.WaitAsync(ContentTimeout));
 
-    /// <summary>In pieces: Kestrel copies whatever it is given at once, also for a client that does not read.</summary>
+    /// <summary>Writes the body in pieces, because Kestrel buffers all that it is given, even for a client that does not read.</summary>
     public static async Task SendAsync(HttpContext context, int status, string type, byte[] body)
     {
         const int piece = 8 << 10;

@@ -7,18 +7,18 @@ namespace ActorHa.Dashboard;
 internal sealed class BusyException() : Exception("The dashboard is busy. Try again in a moment.");
 
 /// <summary>
-/// Does what computes or blocks on a thread of its own, because the pool's threads belong to the agent's actors. It rests for as long as it
-/// has worked, up to a second, so that many clients with short requests get at most half a processor out of it.
+/// Runs expensive or blocking jobs on a dedicated thread, because the agent's actors need the pool. After each job it pauses for as long
+/// as the job took, up to a second, so that clients can use at most half a processor.
 /// </summary>
 internal sealed class Worker : IDisposable
 {
-    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(1);
 
     private readonly BlockingCollection<Action> _queue;
 
-    public Worker(string name, int mostWaiting)
+    public Worker(string name, int maxWaiting)
     {
-        _queue = new(mostWaiting);
+        _queue = new(maxWaiting);
         new Thread(Work) { Name = name, IsBackground = true }.Start();
     }
 
@@ -35,7 +35,7 @@ internal sealed class Worker : IDisposable
             {
                 result.SetResult(job());
             }
-            catch (Exception e) // It is the caller's, and must not end the process.
+            catch (Exception e) // The exception goes to the caller, and must not end the process.
             {
                 result.SetException(e);
             }
@@ -52,7 +52,7 @@ internal sealed class Worker : IDisposable
             job();
             var took = Stopwatch.GetElapsedTime(began);
             // This limits the thread's share of a processor; it waits for no event.
-            Thread.Sleep(took < LongestRest ? took : LongestRest);
+            Thread.Sleep(took < MaxRest ? took : MaxRest);
         }
     }
 }

@@ -52,7 +52,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task A_session_that_the_server_has_not_signed_is_none()
+    public async Task A_session_that_the_server_has_not_signed_is_refused()
     {
         await using var server = await TestServer.StartAsync(isSecure: true);
         using var client = server.Client();
@@ -112,7 +112,7 @@ public sealed class AccessTests
     [InlineData("localhost:7443", HttpStatusCode.OK)]
     [InlineData("[::1]", HttpStatusCode.OK)]
     [InlineData("other.example.org", HttpStatusCode.MisdirectedRequest)]
-    public async Task Without_a_password_it_answers_only_to_this_machines_names(string host, HttpStatusCode expected)
+    public async Task Without_a_password_the_dashboard_answers_only_to_this_machines_names(string host, HttpStatusCode expected)
     {
         await using var server = await TestServer.StartAsync();
         using var client = server.Client(host);

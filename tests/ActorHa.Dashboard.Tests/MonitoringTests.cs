@@ -75,7 +75,7 @@ public sealed class MonitoringTests
     }
 
     [NeedsFact("promtool")]
-    public async Task Promtool_accepts_the_rules_and_they_fire_only_on_the_word_of_members_with_quorum()
+    public async Task Promtool_accepts_the_rules_and_they_fire_only_on_metrics_of_quorate_members()
     {
         await PromtoolAsync("", "check", "rules", "alerts.yml");
         await PromtoolAsync("", "test", "rules", "alerts.test.yml");

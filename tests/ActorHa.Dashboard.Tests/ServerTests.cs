@@ -56,7 +56,7 @@ public sealed class ServerTests
     [InlineData("POST")]
     [InlineData("PUT")]
     [InlineData("DELETE")]
-    public async Task It_is_read_only(string method)
+    public async Task The_dashboard_is_read_only(string method)
     {
         await using var server = await TestServer.StartAsync();
         using var client = server.Client();
@@ -80,7 +80,7 @@ public sealed class ServerTests
     public async Task A_full_worker_refuses_more()
     {
         using var release = new ManualResetEventSlim();
-        using var worker = new Worker("test", mostWaiting: 2);
+        using var worker = new Worker("test", maxWaiting: 2);
         var jobs = Enumerable.Range(0, 4).Select(_ => worker.RunAsync(() => release.Wait(TimeSpan.FromMinutes(1)))).ToList();
         Assert.Contains(jobs, job => job.Exception?.InnerException is BusyException);
         release.Set();

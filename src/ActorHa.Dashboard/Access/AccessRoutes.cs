@@ -25,7 +25,7 @@ internal sealed class AccessRoutes(DashboardContent content, PasswordGate gate, 
         return !own.Contains($"{request.Headers.Origin}");
     }
 
-    /// <summary>Who sends this request; null if nobody who may see the path, and it has been answered.</summary>
+    /// <summary>Returns the request's user. If access is denied, it sends the response and returns null.</summary>
     public async Task<DashboardUser?> AdmitAsync(HttpContext context, string path)
     {
         if (sessions.UserOf(context.User) is { } signedIn) return signedIn;

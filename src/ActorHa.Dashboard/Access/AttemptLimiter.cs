@@ -8,7 +8,7 @@ internal sealed class AttemptLimiter(TimeProvider time)
     public const int MostOfOne = 5, MostOfAll = 30;
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
-    private const int MostKnown = 100;
+    private const int MaxKnown = 100;
 
     private readonly Lock _lock = new();
     private readonly List<(IPAddress From, long At)> _attempts = [];
@@ -35,7 +35,7 @@ internal sealed class AttemptLimiter(TimeProvider time)
             if (_attempts.FindLastIndex(attempt => attempt.From.Equals(from)) is >= 0 and var last) _attempts.RemoveAt(last);
             _known.Remove(from);
             _known.Add(from);
-            if (_known.Count > MostKnown) _known.RemoveAt(0);
+            if (_known.Count > MaxKnown) _known.RemoveAt(0);
         }
     }
 }

@@ -8,7 +8,7 @@ namespace ActorHa.Dashboard.Access;
 /// <summary>The password's hash and the certificate, as their files had them last.</summary>
 internal sealed class DashboardFiles
 {
-    private const int LargestFile = 64 << 10;
+    private const int MaxFile = 64 << 10;
 
     private readonly DashboardSettings _settings;
     private (string Certificates, string Key) _pem;
@@ -52,5 +52,5 @@ internal sealed class DashboardFiles
     }
 
     private static string Read(string file) =>
-        new FileInfo(file).Length > LargestFile ? throw new IOException($"{file} is larger than 64 KiB") : File.ReadAllText(file);
+        new FileInfo(file).Length > MaxFile ? throw new IOException($"{file} is larger than 64 KiB") : File.ReadAllText(file);
 }

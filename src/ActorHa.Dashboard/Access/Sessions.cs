@@ -60,7 +60,7 @@ internal sealed class Sessions
         return context.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity(claims, Scheme)), new() { IsPersistent = true });
     }
 
-    /// <summary>Also for a copy of the cookie.</summary>
+    /// <summary>Signs out, and invalidates all copies of the session's cookie.</summary>
     public async Task EndAsync(HttpContext context)
     {
         await context.SignOutAsync();

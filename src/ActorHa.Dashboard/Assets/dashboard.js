@@ -110,7 +110,7 @@ function connect() {
   };
   events.onerror = () => {
     setStale(true);
-    // It was refused, perhaps because the session is over.
+    // The stream was refused, perhaps because the session has ended.
     if (events.readyState === EventSource.CLOSED) fetch('/').then(answer => answer.status === 401 && location.reload(), () => {});
   };
 }

@@ -9,7 +9,7 @@ namespace ActorHa.Dashboard.Pages;
 /// <param name="Tone">How good that is.</param>
 internal sealed record Answer(string Word, string Sentence, Tone Tone)
 {
-    /// <summary>What it answers.</summary>
+    /// <summary>The question above the headline.</summary>
     public string Question { get; init; } = "If a host died now, would everything come back?";
 
     public static Answer Of(ClusterPicture picture)

@@ -3,13 +3,13 @@ using VmState = ActorHa.Ports.Api.VmState;
 
 namespace ActorHa.Dashboard.Pages;
 
-/// <summary>Something that does not happen, and what to type.</summary>
+/// <summary>A blocked action, with the command that helps.</summary>
 /// <param name="Subject">The cluster, a host or a VM.</param>
-/// <param name="Reason">Why it does not.</param>
-/// <param name="Command">Ends it, or shows more.</param>
+/// <param name="Reason">Why the action is blocked.</param>
+/// <param name="Command">A command that removes the obstacle, or shows more.</param>
 public sealed record Blocker(string Subject, string Reason, string Command)
 {
-    /// <summary>Those of the cluster first, then those of hosts, then of VMs.</summary>
+    /// <summary>Lists the blocked actions of the cluster, then of the hosts, then of the VMs.</summary>
     public static IReadOnlyList<Blocker> AllOf(StatusDto status)
     {
         var vms = status.Vms.Select(vm => vm.Name).ToHashSet();

@@ -30,7 +30,7 @@ internal static class Wording
 {
     public static string Class(Tone tone) => tone.ToString().ToLowerInvariant();
 
-    /// <summary>Without characters that reorder or hide text.</summary>
+    /// <summary>Removes characters that reorder or hide text.</summary>
     public static string Plain(string? text) => PlainText.Of(text);
 
     public static string Count(int count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
