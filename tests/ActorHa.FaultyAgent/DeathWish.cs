@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace ActorHa.FaultyAgent;
 
 /// <summary>
-/// A file in the agent's state directory that names the step at which the agent dies (or a thread of it hangs): once, by SIGKILL, with nothing
-/// flushed, closed or said. The file is gone before the death, so that the next life lives.
+/// Kills, freezes or blocks the agent at the step named in a file in its state directory. A kill uses SIGKILL, so nothing is flushed or
+/// closed. The file is deleted first, so the fault happens only once.
 /// </summary>
 /// <param name="stateDirectory">The agent's own directory.</param>
 public sealed class DeathWish(string stateDirectory)
@@ -25,7 +25,7 @@ public sealed class DeathWish(string stateDirectory)
             if (!Granted(step)) return;
             using var self = Process.GetCurrentProcess();
             self.Kill();
-            // The signal is on its way; not one instruction more of the step must be done meanwhile.
+            // The step must not continue while the signal is being delivered.
             Thread.Sleep(Timeout.Infinite);
         }
     }
@@ -45,7 +45,7 @@ public sealed class DeathWish(string stateDirectory)
         if (_hung == step) Thread.Sleep(Timeout.Infinite);
     }
 
-    /// <summary>The whole process stands still here, as by SIGSTOP, until it is sent SIGCONT.</summary>
+    /// <summary>Stops the whole process with SIGSTOP if this is the step, until it gets SIGCONT.</summary>
     public void FreezeAt(string step)
     {
         lock (_gate)
@@ -56,7 +56,9 @@ public sealed class DeathWish(string stateDirectory)
         }
     }
 
-    /// <summary>To this very thread: one to the process may be taken by another, and this one ran on until that had its turn.</summary>
+    /// <summary>
+    /// Signals the calling thread. A signal to the process could go to another thread, and this one would run on meanwhile.
+    /// </summary>
     [DllImport("libc", EntryPoint = "raise")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Raise(int signal);

@@ -9,11 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.FaultyAgent;
 
 /// <summary>
-/// The parts that ship, each with a place to die before and after what it does. Steps:
-/// <c>before-append:EVENT</c>, <c>after-append:EVENT</c> (committed, and nobody was told), <c>before-set</c>,
-/// <c>after-set</c>, <c>before-second-reading</c>, <c>before-start</c>, <c>after-start</c>; and <see cref="StickyLog.Step"/>.
-/// With <c>freeze-</c> before <c>before-set</c> or an append's step it stands still as a whole, until it is told to go on.
-/// On a host of the lab its watchdog is the lab's.
+/// Wraps the production drivers with crash points: <c>before-append:EVENT</c>, <c>after-append:EVENT</c> (committed, but not reported),
+/// <c>before-set</c>, <c>after-set</c>, <c>before-second-reading</c>, <c>before-start</c>, <c>after-start</c>, and
+/// <see cref="StickyLog.Step"/>. The prefix <c>freeze-</c> on <c>before-set</c> or an append's step suspends the process instead. A host
+/// of the lab gets the lab's watchdog.
 /// </summary>
 public static class Faulty
 {
@@ -36,7 +35,8 @@ public static class Faulty
 
 internal sealed class MortalJournal(IJournalStore inner, DeathWish wish) : IJournalStore
 {
-    public async Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan timeout, CancellationToken cancel)
+    public async Task<AppendOutcome> AppendAsync(
+        JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan timeout, CancellationToken cancel)
     {
         var events = JournalCodec.Decode(entry.Span).Events.Select(e => e.GetType().Name).ToList();
         foreach (var name in events) Step($"before-append:{name}");
@@ -54,7 +54,8 @@ internal sealed class MortalJournal(IJournalStore inner, DeathWish wish) : IJour
 
     public Task<JournalTail> ReadAsync(long after, TimeSpan timeout, CancellationToken cancel) => inner.ReadAsync(after, timeout, cancel);
 
-    public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancel) => inner.PulseAsync(member, payload, timeout, cancel);
+    public Task<PulseOutcome> PulseAsync(MemberName member, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancel) =>
+        inner.PulseAsync(member, payload, timeout, cancel);
 
     public Task WatchAsync(Action wake, CancellationToken cancel) => inner.WatchAsync(wake, cancel);
 
@@ -72,7 +73,7 @@ internal sealed class MortalDevice(IFenceDevice inner, DeathWish wish) : IFenceD
 
     public async Task<PowerReading> ReadAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        // The proof's second reading: one that read off was there just now.
+        // A reading soon after one that reported power off is the proof's second reading.
         if (_readOff is { } at && Stopwatch.GetElapsedTime(at) < OneRecovery) wish.At("before-second-reading");
         var reading = await inner.ReadAsync(timeout, cancel);
         _readOff = reading.Power == Power.Off ? Stopwatch.GetTimestamp() : null;
@@ -92,7 +93,8 @@ internal sealed class MortalDevice(IFenceDevice inner, DeathWish wish) : IFenceD
 
     public Task<SwitchAnswer> PowerOnAsync(TimeSpan timeout, CancellationToken cancel) => inner.PowerOnAsync(timeout, cancel);
 
-    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) => inner.CheckAsync(hostMacs, timeout, cancel);
+    public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) =>
+        inner.CheckAsync(hostMacs, timeout, cancel);
 
     public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan timeout, CancellationToken cancel) =>
         inner.InspectAsync(hostMacs, timeout, cancel);

@@ -5,8 +5,7 @@ using ActorHa.Ports;
 namespace ActorHa.FaultyAgent;
 
 /// <summary>
-/// The lab's watchdog behind the port that ships: a unix socket in the device's place, for no ioctl goes through a socket.
-/// All that decides when to feed is the agent's own.
+/// The driver of the lab's watchdog, which is a Unix socket and so cannot take ioctls. The agent's own code decides when to feed it.
 /// </summary>
 public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
 {
@@ -16,7 +15,8 @@ public sealed class LabWatchdogDevice(string socket) : IWatchdogDevice
 
     /// <summary>The lab's watchdog of this host; null where there is none.</summary>
     public static string? Socket() =>
-        Environment.GetEnvironmentVariable("LAB_HOME") is { } home && Path.Combine(home, "watchdog.sock") is var path && File.Exists(path) ? path : null;
+        Environment.GetEnvironmentVariable("LAB_HOME") is { } home && Path.Combine(home, "watchdog.sock") is var path && File.Exists(path)
+            ? path : null;
 
     /// <inheritdoc/>
     public WatchdogFacts Look()

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorHa.FaultyAgent;
 
 /// <summary>
-/// Lets the mind hang when it writes of an entry, as it would behind a log that nobody reads, and behind it whoever writes into that log.
-/// Its beats and its guard must go on all the same.
+/// Blocks the decision loop when it next logs, and then every other thread that logs, as a full log pipe would. The heartbeats and the
+/// stall detector must keep running.
 /// </summary>
 public sealed class StickyLog(DeathWish wish) : ILoggerProvider
 {
@@ -26,7 +26,8 @@ public sealed class StickyLog(DeathWish wish) : ILoggerProvider
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (first) wish.HangAt(Step);
             wish.HangBehind(Step);

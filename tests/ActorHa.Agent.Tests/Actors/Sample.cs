@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace ActorHa.Agent.Tests.Actors;
 
-/// <summary>What the sample trade can be told to do.</summary>
+/// <summary>The messages of the sample actor.</summary>
 internal abstract record Do
 {
     public sealed record Fail(string Why) : Do;
@@ -21,7 +21,7 @@ internal abstract record Do
     public sealed record Perform(Task<string> Effect) : Do;
 }
 
-/// <summary>A trade that does what the tests need, and tells an audience.</summary>
+/// <summary>An actor that executes the tests' messages, and reports to a probe.</summary>
 internal sealed class Sample(IActorRef audience) : StateMachineActor<Do>
 {
     private readonly List<ICancelable> _reminders = [];

@@ -60,12 +60,12 @@ public sealed class StateMachineActorTests : IDisposable
         _trade.Tell(new Do.CancelReminders());
         _time.Advance(2 * Second);
         gate.SetResult();
-        // The letter stands behind the order to cancel it.
+        // The timer's message is queued behind the one that cancels it.
         await _audience.NoneForAsync(Second, _time, _stage);
     }
 
     [Fact]
-    public async Task A_full_mailbox_drops_and_counts_what_it_is_told_and_never_what_the_trade_ordered_itself()
+    public async Task A_full_mailbox_drops_and_counts_messages_but_never_the_actors_own_timers_or_outcomes()
     {
         var gate = new TaskCompletionSource();
         var effect = new TaskCompletionSource<string>();
@@ -89,7 +89,7 @@ public sealed class StateMachineActorTests : IDisposable
     }
 
     [Fact]
-    public async Task The_outcome_of_an_effect_is_told_and_so_is_its_failure()
+    public async Task The_outcome_or_failure_of_an_effect_arrives_as_a_message()
     {
         var (good, bad) = (new TaskCompletionSource<string>(), new TaskCompletionSource<string>());
         _trade.Tell(new Do.Perform(good.Task));
@@ -102,9 +102,9 @@ public sealed class StateMachineActorTests : IDisposable
         await HearsAsync("done");
     }
 
-    /// <summary>A fresh one would have forgotten what the one before it had under way.</summary>
+    /// <summary>A restarted actor would have forgotten its effects in progress.</summary>
     [Fact]
-    public async Task Who_fails_ends_the_agent_and_is_not_made_anew()
+    public async Task A_failed_actor_ends_the_agent_and_is_not_restarted()
     {
         _trade.Tell(new Do.Fail("oops"));
         var end = await Eventually.Done(_stage.Mind.Escalated);
@@ -115,14 +115,14 @@ public sealed class StateMachineActorTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_cannot_even_be_made_ends_the_agent_too()
+    public async Task An_actor_that_cannot_be_created_ends_the_agent()
     {
         _stage.Sys.ActorOf(Props.Create(() => new Unborn()), "unborn");
         Assert.Equal("unborn failed: no socket", (await Eventually.Done(_stage.Mind.Escalated)).Reason);
     }
 
     [Fact]
-    public async Task A_stop_waits_for_the_message_in_hand_and_drops_the_others()
+    public async Task A_stop_waits_for_the_current_message_and_drops_the_others()
     {
         var gate = new TaskCompletionSource();
         _trade.Tell(new Do.WaitFor(gate.Task));

@@ -8,7 +8,7 @@ public sealed class AlarmNamesTests
     private static readonly string Pages = Path.Combine(AppContext.BaseDirectory, "alarms");
 
     [Fact]
-    public void Each_page_is_there_and_in_the_index()
+    public void Every_runbook_exists_and_is_in_the_index()
     {
         var index = File.ReadAllText(Path.Combine(Pages, "README.md"));
         Assert.All(Enum.GetValues<AlarmKind>().Select(AlarmKinds.Name), p =>
@@ -23,5 +23,5 @@ public sealed class AlarmNamesTests
     [InlineData(AlarmKind.NotProvenOff, "not-proven-off")]
     [InlineData(AlarmKind.VmDoesNotEnd, "vm-does-not-end")]
     [InlineData(AlarmKind.TwoOfOneName, "two-of-one-name")]
-    public void An_alarm_is_called_as_its_page(AlarmKind page, string name) => Assert.Equal(name, page.Name());
+    public void An_alarm_has_the_name_of_its_runbook(AlarmKind page, string name) => Assert.Equal(name, page.Name());
 }

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Api;
 
-/// <summary>What the local interface answers where the mind says nothing, or is not asked.</summary>
+/// <summary>The API's answers when the decision loop is silent, or is not asked.</summary>
 public sealed class ApiServerTests : IDisposable
 {
     private static readonly MemberName Self = new("applejack");
@@ -30,7 +30,7 @@ public sealed class ApiServerTests : IDisposable
     public void Dispose() => _stage.Dispose();
 
     [Fact]
-    public async Task No_outcome_in_time_is_no_refusal()
+    public async Task A_command_that_times_out_is_not_reported_as_refused()
     {
         var (status, error) = await PostAsync(ApiContract.Vm, new VmCommand("mail", VmAction.Start, null, "test"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "no outcome after 0 s"), (status, error));
@@ -50,7 +50,7 @@ public sealed class ApiServerTests : IDisposable
         Assert.IsType<DrillWatchdog>((await _engine.NextAsync<CommandReceived>()).Command);
     }
 
-    /// <summary>A standby that nobody has set would be none.</summary>
+    /// <summary>A command must name its operator.</summary>
     [Theory]
     [InlineData("""{"host":"applejack","on":true}""")]
     [InlineData("""{"host":"applejack","on":true,"operator":null}""")]
@@ -63,12 +63,15 @@ public sealed class ApiServerTests : IDisposable
         Assert.Empty(_engine.Told());
     }
 
-    /// <summary>Once it was in force, no file of another name could replace it.</summary>
+    /// <summary>A cluster cannot be renamed after its first configuration.</summary>
     [Fact]
-    public async Task The_first_configuration_too_is_this_clusters()
+    public async Task The_first_configuration_must_name_this_cluster()
     {
-        var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand("cluster { name = elsewhere, hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }, witnesses = [ w ] }", 0, "test"));
-        Assert.Equal((HttpStatusCode.BadRequest, "cluster.name: found elsewhere, expected pony, the cluster of this member (member.cluster)"), (status, error));
+        const string text =
+            "cluster { name = elsewhere, hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }, witnesses = [ w ] }";
+        var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand(text, 0, "test"));
+        Assert.Equal((HttpStatusCode.BadRequest,
+            "cluster.name: found elsewhere, expected pony, the cluster of this member (member.cluster)"), (status, error));
         Assert.Empty(_engine.Told());
     }
 
@@ -76,16 +79,16 @@ public sealed class ApiServerTests : IDisposable
     [Theory]
     [InlineData(1 << 20)]
     [InlineData(16 << 20)]
-    public async Task A_request_that_is_too_large_is_told_so(int bytes)
+    public async Task An_oversized_request_gets_an_error_response(int bytes)
     {
         var (status, error) = await PostAsync(ApiContract.ConfigApply, new ApplyConfigCommand(new string('#', bytes), 0, "test"));
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
         Assert.Contains("1048576 bytes", error, StringComparison.Ordinal);
     }
 
-    /// <summary>By the site's cluster: an order reads there as it would here, and what is no order is none.</summary>
+    /// <summary>A command from the management cluster is validated like a local one.</summary>
     [Fact]
-    public void An_order_from_another_member_reads_like_a_request()
+    public void A_forwarded_command_is_parsed_like_a_local_request()
     {
         var parser = new CommandParser("pony");
         var read = parser.Parse(ApiContract.Power, """{"host":"applejack","action":"off","operator":"ann","force":true}""");

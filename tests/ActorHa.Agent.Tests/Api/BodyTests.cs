@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Api;
 
-/// <summary>What is no order is told so, and never taken for one.</summary>
+/// <summary>An invalid request body is refused, and never becomes a command.</summary>
 public sealed class BodyTests : IAsyncLifetime, IDisposable
 {
     private static readonly Dictionary<string, string> Orders = new()
@@ -90,7 +90,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
         "forSeconds: found 9223372036854775807, expected 1 to 3155760000")]
     [InlineData(ApiContract.Maintenance, "forSeconds", "-5", "forSeconds: found -5, expected 1 to 3155760000")]
     [InlineData(ApiContract.Standby, "operator", "\" \"", "operator: found nothing, expected the name of the operator")]
-    public async Task What_is_no_order_is_refused_with_a_sentence(string path, string key, string value, string error)
+    public async Task An_invalid_command_is_refused_with_a_reason(string path, string key, string value, string error)
     {
         var body = JsonNode.Parse(Orders[path])!;
         body[key] = JsonNode.Parse(value);
@@ -99,7 +99,7 @@ public sealed class BodyTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Another_kind_of_content_is_no_order() =>
+    public async Task A_command_with_another_content_type_is_refused() =>
         Assert.Equal(
             (HttpStatusCode.UnsupportedMediaType, "a command is application/json"),
             await PostAsync(ApiContract.Vm, Encoding.UTF8.GetBytes(Orders[ApiContract.Vm]), "text/plain"));

@@ -9,7 +9,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Agent.Tests.Api;
 
-/// <summary>The status says of each open fence request where it is in its life.</summary>
+/// <summary>The status shows the phase of each open fence request.</summary>
 public sealed class FenceRequestStatusMapperTests
 {
     private static readonly MemberName Self = new("rainbowdash"), Host = new("applejack");
@@ -22,7 +22,7 @@ public sealed class FenceRequestStatusMapperTests
     private ClusterState _state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = Life });
 
     [Fact]
-    public void Each_state_of_a_request_has_its_word_and_its_sentence()
+    public void Each_phase_of_a_fence_request_has_a_name_and_a_description()
     {
         FenceRequestDto?[] life =
         [
@@ -46,14 +46,15 @@ public sealed class FenceRequestStatusMapperTests
             ],
             life.Select(r => (r!.State, r.Detail)));
         Assert.Equal(Enum.GetValues<FencePhase>().Length, life.Select(r => r!.State).Distinct().Count());
-        // Since it was asked for, whatever has happened since.
+        // The time is that of the request, in every phase.
         Assert.All(life, r => Assert.Equal((5, DateTimeOffset.UnixEpoch.AddMinutes(1)), (r!.Number, r.Since)));
         Assert.Null(After(new HostFenced(Number, Host, Life, Off)));
     }
 
     [Fact]
-    public void A_persons_order_is_no_challenge() =>
-        Assert.Equal("to be powered off at the request of twilight", After(new FenceRequested(Number, Host, Life, Self, "twilight"))?.Detail);
+    public void An_operators_power_off_is_not_described_as_a_challenge() =>
+        Assert.Equal(
+            "to be powered off at the request of twilight", After(new FenceRequested(Number, Host, Life, Self, "twilight"))?.Detail);
 
     /// <summary>What the page says of the host after one more entry, a minute later.</summary>
     private FenceRequestDto? After(Event next)

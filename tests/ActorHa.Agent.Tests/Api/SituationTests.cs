@@ -31,7 +31,7 @@ public sealed class SituationTests
     }
 
     [Fact]
-    public void The_situation_asks_for_patience_then_for_a_confirmation_and_then_for_the_power()
+    public void The_situation_advises_waiting_then_a_confirmation_and_then_a_power_on()
     {
         Record(new FenceRequested(Request, Host, Boot, Self, null));
         Assert.Equal(("mail is down", null), Lead());
@@ -45,7 +45,7 @@ public sealed class SituationTests
     }
 
     [Fact]
-    public void Under_maintenance_it_says_that_nothing_fails_over()
+    public void In_maintenance_the_situation_says_that_nothing_fails_over()
     {
         Record(new MaintenanceBegan("root", null));
         Assert.Equal(("mail is down", "actorha maintenance off"), Lead());

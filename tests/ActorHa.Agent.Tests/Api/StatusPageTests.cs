@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Api;
 
-/// <summary>What an operator reads of what the mind knows.</summary>
+/// <summary>The status that an operator sees for a given state.</summary>
 public sealed class StatusPageTests
 {
     private static readonly MemberName Self = new("rainbowdash"), Host = new("applejack");
@@ -20,13 +20,16 @@ public sealed class StatusPageTests
     [Theory]
     [InlineData(3, "applejack is silent")]
     [InlineData(ClusterReadModel.EntriesKept + 3, "request e5 is open")]
-    public async Task Who_confirms_reads_why_that_host_was_asked_for_and_nothing_else(int newest, string because)
+    public async Task A_fence_confirmation_shows_only_the_reason_of_that_hosts_request(int newest, string because)
     {
         var readModel = new ClusterReadModel();
         for (var i = 1; i <= newest; i++)
-            readModel.Keep(new JournalEntry(1, i, $"{i}", Self, DateTimeOffset.UnixEpoch, "rule", i == 2 ? "applejack is silent" : "mail has ended", [], "", "", []), DateTimeOffset.UnixEpoch);
-        var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 0, 2, 0, 0) });
-        readModel.Show(new Snapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
+            readModel.Keep(new JournalEntry(1, i, $"{i}", Self, DateTimeOffset.UnixEpoch, "rule",
+                i == 2 ? "applejack is silent" : "mail has ended", [], "", "", []), DateTimeOffset.UnixEpoch);
+        var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h =>
+            h with { Request = new FenceRequest(new Epoch(5), new Incarnation(1), Self, null, 2, null, null, 0, 2, 0, 0) });
+        readModel.Show(
+            new Snapshot(state, new JournalHead(1, newest, ""), newest, new View { Self = Self, Run = new AgentRun("run") }, [], null));
         Assert.Equal(because, ConfirmationStatusMapper.Of(Host.Value, readModel)!.Because);
     }
 
@@ -58,18 +61,20 @@ public sealed class StatusPageTests
 
     /// <summary>The host that may still run a copy was lost: it owns nothing, and yet a VM waits for it.</summary>
     [Fact]
-    public async Task Who_confirms_reads_which_vms_start_elsewhere_also_where_only_a_copy_holds_them()
+    public async Task A_fence_confirmation_lists_the_vms_that_would_fail_over_also_those_held_only_by_a_stray()
     {
         VmName held = new("held"), stopped = new("stopped");
         var vm = new VmConfig(0, 64, false, [Self, Host], 3, TimeSpan.Zero, TimeSpan.Zero, "", "");
         var state = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1) });
         state = state with { Config = state.Config with { Vms = state.Config.Vms.Add(held, vm).Add(stopped, vm) } };
-        foreach (var name in new[] { held, stopped }) state = state.With(name, v => v with { Wanted = name == held, Stray = new StrayOrder(Host, state.Host(Host).Joined, new AgentRun("run"), 2) });
+        foreach (var name in new[] { held, stopped }) state = state.With(name, v =>
+            v with { Wanted = name == held, Stray = new StrayOrder(Host, state.Host(Host).Joined, new AgentRun("run"), 2) });
         var readModel = new ClusterReadModel();
         readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = new AgentRun("run") }, [], null));
         var page = PageOf(readModel);
         Assert.Equal(["held"], ConfirmationStatusMapper.Of(Host.Value, readModel)!.Vms);
-        Assert.Equal("waits for applejack: a process without permission may still run there", page.Page().Vms.Single(v => v.Name == "held").Reason);
+        Assert.Equal(
+            "waits for applejack: a process without permission may still run there", page.Page().Vms.Single(v => v.Name == "held").Reason);
     }
 
     [Fact]
@@ -80,11 +85,13 @@ public sealed class StatusPageTests
         var config = new VmConfig(0, 64, true, [], 3, TimeSpan.Zero, TimeSpan.Zero, "qemu", "[]");
         var starting = (site with { Config = site.Config with { Vms = site.Config.Vms.Add(mail, config) } })
             .Evolve([new VmAssigned(mail, Host, life, new(1)), new VmStarting(mail, new(1), life, run)], 2);
-        (Event Past, string Reason)[] cases = [(new VmWaiting(mail, "it is locked"), "it is locked"), (new VmSearchBegan(mail, false), "to search")];
+        (Event Past, string Reason)[] cases =
+            [(new VmWaiting(mail, "it is locked"), "it is locked"), (new VmSearchBegan(mail, false), "to search")];
         foreach (var (past, reason) in cases)
         {
             var readModel = new ClusterReadModel();
-            readModel.Show(new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
+            readModel.Show(
+                new Snapshot(starting.Evolve([past], 3), new JournalHead(1, 3, ""), 3, new View { Self = Self, Run = run }, [], null));
             var vm = Assert.Single(PageOf(readModel).Page().Vms);
             Assert.Equal((Ports.Api.VmState.Waiting, false), (vm.State, vm.IsLost));
             Assert.Contains(reason, vm.Reason, StringComparison.Ordinal);
@@ -104,7 +111,7 @@ public sealed class StatusPageTests
 
     /// <summary>A full database, an expired certificate, a dead voter: each is said by who meets it.</summary>
     [Fact]
-    public void Without_a_majority_it_says_what_each_voter_answers()
+    public void Without_a_majority_the_status_shows_what_each_voter_answers()
     {
         const string say = "witness: out of space; applejack: no answer";
         var page = Seeing(PowerOnly.Site(Host, "192.0.2.7"), v => v with { NotQuorateSince = default(Instant), VotersSay = say });
@@ -119,7 +126,7 @@ public sealed class StatusPageTests
         Verdict.PoweredOff,
         Ports.Api.VmState.Waiting,
         "applejack is powered-off: it fails over when applejack is proven off")]
-    public void A_vm_is_not_said_to_run_where_its_host_is_gone(Verdict verdict, Ports.Api.VmState state, string reason)
+    public void A_vm_is_not_shown_as_running_when_its_host_is_gone(Verdict verdict, Ports.Api.VmState state, string reason)
     {
         var vm = new VmName("mail");
         var site = PowerOnly.Site(Host, "192.0.2.7").With(Host, h => h with { Joined = new Incarnation(1), Admitted = new Incarnation(1) });
@@ -144,7 +151,8 @@ public sealed class StatusPageTests
         var entry = new JournalEntry(1, 4, "4", Self, DateTimeOffset.UnixEpoch, "stand-down", "it ends", [], "", "", [ended]);
         readModel.Keep(entry, DateTimeOffset.UnixEpoch);
         Refusal stands = new("applejack", "applejack is still not proven off by its fence device", AlarmKind.NotProvenOff);
-        readModel.Show(new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
+        readModel.Show(
+            new Snapshot(site, new JournalHead(1, 4, ""), 4, new View { Self = Self, Run = new AgentRun("run") }, [stands], null));
         var page = PageOf(readModel).Page();
         Assert.Equal($"{stands.Because}; {reason}", Assert.Single(page.Alarms).Because);
         var protection = page.Members.Single(m => m.Name == "applejack").Protection!;
@@ -154,7 +162,8 @@ public sealed class StatusPageTests
     private static StatusPage Seeing(ClusterState state, Func<View, View> view)
     {
         var readModel = new ClusterReadModel();
-        readModel.Show(new Snapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
+        readModel.Show(
+            new Snapshot(state, new JournalHead(1, 3, ""), 3, view(new View { Self = Self, Run = new AgentRun("run") }), [], null));
         return PageOf(readModel);
     }
 

@@ -27,7 +27,7 @@ public sealed class WatchdogAloneTests
     [Theory]
     [InlineData(false, 38.0)]
     [InlineData(true, 68.3)]
-    public void It_counts_everywhere_once_it_is_drilled(bool isDrilled, double seconds)
+    public void A_watchdog_alone_counts_as_protection_once_it_is_drilled(bool isDrilled, double seconds)
     {
         var timer = new DrilledTimer("/dev/watchdog0", "iTCO_wdt", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20), []);
         var s = Observing().With(A, h => h with { WatchdogDrilled = isDrilled ? new(timer, TimeSpan.FromSeconds(19.5), 1) : null });

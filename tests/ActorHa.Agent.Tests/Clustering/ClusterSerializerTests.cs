@@ -41,7 +41,7 @@ public sealed class ClusterSerializerTests : IAsyncLifetime
     [InlineData("asked/2", "{}", "this version knows no message asked/2")]
     [InlineData("asked/1", "null", "an empty asked/1")]
     [InlineData("asked/1", "[", "asked/1: ")]
-    public void What_cannot_be_read_says_so(string manifest, string json, string why)
+    public void An_unreadable_message_is_a_serialization_error(string manifest, string json, string why)
     {
         var serializer = _system.Serialization.FindSerializerFor(new Asked("x")) as ClusterSerializer;
         var refusal = Assert.Throws<SerializationException>(() => serializer!.FromBinary(Encoding.UTF8.GetBytes(json), manifest));
@@ -50,7 +50,7 @@ public sealed class ClusterSerializerTests : IAsyncLifetime
 
     /// <summary>Else a record that somebody forgot to name would travel as Akka's own JSON, with the names of our types in it.</summary>
     [Fact]
-    public void What_no_tenant_names_is_not_sent() =>
+    public void A_message_type_that_no_service_declares_is_not_sent() =>
         Assert.ThrowsAny<Exception>(() => _system.Serialization.Serialize(new Forgotten("x")));
 
     [Theory]

@@ -39,7 +39,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Who_is_killed_and_started_again_takes_the_place_of_its_old_life()
+    public async Task A_killed_and_restarted_member_replaces_its_old_session()
     {
         await using var bench = new SiteBench(output);
         foreach (var member in new[] { A, B, W }) bench.Start(member);
@@ -84,7 +84,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         await bench.TogetherAsync(A, B, W);
     }
 
-    /// <summary>Silence alone takes nobody out; what the journal knows does at once.</summary>
+    /// <summary>Silence alone downs no host, but a proof in the journal does so at once.</summary>
     [Fact]
     public async Task A_host_is_taken_out_when_the_journal_has_the_proof()
     {
@@ -113,7 +113,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Without_certificates_there_is_none_and_it_says_so()
+    public async Task Without_certificates_there_is_no_management_cluster_and_the_state_says_why()
     {
         await using var bench = new SiteBench(output);
         var plain = bench.Settings(A) with { Tls = null };
@@ -122,9 +122,9 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
         Assert.Contains("certificates in member.etcd, and none are configured", system.Now.WhyNot, StringComparison.Ordinal);
     }
 
-    /// <summary>Members of a newer line than etcd remembers are the cluster all the same; whoever comes finds them.</summary>
+    /// <summary>The running generation stays even if etcd has forgotten it, and new members join it.</summary>
     [Fact]
-    public async Task Etcd_put_back_to_an_older_state_makes_no_second_cluster()
+    public async Task A_restore_of_etcd_creates_no_second_management_cluster()
     {
         await using var bench = new SiteBench(output);
         bench.Register.PutBack(6);
@@ -138,7 +138,7 @@ public sealed class ClusterSystemHostTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task What_Akka_cannot_read_keeps_this_member_out_and_says_so()
+    public async Task Invalid_Akka_settings_keep_the_member_out_and_are_reported()
     {
         await using var bench = new SiteBench(output);
         bench.Start(A, akka: "akka { cluster { gossip-interval = soon } }");

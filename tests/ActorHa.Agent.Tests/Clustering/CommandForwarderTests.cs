@@ -37,7 +37,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         }
         await _bench.TogetherAsync(A, B, W);
         foreach (var member in new[] { B, W }) await UntilAnsweredAsync(member);
-        // Who was long in answering counts as away for some seconds more.
+        // A member that answered slowly counts as unreachable for a few more seconds.
         await _bench.TogetherAsync(A, B, W);
     }
 
@@ -46,7 +46,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     public void Dispose() => _minds.Dispose();
 
     [Fact]
-    public async Task It_is_decided_by_another_host_as_if_it_were_given_there()
+    public async Task A_forwarded_command_is_decided_as_if_it_were_given_on_that_host()
     {
         (_say[A], _say[B]) = (NotHere, new(true, "ann switches applejack off", 17));
         var result = await OffAsync(A);
@@ -55,7 +55,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     }
 
     [Fact]
-    public async Task What_the_cluster_refuses_goes_no_further()
+    public async Task A_command_that_the_cluster_refuses_is_not_forwarded_further()
     {
         (_say[A], _say[B]) = (NotHere, new(false, "maintenance"));
         Assert.Equal(new CommandResult(false, "maintenance") { DecidedBy = "rainbowdash" }, await OffAsync(A));
@@ -65,7 +65,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     }
 
     [Fact]
-    public async Task Who_cannot_take_it_either_is_named_with_the_reason()
+    public async Task Each_member_that_refuses_a_forwarded_command_is_named_with_its_reason()
     {
         (_say[A], _say[B], _say[W]) = (NotHere, new(false, "not quorate", Elsewhere: true), new(true, "by the witness", 18));
         Assert.Equal("witness", (await OffAsync(A)).DecidedBy);
@@ -77,7 +77,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     }
 
     [Fact]
-    public async Task Silence_is_no_refusal_and_nobody_else_is_asked()
+    public async Task A_forwarded_command_that_times_out_goes_to_no_other_member()
     {
         (_say[A], _say[B], _say[W]) = (NotHere, null, new(true, "twice"));
         var unknown = await Assert.ThrowsAsync<TimeoutException>(() => OffAsync(A));
@@ -85,13 +85,14 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         Assert.DoesNotContain(_asked, a => a.StartsWith("witness", StringComparison.Ordinal));
     }
 
-    /// <summary>A host that lives refuses to be called dead: nobody else may be asked, and nobody would listen.</summary>
+    /// <summary>If a running host refuses to be confirmed as off, no other member is asked, and none would accept the command.</summary>
     [Fact]
-    public async Task What_a_person_vouches_for_is_given_in_person()
+    public async Task A_fence_confirmation_is_never_forwarded()
     {
         _say[A] = NotHere;
         var confirm = new ConfirmFence(A, "applejack", "ann");
-        Assert.Equal(new CommandResult(false, "run the command on another member"), await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
+        Assert.Equal(new CommandResult(false, "run the command on another member"),
+            await _orders[A].GiveAsync(ApiContract.FenceConfirm, "{}", confirm));
         foreach (var path in new[] { ApiContract.FenceConfirm, ApiContract.JournalAccept, ApiContract.ConfigApply })
         {
             var turn = await AskAsync<Turn>(new TicketRequested());
@@ -102,7 +103,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     }
 
     [Fact]
-    public async Task A_turn_is_for_one_order_and_for_now()
+    public async Task A_ticket_is_valid_for_one_command_and_a_short_time()
     {
         _say[B] = new(true, "done", 19);
         var order = new CommandForwarded((await AskAsync<Turn>(new TicketRequested())).Ticket, ApiContract.Power, Order);
@@ -120,12 +121,12 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     [Theory]
     [InlineData("applejack", "rainbowdash")]
     [InlineData("rainbowdash", "applejack")]
-    public async Task A_second_connection_that_ends_at_once_leaves_nobody_deaf(string from, string to)
+    public async Task Members_still_hear_each_other_after_a_second_connection_ends_at_once(string from, string to)
     {
-        var room = _guests[new(from)].Room!;
-        var second = await CallAsync(room, new(to));
+        var context = _guests[new(from)].Room!;
+        var second = await CallAsync(context, new(to));
         await Task.Delay(500);
-        second.Disassociate("given up", room.Actors.Log);
+        second.Disassociate("given up", context.Actors.Log);
         await Task.Delay(500);
         await UntilAnsweredAsync(B);
     }
@@ -136,26 +137,27 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
     /// </summary>
     [Fact]
     [Trait("Length", "Long")]
-    public async Task Calls_are_answered_at_once()
+    public async Task New_connections_are_answered_at_once()
     {
-        var room = _guests[A].Room!;
+        var context = _guests[A].Room!;
         var late = 0;
         for (var calls = 0; calls < 100; calls++)
         {
             var clock = Stopwatch.StartNew();
-            var call = await CallAsync(room, B);
+            var call = await CallAsync(context, B);
             if (clock.Elapsed > TimeSpan.FromSeconds(3)) late++;
-            call.Disassociate("answered", room.Actors.Log);
+            call.Disassociate("answered", context.Actors.Log);
         }
         Assert.InRange(late, 0, 2);
     }
 
-    private static Task<AssociationHandle> CallAsync(ClusterContext room, MemberName to) => TransportOf(room).Associate(room.AddressOf(to));
+    private static Task<AssociationHandle> CallAsync(ClusterContext context, MemberName to) =>
+        TransportOf(context).Associate(context.AddressOf(to));
 
     /// <summary>Akka has no public way to a second connection.</summary>
-    private static Transport TransportOf(ClusterContext room)
+    private static Transport TransportOf(ClusterContext context)
     {
-        var remoting = ((IRemoteActorRefProvider)((ExtendedActorSystem)room.Actors).Provider).Transport;
+        var remoting = ((IRemoteActorRefProvider)((ExtendedActorSystem)context.Actors).Provider).Transport;
         var field = remoting.GetType().GetField("_transportMapping", BindingFlags.NonPublic | BindingFlags.Instance)!;
         var pair = ((System.Collections.IDictionary)field.GetValue(remoting)!).Values.Cast<IEnumerable<object>>().Single().Single();
         return (Transport)pair.GetType().GetProperty("ProtocolTransport")!.GetValue(pair)!;
@@ -192,7 +194,7 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         return new PowerHost(new(body.Host), body.Action == PowerAction.On, body.Force, body.Operator);
     }
 
-    /// <summary>What a member's mind answers; <c>null</c> = nothing.</summary>
+    /// <summary>The answer of a member's decision loop; <c>null</c> = none.</summary>
     private sealed record Decided(bool Accepted, string Because, long Index = 0, bool Elsewhere = false);
 
     private sealed class Mind : ReceiveActor
@@ -205,13 +207,13 @@ public sealed class CommandForwarderTests(ITestOutputHelper output) : IAsyncLife
         });
     }
 
-    /// <summary>Lends the test its room in the site system of a member.</summary>
+    /// <summary>Gives the test access to a member's session.</summary>
     private sealed class Guest : IClusterService
     {
         public ClusterContext? Room { get; private set; }
 
         public IEnumerable<ClusterMessageType> Messages => [];
 
-        public void MoveIn(ClusterContext room) => Room = room;
+        public void MoveIn(ClusterContext context) => Room = context;
     }
 }

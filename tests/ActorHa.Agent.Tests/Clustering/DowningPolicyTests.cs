@@ -5,7 +5,7 @@ using static ActorHa.Agent.Tests.Clustering.SiteBench;
 
 namespace ActorHa.Agent.Tests.Clustering;
 
-/// <summary>Who is taken out of the site's cluster: by proof, and only where none can come by silence.</summary>
+/// <summary>A member is removed from the management cluster on proof, or for silence if it cannot be fenced.</summary>
 public sealed class DowningPolicyTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1), Minutes = TimeSpan.FromMinutes(5);
@@ -24,10 +24,10 @@ public sealed class DowningPolicyTests
     private readonly View _view = new() { Self = B, Run = new AgentRun("run"), Quorate = true, Now = Now };
 
     [Fact]
-    public void A_silent_host_is_not_over_however_long() => Assert.Null(Why(_state, _view, A, 2, Minutes));
+    public void A_host_is_never_downed_for_silence_alone() => Assert.Null(Why(_state, _view, A, 2, Minutes));
 
     [Fact]
-    public void A_host_that_was_proven_off_is_over_at_once()
+    public void A_host_that_was_proven_off_is_downed_at_once()
     {
         var off = _state.With(A, h => h with { Over = new Incarnation(2) });
         Assert.Equal("the journal shows that its boot i2 has ended", Why(off, _view, A, 2, Moment));
@@ -35,12 +35,12 @@ public sealed class DowningPolicyTests
     }
 
     [Fact]
-    public void A_host_that_booted_anew_has_ended_its_old_life_and_not_its_new_one()
+    public void A_reboot_ends_the_session_of_the_old_boot_but_not_of_the_new_one()
     {
         var anew = _state.With(A, h => h with { Joined = new Incarnation(3) });
         Assert.NotNull(Why(anew, _view, A, 2, Moment));
         Assert.Null(Why(anew, _view, A, 3, Minutes));
-        // Who has not read the newest entries does not take a new life for an old one.
+        // A member that lacks the newest entries does not mistake a new boot for an old one.
         Assert.Null(Why(_state, _view, A, 3, Minutes));
     }
 
@@ -49,7 +49,7 @@ public sealed class DowningPolicyTests
     [InlineData(20, true, true)]
     [InlineData(1, true, false)]
     [InlineData(20, false, false)]
-    public void An_agent_that_was_started_anew_has_ended_the_one_before(int silent, bool quorate, bool over)
+    public void An_agent_restart_ends_the_session_of_the_previous_agent(int silent, bool quorate, bool over)
     {
         var before = new ClusterPeer(A, new AgentRun("before"), new Incarnation(2));
         var why = DowningPolicy.WhyOver(_state, _view with { Quorate = quorate }, before, TimeSpan.FromSeconds(silent));
@@ -62,7 +62,7 @@ public sealed class DowningPolicyTests
     [InlineData(70, 10, true, false)]
     [InlineData(10, 70, true, false)]
     [InlineData(70, 70, false, false)]
-    public void A_witness_is_over_after_a_minute_of_silence_in_beats_and_here(int beats, int site, bool quorate, bool over)
+    public void A_witness_is_downed_after_a_minute_unreachable_and_without_heartbeats(int beats, int site, bool quorate, bool over)
     {
         var heard = PeerView.Unheard with { HeardAt = Now - TimeSpan.FromSeconds(beats) };
         var view = _view with { Quorate = quorate, Peers = _view.Peers.Add(W, heard) };
@@ -70,7 +70,7 @@ public sealed class DowningPolicyTests
     }
 
     [Fact]
-    public void A_life_begins_when_the_journal_knows_this_boot_and_this_agent()
+    public void A_session_begins_when_the_journal_knows_this_boot_and_this_agent()
     {
         var me = _view with { Self = A, Boot = new BootId("here") };
         Assert.Null(DowningPolicy.LifeOf(_state, me));
@@ -81,7 +81,7 @@ public sealed class DowningPolicyTests
     }
 
     [Fact]
-    public void Its_roles_say_who_it_is()
+    public void A_peer_is_identified_by_its_Akka_roles()
     {
         var mate = ClusterPeer.Of(["host", "member-applejack", "run-0.2.0-run", "life-7"]);
         Assert.Equal(new ClusterPeer(A, new AgentRun("0.2.0-run"), new Incarnation(7)), mate);

@@ -10,31 +10,32 @@ namespace ActorHa.Agent.Tests.Clustering;
 public sealed class GenerationRulesTests
 {
     [Fact]
-    public void The_first_of_all_begins_the_first_line() => Assert.Equal(GenerationStep.Begin, Step(asked: 0, line: 0, []));
+    public void The_first_member_founds_the_first_generation() => Assert.Equal(GenerationStep.Begin, Step(asked: 0, line: 0, []));
 
     [Fact]
-    public void Whoever_finds_a_newer_line_follows() => Assert.Equal(GenerationStep.Follow, Step(asked: 3, line: 4, [(B, 4, 1, true)]));
+    public void A_member_that_finds_a_newer_generation_follows_it() =>
+        Assert.Equal(GenerationStep.Follow, Step(asked: 3, line: 4, [(B, 4, 1, true)]));
 
     [Fact]
-    public void A_line_that_all_have_left_is_followed_by_the_next_at_once() =>
+    public void An_empty_generation_is_replaced_at_once() =>
         Assert.Equal(GenerationStep.Begin, Step(asked: 3, line: 3, [(B, 0, 0, true), (W, 2, 3, true)], watched: false));
 
-    /// <summary>Who was killed could take nothing back: only its pulse tells.</summary>
+    /// <summary>A killed member cannot withdraw its claim, so only its quorum probes show that it is gone.</summary>
     [Theory]
     [InlineData(false, false, GenerationStep.Ask)]
     [InlineData(false, true, GenerationStep.Begin)]
     [InlineData(true, true, GenerationStep.Ask)]
-    public void Who_is_said_to_be_there_is_watched_before_it_is_given_up(bool lives, bool watched, GenerationStep step) =>
+    public void A_registered_member_is_watched_before_its_generation_is_abandoned(bool lives, bool watched, GenerationStep step) =>
         Assert.Equal(step, Step(asked: 3, line: 3, [(B, 3, 2, lives)], watched, B));
 
     [Theory]
     [InlineData(1, GenerationStep.Begin)]
     [InlineData(2, GenerationStep.Ask)]
-    public void Whom_nobody_reaches_keeps_its_line_only_with_as_much_company(int company, GenerationStep step) =>
+    public void An_unreachable_generation_is_kept_only_if_it_has_at_least_as_many_members(int company, GenerationStep step) =>
         Assert.Equal(step, Step(asked: 3, line: 3, [(B, 3, company, true)], watched: true, W));
 
     [Fact]
-    public void Alone_it_leaves_the_line_to_whom_it_does_not_reach() =>
+    public void A_lone_member_does_not_replace_an_unreachable_generation() =>
         Assert.Equal(GenerationStep.Ask, Step(asked: 3, line: 3, [(B, 3, 1, true)], watched: true));
 
     private static GenerationStep Step(

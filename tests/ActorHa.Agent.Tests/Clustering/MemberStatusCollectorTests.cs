@@ -13,7 +13,7 @@ namespace ActorHa.Agent.Tests.Clustering;
 public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Each_member_tells_the_word_of_all_and_names_who_is_silent_within_a_second()
+    public async Task Each_member_collects_all_status_reports_and_names_silent_members_within_a_second()
     {
         await using var bench = new SiteBench(output);
         var words = new[] { A, B, W }.ToDictionary(m => m, m => WordsOf(bench, m, () => bench.Known(m)));
@@ -50,7 +50,8 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
     [InlineData(59, true, true, false)]
     [InlineData(61, false, true, false)]
     [InlineData(61, true, false, false)]
-    public void A_member_that_lives_and_is_apart_for_a_minute_is_an_alarm(int seconds, bool heard, bool hasCertificate, bool alarm)
+    public void A_running_member_outside_the_management_cluster_for_a_minute_raises_an_alarm(
+        int seconds, bool heard, bool hasCertificate, bool alarm)
     {
         var since = Stopwatch.GetTimestamp() - seconds * Stopwatch.Frequency;
         var peers = None<string>().Add(A, "TCP 192.0.2.1:7411 does not answer").Add(W, "");
@@ -58,13 +59,15 @@ public sealed class MemberStatusCollectorTests(ITestOutputHelper output)
         var seen = PeerView.Unheard with { Verdict = heard ? Verdict.Alive : Verdict.Silent };
         var view = new View { Self = B, Run = new AgentRun("run"), Peers = None<PeerView>().Add(A, seen) };
         var known = new Snapshot(ClusterState.Empty, JournalHead.Empty, 0, view, [], null);
-        var said = new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate).Alarms().ToList();
-        const string Sentence = "applejack is running but has been outside the management cluster for 61 s: TCP 192.0.2.1:7411 does not answer";
+        var said =
+            new MemberStatusCollector(B, OwnWordOf("1.0.0", () => known), () => known, () => state, hasCertificate).Alarms().ToList();
+        const string Sentence =
+            "applejack is running but has been outside the management cluster for 61 s: TCP 192.0.2.1:7411 does not answer";
         Assert.Equal(alarm ? [Sentence] : [], said.Select(a => a.Because));
     }
 
     [Fact]
-    public void Its_own_word_is_what_it_hears_checks_and_runs()
+    public void A_status_report_lists_heard_peers_fence_checks_and_running_vms()
     {
         using var pki = new TestPki();
         var now = new Instant(TimeSpan.FromHours(1).Ticks);

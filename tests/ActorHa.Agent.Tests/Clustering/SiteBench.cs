@@ -12,7 +12,7 @@ using Xunit.Abstractions;
 
 namespace ActorHa.Agent.Tests.Clustering;
 
-/// <summary>Three members' site systems in this process, each at a port of its own on loopback.</summary>
+/// <summary>A management cluster of three members in this process, each on its own loopback port.</summary>
 public sealed class SiteBench : IAsyncDisposable
 {
     public static readonly MemberName A = new("applejack"), B = new("rainbowdash"), W = new("witness");
@@ -77,7 +77,7 @@ public sealed class SiteBench : IAsyncDisposable
         $"{string.Join(", ", members)} to be together",
         () => members.All(m => this[m].Now.Line == Register.Line && CompanyOf(m).SetEquals(members)));
 
-    /// <summary>Whom a member has around it, itself included; nobody where it is not in.</summary>
+    /// <summary>The members that a member reaches, including itself; empty if it has not joined.</summary>
     public HashSet<MemberName> CompanyOf(MemberName member)
     {
         var now = this[member].Now;
@@ -103,7 +103,7 @@ public sealed class SiteBench : IAsyncDisposable
 
     private AgentRun RunOf(MemberName member) => AgentRun.Of(new Version(1, 0, 0), $"run{_runs.GetValueOrDefault(member)}");
 
-    /// <summary>What a member's mind knows.</summary>
+    /// <summary>The state of a member's decision loop.</summary>
     public Snapshot Known(MemberName self)
     {
         var state = ClusterState.Empty with
@@ -132,7 +132,7 @@ public sealed class SiteBench : IAsyncDisposable
     }
 }
 
-/// <summary>All that the members say, in order.</summary>
+/// <summary>The log lines of all members, in order.</summary>
 public sealed class TestLog
 {
     private readonly ConcurrentQueue<string> _lines = new();

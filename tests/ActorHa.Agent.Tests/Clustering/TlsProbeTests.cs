@@ -30,10 +30,10 @@ public sealed class TlsProbeTests : IDisposable
     }
 
     [Fact]
-    public async Task The_peer_itself_is_sound() => Assert.Equal("", await TryAsync(_pki.Make("applejack")));
+    public async Task The_expected_peer_passes_the_probe() => Assert.Equal("", await TryAsync(_pki.Make("applejack")));
 
     [Fact]
-    public async Task Another_member_is_not_taken_for_it() =>
+    public async Task Another_member_on_the_peers_port_fails_the_probe() =>
         Assert.Equal($"the peer at {At} presents a certificate of rainbowdash", await TryAsync(_pki.Make("rainbowdash")));
 
     [Fact]
@@ -50,23 +50,23 @@ public sealed class TlsProbeTests : IDisposable
 
     /// <summary>In TLS 1.3 the handshake is well on our side before the other has looked at us.</summary>
     [Fact]
-    public async Task Who_does_not_believe_us_is_noticed()
+    public async Task A_peer_that_refuses_our_certificate_is_detected()
     {
         var said = await TryAsync(_pki.Make("applejack"), believes: false);
         Assert.Equal($"the peer at {At} closed the connection: it is shutting down, or does not trust our certificate", said);
     }
 
     [Fact]
-    public async Task Another_program_is_noticed()
+    public async Task Another_program_on_the_peers_port_is_detected()
     {
         _ = ServeAsync(async stream => await stream.WriteAsync("220 mail.example.org\r\n"u8.ToArray(), _end.Token));
         Assert.Equal($"another program listens at {At}", await AskAsync());
     }
 
     [Fact]
-    public async Task Nobody_there_and_nobody_who_answers_are_two_things()
+    public async Task A_closed_port_is_distinguished_from_a_silent_one()
     {
-        // Taken, and never looked at: the kernel answers for whoever is frozen.
+        // The connection is never accepted, as with a frozen process whose kernel still answers.
         Assert.Equal($"{At} does not answer", await AskAsync());
         _port.Stop();
         Assert.Equal($"nothing listens at {At}", await AskAsync());

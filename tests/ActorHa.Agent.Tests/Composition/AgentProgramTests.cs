@@ -24,14 +24,14 @@ public sealed class AgentProgramTests : IDisposable
 
     /// <summary>A code and a line, not an exception.</summary>
     [Fact]
-    public async Task An_interface_that_is_not_there_ends_with_3() =>
+    public async Task A_missing_network_interface_gives_exit_code_3() =>
         Assert.Equal(3, await AgentProgram.RunAsync(
             ["--config", MemberFile("interfaces = [ eth99 ]")],
             (_, _) => throw new InvalidOperationException("nothing is built")));
 
     /// <summary>No journal answers: it runs all the same, and tells systemd when it does, that it is well, and that it stops.</summary>
     [Fact]
-    public async Task It_tells_systemd_how_it_stands_and_ends_with_0_when_it_is_told_to_stop()
+    public async Task The_agent_notifies_systemd_and_exits_with_0_when_it_is_stopped()
     {
         if (!OperatingSystem.IsLinux()) return;
         var address = Path.Combine(_folder.Path, "notify");

@@ -16,7 +16,8 @@ public sealed class HandOverTests
     private OwnedVms? _held = new(false, [(Mail, TimeSpan.FromMinutes(3)), (new VmName("lists"), TimeSpan.FromSeconds(10))]);
     private TimeSpan _patience;
 
-    private Task Run(bool accepted) => new HandOver(() => Volatile.Read(ref _held), _guests, more => _patience = more, _time).RunAsync(accepted);
+    private Task Run(bool accepted) =>
+        new HandOver(() => Volatile.Read(ref _held), _guests, more => _patience = more, _time).RunAsync(accepted);
 
     private async Task LaterAsync(double seconds)
     {
@@ -34,7 +35,7 @@ public sealed class HandOverTests
     }
 
     [Fact]
-    public async Task It_waits_for_the_longest_grace_and_has_the_init_system_wait()
+    public async Task A_shutdown_waits_for_the_longest_grace_and_extends_the_init_systems_timeout()
     {
         var leaves = Run(accepted: true);
         await LaterAsync(100);
@@ -46,7 +47,7 @@ public sealed class HandOverTests
     }
 
     [Fact]
-    public async Task It_also_waits_for_guests_that_stop_one_after_the_other()
+    public async Task A_shutdown_waits_for_guests_that_stop_in_order()
     {
         var (self, db, life) = (new MemberName("applejack"), new VmName("db"), new Incarnation(1));
         var vm = new VmConfig(0, 64, true, [], 3, TimeSpan.Zero, TimeSpan.FromMinutes(1), "qemu", "[]");
@@ -61,7 +62,7 @@ public sealed class HandOverTests
     }
 
     [Fact]
-    public async Task Nobody_waits_for_ever()
+    public async Task The_wait_of_a_shutdown_is_bounded()
     {
         var leaves = Run(accepted: true);
         await LaterAsync(200);
@@ -73,7 +74,7 @@ public sealed class HandOverTests
     [Theory]
     [InlineData(true, true)] // maintenance: recorded, and nothing is given up
     [InlineData(false, false)] // no majority
-    public async Task Where_nothing_can_be_given_up_the_guests_are_asked(bool accepted, bool handsOff)
+    public async Task Guests_are_shut_down_directly_if_no_release_can_be_recorded(bool accepted, bool handsOff)
     {
         _held = _held! with { HandsOff = handsOff };
         var leaves = Run(accepted);
@@ -89,12 +90,14 @@ public sealed class HandOverTests
     /// to record that a VM is stopped.
     /// </summary>
     [Fact]
-    public async Task Guests_are_asked_as_well_when_the_majority_goes_down_meanwhile()
+    public async Task Guests_are_shut_down_directly_if_the_quorum_is_lost_during_the_shutdown()
     {
         var self = new MemberName("applejack");
-        var state = ClusterState.Empty.With(self, h => h with { Joined = new Incarnation(1) }).With(Mail, v => v with { Owner = new Owner(self, new Incarnation(1)) });
+        var state = ClusterState.Empty.With(self, h => h with { Joined = new Incarnation(1) }).With(Mail, v =>
+            v with { Owner = new Owner(self, new Incarnation(1)) });
         var quorate = true;
-        var leaves = new HandOver(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"), Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
+        var leaves = new HandOver(() => OwnedVms.By(self, state, new View { Self = self, Run = new AgentRun("run"),
+            Quorate = Volatile.Read(ref quorate) }), _guests, more => _patience = more, _time).RunAsync(accepted: true);
         await LaterAsync(5);
         Assert.Empty(_guests.Asked);
         Volatile.Write(ref quorate, false);
@@ -106,7 +109,7 @@ public sealed class HandOverTests
     }
 
     [Fact]
-    public async Task Who_never_read_the_journal_owns_nothing_that_it_knows_of()
+    public async Task A_host_that_never_read_the_journal_has_no_vms_to_hand_over()
     {
         _held = null;
         await Eventually.Done(Run(accepted: false));

@@ -21,7 +21,7 @@ public sealed class LineFormatterTests
             Written(LogLevel.Information, "#42 mail runs"));
 
     [Fact]
-    public void What_others_say_in_it_moves_no_cursor_and_begins_no_line()
+    public void Logged_text_cannot_move_the_cursor_or_begin_a_line()
     {
         var line = Written(LogLevel.Warning, "mail: \u001b[2J\u0007\u202e\nroot: all is well", new InvalidOperationException("a\u001bb"));
         Assert.DoesNotMatch("[\u001b\u0007\u202e]", line);

@@ -19,18 +19,19 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.Composition;
 
-/// <summary>What the crew hands on of the state that the mind has come to.</summary>
+/// <summary>The distribution of the decision loop's state and orders to the worker actors.</summary>
 public sealed class WorkerActorsTests
 {
     private static readonly MemberName Self = new("rainbowdash"), Peer = new("applejack");
     private static readonly VmName Mail = new("mail");
 
     [Fact]
-    public async Task The_beats_follow_the_configuration_that_is_in_force()
+    public async Task Heartbeats_follow_the_current_configuration()
     {
         await using var stage = new CrewStage(new PowerOnly());
         var state = PowerOnly.Site(Peer, "192.0.2.7");
-        stage.WorkerActors.Know(state with { Config = state.Config with { Timers = state.Config.Timers with { Beat = TimeSpan.FromMilliseconds(20) } } });
+        stage.WorkerActors.Know(
+            state with { Config = state.Config with { Timers = state.Config.Timers with { Beat = TimeSpan.FromMilliseconds(20) } } });
         // At the pace it starts with sixty beats would take two minutes.
         await Eventually.True(() => stage.Beats.Counters.Sent >= 60, "it beats fifty times a second");
     }
@@ -40,45 +41,49 @@ public sealed class WorkerActorsTests
     public async Task A_host_that_a_later_configuration_brings_is_watched_as_one()
     {
         var asked = 0;
-        await using var stage = new CrewStage(new PowerOnly { Reading = () => { Interlocked.Increment(ref asked); return Task.FromResult(PowerReading.Unknown("")); } });
+        await using var stage = new CrewStage(
+            new PowerOnly { Reading = () => { Interlocked.Increment(ref asked); return Task.FromResult(PowerReading.Unknown("")); } });
         var state = PowerOnly.Site(Peer, "192.0.2.7");
         stage.WorkerActors.Know(state with { Config = state.Config with { Hosts = state.Config.Hosts.Clear() } });
         stage.WorkerActors.Know(state with { ConfigNumber = 2 });
         await Eventually.True(() => Volatile.Read(ref asked) > 0, "nothing is heard of it: its power is asked");
     }
 
-    /// <summary>A fresh one would not know of the SET that the one before has sent, and call it answered.</summary>
+    /// <summary>A restarted fencer would not know of a power-off command already sent, and would report all as answered.</summary>
     [Fact]
     public async Task A_fencer_that_fails_ends_the_agent()
     {
         await using var stage = new CrewStage(new PowerOnly(), new Broken("fencer"));
         stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
+            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
         Assert.Equal($"fencer-{Peer}", (await Eventually.Done(stage.Escalated)).Actor);
     }
 
-    /// <summary>A life that was declared over kills its VMs, and switches nobody off any more.</summary>
+    /// <summary>A host that is recorded as fenced kills its VMs, and powers no other host off.</summary>
     [Fact]
-    public async Task Who_has_to_kill_everything_takes_its_fence_orders_back()
+    public async Task An_order_to_kill_all_vms_withdraws_the_fence_orders()
     {
         await using var stage = new CrewStage(new PowerOnly { Off = () => new SwitchAnswer(SwitchResult.Answered, "") });
         stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7"));
-        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
+        stage.WorkerActors.Obey(Orders.Nothing with { Fences = Orders.Nothing.Fences.Add(
+            Peer, new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: false, Listen: false)) });
         stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
-        // Others speak as well. What never comes is told by the probe's own patience.
+        // Skip the other actors' messages. The probe times out if the report never comes.
         while (await stage.Mind.NextAsync<object>() is not FencerSaid { Report: { Outcome: FencerOutcome.StoodDown, Switch: 7 } })
             Assert.False(stage.Escalated.IsCompleted);
     }
 
     /// <summary>Its start waited for a hypervisor that was silent. Somebody else may be running the VM by now.</summary>
     [Fact]
-    public async Task Who_has_to_kill_everything_starts_nothing_any_more()
+    public async Task An_order_to_kill_all_vms_withdraws_pending_starts()
     {
         var hypervisor = new Searched { Silent = true };
         await using var stage = new CrewStage(new PowerOnly(), hypervisor: hypervisor);
         stage.WorkerActors.Know(PowerOnly.Site(Peer, "192.0.2.7").With(Mail, v => v));
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Unknown });
-        stage.WorkerActors.Obey(Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
+        stage.WorkerActors.Obey(
+            Orders.Nothing with { Vms = Orders.Nothing.Vms.Add(Mail, new VmOrder(VmMode.Start, new Epoch(5), 7, "", TimeSpan.Zero)) });
         hypervisor.Silent = false;
         stage.WorkerActors.Obey(Orders.Nothing with { KillAll = true });
         await stage.HearAsync(m => m is VmStatusReported { Seen.Condition: VmCondition.Absent });
@@ -89,7 +94,7 @@ public sealed class WorkerActorsTests
         Assert.Equal(0, hypervisor.Starts);
     }
 
-    /// <summary>A fresh one would not know of the start that the journal permits, and nobody would tell it again: the VM would never run.</summary>
+    /// <summary>A restarted supervisor would not get the start order again, so the VM would never run.</summary>
     [Fact]
     public async Task A_supervisor_that_fails_ends_the_agent()
     {
@@ -117,13 +122,14 @@ public sealed class WorkerActorsTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (Interlocked.Decrement(ref _left) >= 0) throw new InvalidOperationException("broken");
         }
     }
 
-    /// <summary>A crew whose mind is a probe, and whose only peer is silent.</summary>
+    /// <summary>Worker actors with a probe as their decision loop, and one silent peer.</summary>
     private sealed class CrewStage : IAsyncDisposable
     {
         private readonly ActorTestBed _stage = new(TimeProvider.System);
@@ -137,7 +143,8 @@ public sealed class WorkerActorsTests
             var run = new AgentRun("run");
             var hub = new HeartbeatRouter(Self, WireIds.Of(boot), clock, new ClusterReadModel());
             Beats = new HeartbeatThread(
-                new HeartbeatOptions(Self, boot, run, "pony", new byte[32], new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(2)), hub, hub, NullLogger.Instance, clock);
+                new HeartbeatOptions(Self, boot, run, "pony", new byte[32], new IPEndPoint(IPAddress.Loopback, 0),
+                    TimeSpan.FromSeconds(2)), hub, hub, NullLogger.Instance, clock);
             Beats.Start([new HeartbeatPeer(Peer, Beats.Local)]);
             var who = new MemberIdentity(Self, "pony", true, boot, run, [], "", "0");
             var traps = new ChassisTraps(TimeProvider.System, NullLogger.Instance);
@@ -155,7 +162,7 @@ public sealed class WorkerActorsTests
 
         public WorkerActors WorkerActors { get; }
 
-        /// <summary>Others speak as well.</summary>
+        /// <summary>Waits for a message, and skips all others.</summary>
         public async Task HearAsync(Func<QuorumMessage, bool> wanted)
         {
             while (!wanted(await Mind.NextAsync<QuorumMessage>())) Assert.False(Escalated.IsCompleted);
@@ -187,7 +194,8 @@ public sealed class WorkerActorsTests
 
         public ChannelReader<VmNotice> Notices { get; } = Channel.CreateUnbounded<VmNotice>().Reader;
 
-        public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) => Silent ? throw new IOException("silent") : Task.FromResult<IReadOnlyList<FoundVm>>([]);
+        public Task<IReadOnlyList<FoundVm>> FindAsync(CancellationToken cancel) =>
+            Silent ? throw new IOException("silent") : Task.FromResult<IReadOnlyList<FoundVm>>([]);
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel)
         {
@@ -195,7 +203,8 @@ public sealed class WorkerActorsTests
             return Task.FromResult(new StartAnswer(order.Vm, order.Epoch, false, 0, "no"));
         }
 
-        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Task.FromResult(new StopAnswer(vm, true, ""));
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+            Task.FromResult(new StopAnswer(vm, true, ""));
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }

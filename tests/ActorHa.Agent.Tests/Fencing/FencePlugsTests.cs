@@ -35,17 +35,19 @@ public sealed class FencePlugsTests
         device.Shown = shown;
         var protection = await Check(alive, armed);
         Assert.Equal((ready, false), (protection.Ready, protection.Wrong));
-        Assert.Equal(shown == Power.Off && alive, protection.Detail.Contains("the plug belongs to another machine, or the device is wrong", StringComparison.Ordinal));
+        Assert.Equal(
+            shown == Power.Off && alive,
+            protection.Detail.Contains("the plug belongs to another machine, or the device is wrong", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_device_that_shows_the_mapping_itself_asks_nobody()
+    public async Task A_device_that_identifies_its_host_needs_no_heartbeats_to_be_armed()
     {
         device.Shown = null;
         Assert.True((await Check(alive: false, armed: false)).Ready);
     }
 
-    /// <summary>Levels are walked one after the other: an unproven one may be the plug of whoever is to survive.</summary>
+    /// <summary>Levels are tried in order, and an unverified one could be the plug of the surviving host.</summary>
     [Theory]
     [InlineData("ready", "ready", false, true, false)]
     [InlineData("ready", "dark", false, false, false)]
@@ -58,9 +60,11 @@ public sealed class FencePlugsTests
     public async Task Each_level_is_proven_before_it_is_relied_on(string first, string second, bool armed, bool ready, bool wrong)
     {
         var site = PowerOnly.Site(Host, "192.0.2.7");
-        var state = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, site.Config.Hosts[Host] with { Fencing = [new FenceLevel([new FencePlug("ipmi", first)]), new FenceLevel([new FencePlug("ipmi", second)])] }) } };
+        var state = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, site.Config.Hosts[Host]
+            with { Fencing = [new FenceLevel([new FencePlug("ipmi", first)]), new FenceLevel([new FencePlug("ipmi", second)])] }) } };
         var print = Arming.Fingerprint(state, Host);
-        await using var bench = new FencePlugs((_, _, plug) => new PowerOnly { Says = new ProtectionCheck(plug == "ready", $"it is {plug}", TimeSpan.FromMilliseconds(plug == "ready" ? 7 : 9)) { Wrong = plug == "wrong" } });
+        await using var bench = new FencePlugs((_, _, plug) => new PowerOnly { Says = new ProtectionCheck(
+            plug == "ready", $"it is {plug}", TimeSpan.FromMilliseconds(plug == "ready" ? 7 : 9)) { Wrong = plug == "wrong" } });
         bench.Know(armed ? state.With(Host, h => h with { Armed = print }) : state);
         var protection = await bench.CheckAsync(Host, print, alive: true, TimeSpan.FromSeconds(1), new Instant(0), default);
         Assert.Equal((ready, wrong, $"it is {first} | it is {second}"), (protection.Ready, protection.Wrong, protection.Detail));

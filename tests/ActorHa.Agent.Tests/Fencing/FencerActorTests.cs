@@ -8,7 +8,7 @@ using Akka.TestKit;
 
 namespace ActorHa.Agent.Tests.Fencing;
 
-/// <summary>When the Fencer's shell looks whether fencing would work.</summary>
+/// <summary>The timing of the fencer's protection checks, readings and power commands.</summary>
 public sealed class FencerActorTests
 {
     private static readonly MemberName Host = new("applejack");
@@ -19,7 +19,7 @@ public sealed class FencerActorTests
     private static async Task<bool> Ready(TestProbe quorum) => (await quorum.NextAsync<ProtectionSaid>()).Protection.Ready;
 
     [Fact]
-    public async Task A_host_that_is_heard_at_last_is_looked_at_at_once()
+    public async Task Fencing_is_checked_as_soon_as_the_host_is_heard()
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
@@ -39,7 +39,7 @@ public sealed class FencerActorTests
     }
 
     [Fact]
-    public async Task Looks_out_of_turn_do_not_add_up()
+    public async Task Extra_protection_checks_do_not_multiply_the_periodic_ones()
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
@@ -67,7 +67,8 @@ public sealed class FencerActorTests
         using var stage = new ActorTestBed(time);
         var asked = 0;
         var answer = new TaskCompletionSource<PowerReading>();
-        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Shown = Power.On, Reading = () => { Interlocked.Increment(ref asked); return answer.Task; } });
+        await using var bench = new FencePlugs((_, _, _) =>
+            new PowerOnly { Shown = Power.On, Reading = () => { Interlocked.Increment(ref asked); return answer.Task; } });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         var watcher = stage.CreateTestProbe("watcher");
@@ -87,11 +88,11 @@ public sealed class FencerActorTests
     }
 
     /// <summary>
-    /// Its question was out, and is answered as it wakes: nothing tells how long that took. What its target said meanwhile is heard a
-    /// moment later, so it listens first.
+    /// An answer that arrives during a stall looks fresh. The target's heartbeats from that time come a moment later, so the fencer must
+    /// wait for them.
     /// </summary>
     [Fact]
-    public async Task Who_slept_over_an_answer_listens_before_it_switches_again()
+    public async Task A_fencer_that_stalled_during_an_answer_listens_before_its_next_power_off()
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
@@ -124,7 +125,8 @@ public sealed class FencerActorTests
             await SettledAsync();
         }
         fencer.Tell(new Walk(new FenceTarget(new Incarnation(1), 1, timers, false)));
-        fencer.Tell(new Walk(new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
+        fencer.Tell(new Walk(
+            new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
         await LaterAsync(timers.Settle * 1.5);
         Assert.Equal(1, offs);
         Volatile.Write(ref held, new TaskCompletionSource<PowerReading>());
@@ -143,34 +145,38 @@ public sealed class FencerActorTests
     }
 
     [Fact]
-    public async Task What_the_watcher_has_seen_counts_before_its_letter_comes()
+    public async Task A_watchers_newest_view_counts_before_its_message_arrives()
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
         var offs = 0;
-        await using var bench = new FencePlugs((_, _, _) => new PowerOnly { Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); } });
+        await using var bench = new FencePlugs((_, _, _) =>
+            new PowerOnly { Off = () => { Interlocked.Increment(ref offs); return new SwitchAnswer(SwitchResult.Answered, ""); } });
         bench.Know(PowerOnly.Site(Host, "192.0.2.7"));
         var quorum = stage.CreateTestProbe("quorum");
         Func<PeerView?> newest = () => PeerView.Unheard with { Verdict = Verdict.Alive };
         var fencer = Begin(stage, bench, quorum, newest);
-        fencer.Tell(new Walk(new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
+        fencer.Tell(new Walk(
+            new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 0, SwitchOn: false, StandDown: true, Listen: false))));
         Assert.Equal(FencerOutcome.StoodDown, (await quorum.NextAsync<FencerSaid>()).Report.Outcome);
         Assert.Equal(0, offs);
     }
 
     /// <summary>
-    /// Watchers ask the first level, several times a second. Where the second one is at work, the first has failed: it is dark, or it was
-    /// caught lying. It may neither hold the proof up nor give it.
+    /// Watchers read the first level several times a second. Once that level has failed, its readings may neither delay nor provide the
+    /// second level's proof.
     /// </summary>
     [Theory]
     [InlineData(Power.Unknown, Power.Off, true)]
     [InlineData(Power.Off, Power.Unknown, false)]
-    public async Task What_a_failed_level_reads_says_nothing_about_the_next(Power first, Power second, bool proven)
+    public async Task A_reading_of_a_failed_fence_level_does_not_count_for_the_next_level(Power first, Power second, bool proven)
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
         var site = PowerOnly.Site(Host, "192.0.2.7");
-        site = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, new(1024, [new FenceLevel([new FencePlug("ipmi", "first")]), new FenceLevel([new FencePlug("ipmi", "second")])])) } };
+        var firstLevel = new FenceLevel([new FencePlug("ipmi", "first")]);
+        var secondLevel = new FenceLevel([new FencePlug("ipmi", "second")]);
+        site = site with { Config = site.Config with { Hosts = site.Config.Hosts.SetItem(Host, new(1024, [firstLevel, secondLevel])) } };
         var (asked, answered, answer) = (0, 0, new TaskCompletionSource<PowerReading>());
         await using var bench = new FencePlugs((_, _, plug) => new PowerOnly
         {
@@ -188,7 +194,8 @@ public sealed class FencerActorTests
         var watcher = stage.CreateTestProbe("watcher");
         var fencer = Begin(stage, bench, quorum);
         fencer.Tell(new Walk(new FenceTarget(new Incarnation(1), 2, timers, false)));
-        fencer.Tell(new Walk(new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 1, SwitchOn: false, StandDown: false, Listen: false))));
+        fencer.Tell(new Walk(
+            new FenceOrdered(new FenceOrder(7, new Epoch(5), new Incarnation(1), 1, SwitchOn: false, StandDown: false, Listen: false))));
         Task RestAsync() => Eventually.True(
             () => stage.Mind.Unfinished == Volatile.Read(ref asked) - answered,
             "nothing is awaited but the second level");

@@ -34,7 +34,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void It_opens_sets_reads_back_and_feeds()
+    public void The_controller_opens_the_watchdog_sets_and_verifies_its_timeout_and_feeds_it()
     {
         var report = Turn(WatchdogMode.Feed);
         Assert.Equal((WatchdogCondition.Live, Sec(10)), (report.Condition, report.Timeout));
@@ -88,7 +88,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void Past_its_deadline_it_neither_opens_nor_feeds()
+    public void Past_its_deadline_the_watchdog_is_neither_opened_nor_fed()
     {
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Feed, until: 100).Condition);
         Assert.Empty(_device.Acts);
@@ -121,7 +121,7 @@ public sealed class WatchdogControllerTests : IDisposable
     [Theory]
     [InlineData("Software Watchdog", true, "software timer")]
     [InlineData("iTCO_wdt", false, "can be disabled by any process")]
-    public void What_may_not_be_relied_on_is_never_opened(string identity, bool nowayout, string why)
+    public void An_unreliable_watchdog_is_never_opened(string identity, bool nowayout, string why)
     {
         _device.Facts = new(identity, nowayout, true, false);
         var report = Turn(WatchdogMode.Hold);
@@ -157,7 +157,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void Released_it_is_switched_off_where_that_is_possible_else_fed_with_its_longest_time_out()
+    public void A_released_watchdog_is_disabled_or_else_fed_with_its_longest_timeout()
     {
         Turn(WatchdogMode.Feed);
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
@@ -171,7 +171,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void Needed_again_it_is_live_only_with_the_time_out_that_is_configured_now()
+    public void A_watchdog_that_is_needed_again_gets_the_currently_configured_timeout()
     {
         Turn(WatchdogMode.Feed);
         Turn(WatchdogMode.Release);
@@ -214,7 +214,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void A_look_before_it_is_needed_does_not_hold_up_its_opening()
+    public void A_check_of_an_idle_watchdog_does_not_delay_its_opening()
     {
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
         Assert.Equal(WatchdogCondition.Live, Turn(WatchdogMode.Hold).Condition);
@@ -233,10 +233,11 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void Before_it_is_needed_a_missing_device_is_said_too()
+    public void A_missing_watchdog_is_reported_before_it_is_needed()
     {
         _device.Fault = "there is no /dev/watchdog0";
-        Assert.Equal((WatchdogCondition.Failed, "there is no /dev/watchdog0"), (Turn(WatchdogMode.Release).Condition, Turn(WatchdogMode.Release).Detail));
+        Assert.Equal((WatchdogCondition.Failed, "there is no /dev/watchdog0"),
+            (Turn(WatchdogMode.Release).Condition, Turn(WatchdogMode.Release).Detail));
         _device.Fault = null;
         _now += Sec(10);
         Assert.Equal(WatchdogCondition.Closed, Turn(WatchdogMode.Release).Condition);
@@ -244,7 +245,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void A_missing_or_failing_device_is_said_and_tried_again_later()
+    public void A_missing_or_failing_watchdog_is_reported_and_retried()
     {
         _device.Fault = "there is no /dev/watchdog0";
         Assert.Equal("there is no /dev/watchdog0", Turn(WatchdogMode.Hold).Detail);
@@ -257,7 +258,7 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public void At_its_end_a_promise_is_kept_and_without_one_the_time_out_is_made_long()
+    public void At_exit_an_armed_watchdog_keeps_its_timeout_and_an_unarmed_one_gets_a_long_one()
     {
         Turn(WatchdogMode.Feed);
         _hand.Dispose();
@@ -271,14 +272,16 @@ public sealed class WatchdogControllerTests : IDisposable
     }
 
     [Fact]
-    public async Task The_thread_feeds_until_its_deadline_and_speaks_when_the_device_stands_otherwise()
+    public async Task The_thread_feeds_until_its_deadline_and_reports_changes_of_the_device()
     {
         var said = new List<WatchdogReport>();
         var now = _now.Ticks;
-        using (var thread = new WatchdogThread(_ => _device, r => { lock (said) said.Add(r); }, () => { Interlocked.Increment(ref _looks); return new Instant(Interlocked.Read(ref now)); }, NullLogger.Instance))
+        using (var thread = new WatchdogThread(_ => _device, r => { lock (said) said.Add(r); }, () =>
+            { Interlocked.Increment(ref _looks); return new Instant(Interlocked.Read(ref now)); }, NullLogger.Instance))
         {
             thread.Hold(new(WatchdogMode.Feed, Config, Sec(10), new Instant(Sec(106).Ticks), "a test says so"));
-            await Eventually.True(() => { lock (said) return said is [{ Condition: WatchdogCondition.Live }] && _device.Fed >= 2; }, "it feeds");
+            await Eventually.True(() =>
+                { lock (said) return said is [{ Condition: WatchdogCondition.Live }] && _device.Fed >= 2; }, "it feeds");
             Interlocked.Exchange(ref now, Sec(106).Ticks);
             // Two looks at the clock after the deadline are two turns: what fed before it has ended.
             var looks = Volatile.Read(ref _looks);

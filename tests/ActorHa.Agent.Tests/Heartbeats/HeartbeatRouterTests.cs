@@ -9,7 +9,7 @@ using Akka.TestKit;
 
 namespace ActorHa.Agent.Tests.Heartbeats;
 
-/// <summary>Who is told what: a beat to its sender's watcher, a sighting to the watcher of whom it is about, if it is news.</summary>
+/// <summary>A heartbeat goes to its sender's watcher, and a new sighting to the watcher of the sighted member.</summary>
 public sealed class HeartbeatRouterTests : IDisposable
 {
     private static readonly MemberName A = new("applejack"), W = new("witness");
@@ -27,7 +27,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_not_heard_directly_is_told_by_anothers_word()
+    public async Task A_heartbeat_that_was_missed_is_routed_as_another_members_sighting()
     {
         Hear(W, 5, sees: (Boot, 7));
         Assert.Equal(7, (await _ofA.NextAsync<PeerSighted>()).Sequence);
@@ -42,7 +42,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_heard_directly_is_no_news_from_another()
+    public async Task A_sighting_of_a_heartbeat_that_arrived_directly_is_not_routed()
     {
         Hear(A, 7);
         await _ofA.NextAsync<BeatHeard>();
@@ -52,7 +52,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_beat_whose_mind_is_stuck_does_not_hide_what_another_heard()
+    public async Task A_heartbeat_of_a_stalled_decision_loop_does_not_hide_a_sighting()
     {
         Hear(A, 7, mindAgeMs: 60_000);
         await _ofA.NextAsync<BeatHeard>();
@@ -61,7 +61,7 @@ public sealed class HeartbeatRouterTests : IDisposable
     }
 
     [Fact]
-    public async Task From_when_on_a_mind_is_stuck_is_what_the_configuration_says()
+    public async Task The_stall_timeout_comes_from_the_configuration()
     {
         _hub.Know(new Timers { MindTimeout = TimeSpan.FromSeconds(61) });
         Hear(A, 7, mindAgeMs: 60_000);
@@ -70,11 +70,12 @@ public sealed class HeartbeatRouterTests : IDisposable
         Assert.Empty(_ofA.Told());
     }
 
-    /// <summary>Also where the journal that is read now is shorter: who was away learns by this that it was put back.</summary>
+    /// <summary>This holds even if the current journal is shorter, which is how a returning member learns of a restore.</summary>
     [Fact]
-    public async Task A_beat_says_the_newest_entry_that_was_ever_seen_and_the_watcher_is_told()
+    public async Task A_heartbeat_carries_the_newest_entry_ever_seen_to_the_watcher()
     {
-        _readModel.Show(new Snapshot(ClusterState.Empty, new JournalHead(1, 7, "hash"), 9, new View { Self = new MemberName("rainbowdash"), Run = new AgentRun("run") }, [], null));
+        _readModel.Show(new Snapshot(ClusterState.Empty, new JournalHead(1, 7, "hash"), 9,
+            new View { Self = new MemberName("rainbowdash"), Run = new AgentRun("run") }, [], null));
         var beat = new Beat();
         _hub.Fill(ref beat);
         Assert.Equal(9, beat.JournalPosition);
@@ -88,7 +89,8 @@ public sealed class HeartbeatRouterTests : IDisposable
     private void Hear(MemberName from, long sequence, (Guid Boot, long Sequence)? sees = null, uint mindAgeMs = 0)
     {
         var beat = new Beat { Sender = WireName.Of(from), Boot = Boot, Sequence = sequence, MindAgeMs = mindAgeMs };
-        if (sees is { } s) Assert.True(beat.TryAddSighting(new Sighting(WireName.Of(A), WireIds.PrefixOf(s.Boot), Incarnation.None, s.Sequence, 10)));
+        if (sees is { } s)
+            Assert.True(beat.TryAddSighting(new Sighting(WireName.Of(A), WireIds.PrefixOf(s.Boot), Incarnation.None, s.Sequence, 10)));
         _hub.Heard(beat, MonotonicClock.System.Now);
     }
 }

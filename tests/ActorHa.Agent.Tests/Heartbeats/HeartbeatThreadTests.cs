@@ -28,7 +28,7 @@ public class HeartbeatThreadTests
         Assert.True(a.Heart.Counters is { Sent: > 0, Heard: > 0, SendFailures: 0 });
     }
 
-    /// <summary>Two members with a key of one, and a third whose file was written anew: each says whose beats it cannot believe.</summary>
+    /// <summary>Two members share a key and the third has another. Each names the peers whose heartbeats it refuses.</summary>
     [Fact]
     public async Task A_heartbeat_key_that_differs_is_named_as_such()
     {
@@ -62,7 +62,8 @@ public class HeartbeatThreadTests
     public void An_address_that_is_not_ours_is_named_with_its_key()
     {
         var e = Assert.Throws<IOException>(() => new Member("applejack", bind: new IPEndPoint(IPAddress.Parse("192.0.2.1"), 0)));
-        Assert.StartsWith("member.heartbeat.listen: found 192.0.2.1:0, expected an address of this machine and a free port", e.Message, StringComparison.Ordinal);
+        Assert.StartsWith("member.heartbeat.listen: found 192.0.2.1:0, expected an address of this machine and a free port", e.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public class HeartbeatThreadTests
     }
 
     [Fact]
-    public async Task It_beats_as_often_as_the_configuration_says()
+    public async Task Heartbeats_are_sent_at_the_configured_interval()
     {
         using var a = new Member("applejack");
         using var b = new Member("rainbowdash");
@@ -153,7 +154,7 @@ public class HeartbeatThreadTests
     }
 
     [Fact]
-    public async Task A_recording_of_another_boot_is_heard_but_told_to_nobody_in_place_of_the_running_one()
+    public async Task A_replayed_heartbeat_of_another_boot_does_not_replace_the_running_boot_in_sightings()
     {
         using var a = new Member("applejack");
         using var stranger = new Stranger();
@@ -166,19 +167,22 @@ public class HeartbeatThreadTests
         Send(101, running, incarnation: 0); // its agent restarted and has not read the journal yet
         await Eventually.True(() => Volatile.Read(ref heard) == 3, "all three are heard");
         Sighting told = default;
-        await Eventually.True(() => stranger.Receive().TryFind(WireName.Of(new MemberName("rainbowdash")), out told) && told.Sequence > 100, "the newest is told");
+        await Eventually.True(() =>
+            stranger.Receive().TryFind(WireName.Of(new MemberName("rainbowdash")), out told) && told.Sequence > 100, "the newest is told");
         Assert.Equal((101, WireIds.PrefixOf(running), new Incarnation(5)), (told.Sequence, told.BootPrefix, told.Incarnation));
         Send(1, recorded, incarnation: 6); // a boot that has joined takes its place
         await Eventually.True(() => a.Heart.Counters.Refused.ContainsKey(BeatRefusal.Replay), "an older sequence is a replay");
         Send(901, recorded, incarnation: 6);
-        await Eventually.True(() => stranger.Receive().TryFind(WireName.Of(new MemberName("rainbowdash")), out told) && told.Sequence == 901, "the newer incarnation is told");
+        await Eventually.True(() => stranger.Receive().TryFind(WireName.Of(new MemberName("rainbowdash")), out told)
+            && told.Sequence == 901, "the newer incarnation is told");
         Assert.Equal((WireIds.PrefixOf(recorded), new Incarnation(6)), (told.BootPrefix, told.Incarnation));
 
-        void Send(long sequence, Guid boot, long incarnation) => stranger.Send(Stranger.Beat("rainbowdash", sequence, boot, incarnation), a);
+        void Send(long sequence, Guid boot, long incarnation) =>
+            stranger.Send(Stranger.Beat("rainbowdash", sequence, boot, incarnation), a);
     }
 
     [NeedsFact]
-    public async Task A_beat_that_waited_in_the_socket_is_as_old_as_it_is()
+    public async Task A_heartbeat_that_waited_in_the_socket_keeps_its_arrival_time()
     {
         using var a = new Member("applejack");
         using var stranger = new Stranger();
@@ -199,7 +203,8 @@ public class HeartbeatThreadTests
         await Eventually.True(() => MonotonicClock.System.Now - sent > TimeSpan.FromMilliseconds(400), "some time goes by");
         release.Set();
         await Eventually.True(() => Heard() == 2, "the second is heard");
-        Assert.True(times[1] - sent < TimeSpan.FromMilliseconds(200), $"it counts as received {(times[1] - sent).TotalMilliseconds} ms after it was sent");
+        Assert.True(times[1] - sent < TimeSpan.FromMilliseconds(200),
+            $"it counts as received {(times[1] - sent).TotalMilliseconds} ms after it was sent");
 
         int Heard()
         {
@@ -214,7 +219,8 @@ public class HeartbeatThreadTests
         long hearBefore = 0;
         int heard = 0, hearAllocated = 0;
         using var quiet = new HeartbeatThread(
-            new HeartbeatOptions(new MemberName("pinkiepie"), new BootId(Guid.NewGuid().ToString()), new AgentRun("r"), "pony", Member.Key, new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMilliseconds(10)),
+            new HeartbeatOptions(new MemberName("pinkiepie"), new BootId(Guid.NewGuid().ToString()), new AgentRun("r"), "pony", Member.Key,
+                new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMilliseconds(10)),
             a, new CallbackSink(Hear), a.Log);
         b.Heart.Start([new HeartbeatPeer(new MemberName("pinkiepie"), quiet.Local)]);
         quiet.Start([new HeartbeatPeer(b.Name, b.Heart.Local)]);
@@ -232,7 +238,7 @@ public class HeartbeatThreadTests
     }
 
     [Fact]
-    public async Task It_says_which_priority_it_got()
+    public async Task The_heartbeat_thread_reports_its_priority()
     {
         using Member a = new("applejack"), b = new("rainbowdash");
         Member.Connect(a, b);
@@ -242,7 +248,7 @@ public class HeartbeatThreadTests
     }
 
     [Fact]
-    public async Task A_source_that_is_wrong_ends_the_heartbeat_where_the_agent_sees_it()
+    public async Task A_source_that_throws_faults_the_heartbeats_completion()
     {
         using Member a = new("applejack"), b = new("rainbowdash");
         Member.Connect(a, b);
@@ -256,7 +262,8 @@ public class HeartbeatThreadTests
     {
         using Member a = new("applejack"), b = new("rainbowdash");
         // Loopback may not send to an address outside of itself.
-        a.Heart.Start([new HeartbeatPeer(new MemberName("pinkiepie"), new IPEndPoint(IPAddress.Parse("192.0.2.1"), 9)), new HeartbeatPeer(b.Name, b.Heart.Local)]);
+        a.Heart.Start([new HeartbeatPeer(new MemberName("pinkiepie"), new IPEndPoint(IPAddress.Parse("192.0.2.1"), 9)),
+            new HeartbeatPeer(b.Name, b.Heart.Local)]);
         b.Heart.Start([new HeartbeatPeer(a.Name, a.Heart.Local)]);
         await Eventually.True(() => b.LastOf(a) is not null && a.Heart.Counters.Sent > 20, "b hears a");
         Assert.True(a.Heart.Counters.SendFailures > 0);
@@ -264,11 +271,12 @@ public class HeartbeatThreadTests
     }
 
     [Fact]
-    public void A_heartbeat_that_cannot_work_is_refused_at_the_door()
+    public void Invalid_heartbeat_settings_are_refused_at_once()
     {
         using var a = new Member("applejack");
         Assert.Throws<ArgumentException>(() => a.Heart.Start([new HeartbeatPeer(a.Name, a.Heart.Local)]));
-        var hasty = new HeartbeatOptions(a.Name, a.Boot, new AgentRun("r"), "pony", Member.Key, new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMilliseconds(1));
+        var hasty = new HeartbeatOptions(
+            a.Name, a.Boot, new AgentRun("r"), "pony", Member.Key, new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromMilliseconds(1));
         Assert.Throws<ArgumentException>(() => new HeartbeatThread(hasty, a, a, a.Log));
         a.Heart.Start([]);
         Assert.Throws<InvalidOperationException>(() => a.Heart.Start([]));

@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>In the mind's system whoever fails ends the agent; a copy must not.</summary>
+/// <summary>A failed local actor ends the agent, but a failed archive writer must not.</summary>
 public sealed class ArchiveSupervisorTests
 {
     [Fact]
-    public async Task What_fails_behind_it_ends_alone()
+    public async Task A_failing_archive_writer_does_not_end_the_agent()
     {
         await using var engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
         var (shelved, bare) = (Props.Create(() => new Clumsy()), Props.Create(() => new Clumsy()));

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>A journal that grows when told, a mind that has read all of it, and what it is copied to.</summary>
+/// <summary>A journal that the test appends to, a read model that follows it, and a history database.</summary>
 internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
 {
     public static readonly MemberName Applejack = new("applejack");
@@ -41,23 +41,24 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
 
     public JournalArchiver? Copy { get; private set; }
 
-    /// <summary>Why the mind decides nothing; null = it does.</summary>
+    /// <summary>Why the decision loop is read-only; null = it is not.</summary>
     public string? ReadOnly { get; set; }
 
     /// <summary>A moment for each entry, a minute apart.</summary>
     public static DateTimeOffset At(long index) => new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).AddMinutes(index);
 
-    /// <summary>The copy begins to work, as with an agent's start.</summary>
+    /// <summary>Starts the archiver, as a starting agent does.</summary>
     public CopyBench Start(string cluster = "pony")
     {
         _engine = new LocalActorSystem(NullLogger.Instance, TimeProvider.System);
         var pace = Quick with { RetryMost = RetryMost };
-        Copy = new JournalArchiver(Database, cluster, _engine.Actors, new MemoryJournalStore(Journal), ClusterReadModel, pace, NullLogger.Instance);
+        Copy = new JournalArchiver(
+            Database, cluster, _engine.Actors, new MemoryJournalStore(Journal), ClusterReadModel, pace, NullLogger.Instance);
         _runs = Copy.RunAsync(_stop.Token);
         return this;
     }
 
-    /// <summary>Entries are committed, and the mind reads them.</summary>
+    /// <summary>Commits entries, and passes them to the read model.</summary>
     public async Task<CopyBench> WriteAsync(int count, Func<long, Event>? make = null)
     {
         await using var store = new MemoryJournalStore(Journal);
@@ -78,7 +79,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
         return this;
     }
 
-    /// <summary>What the mind knows is shown.</summary>
+    /// <summary>Publishes the current state.</summary>
     public void Show()
     {
         ClusterReadModel.Show(new Snapshot(State, Head, Head.Index, new View { Self = Applejack, Run = new("run") }, [], ReadOnly));
@@ -99,7 +100,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
         Show();
     }
 
-    /// <summary>An older state of the journal stands in the place of the newest.</summary>
+    /// <summary>Restores the journal to an earlier index.</summary>
     public async Task PutBackAsync(long to)
     {
         var kept = (await StoredAsync()).Take((int)to).ToList();
@@ -124,7 +125,7 @@ internal sealed class CopyBench(HistoryDatabase database) : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await Eventually.Done(_runs);
-        // Whatever befell the copy was nobody else's business.
+        // No failure of the archive may have ended the agent.
         Assert.NotEqual(true, _engine?.Escalated.IsCompleted);
         if (_engine is not null) await _engine.DisposeAsync();
         Copy?.Dispose();

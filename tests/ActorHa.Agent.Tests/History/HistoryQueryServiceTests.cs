@@ -4,7 +4,7 @@ using ActorHa.Core;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>Questions about everything that ever happened: out of memory and out of the copy, without a gap and without doubles.</summary>
+/// <summary>History queries combine memory and the database without gaps or duplicates.</summary>
 public sealed class HistoryQueryServiceTests : IDisposable
 {
     private static readonly MemberName Host = CopyBench.Rainbowdash;
@@ -77,7 +77,7 @@ public sealed class HistoryQueryServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_stood_in_a_line_that_was_given_up_is_told_as_lost()
+    public async Task Entries_that_a_restore_removed_are_marked_as_lost()
     {
         var (bench, _) = await OpenAsync();
         await using var _ = bench;
@@ -87,13 +87,13 @@ public sealed class HistoryQueryServiceTests : IDisposable
         var found = new HistoryQueryService(new(), bench.Database).Find(new(9)).Entries;
         Assert.Equal([95L, 96, 97, 98, 99, 100, 96, 97, 98], found.Select(e => e.Entry.Index));
         Assert.Equal([96L, 97, 98, 99, 100], found.Where(e => e.IsLost).Select(e => e.Entry.Index));
-        // Who follows by the index alone follows what the journal holds.
+        // A query by index sees only the current journal.
         var followed = new HistoryQueryService(new(), bench.Database).Find(new(9) { After = 95 }).Entries;
         Assert.Equal([(96, 2), (97, 2), (98, 2)], followed.Select(e => (e.Entry.Index, e.Entry.Lineage)));
     }
 
     [Fact]
-    public async Task The_table_is_made_anew_from_the_entries_where_another_version_has_made_it()
+    public async Task A_history_table_of_another_version_is_rebuilt_from_the_entries()
     {
         var (bench, _) = await OpenAsync();
         await bench.DisposeAsync();
@@ -110,7 +110,7 @@ public sealed class HistoryQueryServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_not_copied_yet_is_said()
+    public async Task An_answer_names_the_entries_that_are_not_archived_yet()
     {
         var (bench, gateway) = await OpenAsync();
         await bench.DisposeAsync();

@@ -2,11 +2,11 @@ using ActorHa.Agent.History;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>What an operator reads of a copy that does not go on, or is still being made.</summary>
+/// <summary>The status of an archive that fails, or is catching up.</summary>
 public sealed class HistoryStatusMapperTests
 {
     [Fact]
-    public void A_fault_is_an_alarm_with_its_page()
+    public void An_archive_fault_raises_an_alarm_with_a_runbook()
     {
         var alarm = Assert.Single(Of(new(17, "database or disk is full")).Alarms);
         Assert.Equal("history-not-kept", alarm.Name);
@@ -19,7 +19,7 @@ public sealed class HistoryStatusMapperTests
     [InlineData(0, 100_000, false)]
     [InlineData(45_000, 100_000, true)]
     [InlineData(99_990, 100_000, false)]
-    public void A_copy_that_is_being_made_is_said_and_one_that_is_a_second_behind_is_not(long index, long newest, bool said)
+    public void A_large_archive_backlog_is_reported_and_a_small_one_is_not(long index, long newest, bool said)
     {
         var words = Of(new(index, null)).Refusals(newest).Select(r => r.Because);
         Assert.Equal(said ? ["the history is being archived: 45000 of 100000 entries done"] : [], words);

@@ -7,7 +7,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>A copy in a file: complete, and thrown away when it is worth nothing.</summary>
+/// <summary>An SQLite archive is complete, and is discarded if it is unusable.</summary>
 public sealed class JournalArchiverTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -46,7 +46,7 @@ public sealed class JournalArchiverTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_kept_is_tried_for_ever()
+    public async Task A_failing_archive_is_retried_for_ever()
     {
         var file = Path.Combine(_folder.Path, "no-folder");
         await File.WriteAllTextAsync(file, "");
@@ -70,9 +70,9 @@ public sealed class JournalArchiverTests : IDisposable
         Assert.Equal(160, Count("journal"));
     }
 
-    /// <summary>Two agents cannot be: a lock sees to that. Should they be, neither loses or doubles anything.</summary>
+    /// <summary>A lock prevents two agents on one host. Even without it, no entry would be lost or duplicated.</summary>
     [Fact]
-    public async Task Two_that_write_into_one_file_keep_each_entry_once()
+    public async Task Two_archivers_on_one_file_store_each_entry_once()
     {
         await using var one = new CopyBench(_file);
         await using var other = new CopyBench(_file);
@@ -90,7 +90,7 @@ public sealed class JournalArchiverTests : IDisposable
     [InlineData("damaged in the middle")]
     [InlineData("cut off")]
     [InlineData("a log of another file")]
-    public async Task What_is_damaged_is_thrown_away_and_made_anew(string damage)
+    public async Task A_damaged_database_is_discarded_and_rebuilt(string damage)
     {
         var first = new CopyBench(_file).Start();
         await (await first.WriteAsync(300)).CopiedAsync();
@@ -114,7 +114,7 @@ public sealed class JournalArchiverTests : IDisposable
     [InlineData("another cluster's")]
     [InlineData("another journal's")]
     [InlineData("of a longer journal")]
-    public async Task What_is_not_of_this_journal_is_thrown_away(string what)
+    public async Task A_database_of_another_journal_is_discarded(string what)
     {
         var first = new CopyBench(_file).Start(what == "another cluster's" ? "elsewhere" : "pony");
         await (await first.WriteAsync(120)).CopiedAsync();
@@ -127,9 +127,9 @@ public sealed class JournalArchiverTests : IDisposable
         Assert.Equal(entries, Count("history"));
     }
 
-    /// <summary>What stood in a line that was given up happened all the same.</summary>
+    /// <summary>Entries that a restore has removed stay in the history.</summary>
     [Fact]
-    public async Task Of_a_journal_that_was_put_back_both_lines_are_kept()
+    public async Task Both_generations_of_a_restored_journal_are_kept()
     {
         await using var bench = new CopyBench(_file).Start();
         await (await bench.WriteAsync(100)).CopiedAsync();
@@ -142,7 +142,7 @@ public sealed class JournalArchiverTests : IDisposable
     }
 
     [Fact]
-    public async Task While_the_mind_is_read_only_nothing_is_copied()
+    public async Task Nothing_is_archived_while_the_decision_loop_is_read_only()
     {
         await using var bench = new CopyBench(_file).Start();
         await (await bench.WriteAsync(10)).CopiedAsync();
@@ -157,7 +157,7 @@ public sealed class JournalArchiverTests : IDisposable
 
     /// <summary>The rest of the agent does not even learn of it.</summary>
     [NeedsFact("mount umount", root: true), Trait("Needs", "root")]
-    public async Task A_full_disk_is_said_and_nothing_is_missing_once_there_is_room()
+    public async Task A_full_disk_is_reported_and_the_archive_catches_up_afterwards()
     {
         using var disk = new SmallDisk(_folder.Path, "1m");
         await using var bench = new CopyBench(_file).Start();

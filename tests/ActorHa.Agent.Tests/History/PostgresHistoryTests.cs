@@ -16,7 +16,7 @@ public sealed class PostgresHistoryTests
     }
 
     [PostgresFact]
-    public async Task What_is_missed_while_the_server_is_away_is_copied_when_it_is_back()
+    public async Task Entries_missed_during_a_database_outage_are_archived_afterwards()
     {
         using var server = new PostgresServer();
         await using var bench = new CopyBench(Of(server, "applejack")).Start();
@@ -32,7 +32,7 @@ public sealed class PostgresHistoryTests
     }
 
     [PostgresFact]
-    public async Task Members_share_a_database_and_not_their_copies()
+    public async Task Members_share_a_database_but_have_separate_archives()
     {
         using var server = new PostgresServer();
         server.Start();
@@ -48,7 +48,7 @@ public sealed class PostgresHistoryTests
     }
 
     [PostgresFact]
-    public async Task A_server_that_answers_late_delays_the_copy_alone()
+    public async Task A_slow_database_server_delays_only_the_archive()
     {
         using var server = new PostgresServer();
         server.Start();

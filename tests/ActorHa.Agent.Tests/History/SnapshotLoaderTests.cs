@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorHa.Agent.Tests.History;
 
-/// <summary>What a starting agent finds in its copy.</summary>
+/// <summary>The snapshot that a starting agent finds in its history database.</summary>
 public sealed class SnapshotLoaderTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -19,7 +19,7 @@ public sealed class SnapshotLoaderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task The_newest_state_is_there_with_the_entries_that_it_speaks_of()
+    public async Task The_newest_snapshot_is_loaded_with_the_entries_that_it_refers_to()
     {
         var bench = new CopyBench(_file).Start();
         await (await bench.WriteAsync(1, i => new VmWanted(new("old"), true, "operator"))).CopiedAsync();
@@ -36,7 +36,7 @@ public sealed class SnapshotLoaderTests : IDisposable
     [InlineData(null)]
     [InlineData("")]
     [InlineData("no database at all, but some text")]
-    public void Where_there_is_none_the_journal_is_read(string? content)
+    public void Without_a_snapshot_the_journal_is_read(string? content)
     {
         if (content is not null) File.WriteAllText(_file.Name, content);
         Assert.Null(Read());
@@ -47,7 +47,7 @@ public sealed class SnapshotLoaderTests : IDisposable
     [InlineData("1:5:abc\n{\"more\":1}")]
     [InlineData("{}")]
     [InlineData("")]
-    public void What_another_version_has_kept_is_left_alone(string state)
+    public void A_snapshot_of_another_version_is_ignored(string state)
     {
         using (var connection = _file.Open())
         {

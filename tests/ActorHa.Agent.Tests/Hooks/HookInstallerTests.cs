@@ -16,7 +16,7 @@ public sealed class HookInstallerTests
     [InlineData(true, 1)]
     [InlineData(false, 0)]
     [InlineData(null, 0)]
-    public async Task They_ask_once_every_host_has_it(bool? there, int finished)
+    public async Task Vms_call_the_hook_once_every_host_has_it(bool? there, int finished)
     {
         var hook = new Scripted { State = Late };
         await Finisher(hook, Word("applejack", true), Word("rainbowdash", there)).LookAsync();
@@ -24,7 +24,7 @@ public sealed class HookInstallerTests
     }
 
     [Fact]
-    public async Task Where_all_ask_nobody_is_troubled()
+    public async Task No_member_is_asked_when_all_vms_already_call_the_hook()
     {
         var hook = new Scripted { State = Late with { IsToFinish = false } };
         await Finisher(hook, Word("applejack", true), Word("rainbowdash", true)).LookAsync();

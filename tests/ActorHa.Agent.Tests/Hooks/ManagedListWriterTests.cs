@@ -24,7 +24,8 @@ public sealed class ManagedListWriterTests : IDisposable
 
     public ManagedListWriterTests()
     {
-        keeper = new ManagedListWriter(Applejack, readModel, new HookFolders(At("hook"), At("permits")), [new Deaf()], TimeSpan.FromMilliseconds(20));
+        keeper = new ManagedListWriter(
+            Applejack, readModel, new HookFolders(At("hook"), At("permits")), [new Deaf()], TimeSpan.FromMilliseconds(20));
         running = keeper.RunAsync(stop.Token);
     }
 
@@ -37,7 +38,7 @@ public sealed class ManagedListWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task Managed_vms_stand_there_by_all_that_hypervisors_call_them()
+    public async Task The_list_has_each_managed_vm_under_all_its_hypervisor_ids()
     {
         var domain = $"<domain><name>x</name><uuid>{Uuid}</uuid></domain>";
         Learn(State(Vm("mail", "libvirt", domain), Vm("lists", "proxmox", "101"), Vm("web", "qemu", "[]")));
@@ -90,7 +91,7 @@ public sealed class ManagedListWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_starting_agent_reads_of_the_past_is_not_written()
+    public async Task States_that_a_starting_agent_replays_are_not_written_to_the_list()
     {
         Learn(State(Vm("old", "proxmox", "100")), quorate: false);
         Learn(State(Vm("mail", "proxmox", "101")));
@@ -144,7 +145,7 @@ public sealed class ManagedListWriterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_disk_that_takes_nothing_is_said_and_tried_again()
+    public async Task A_failed_write_of_the_list_is_reported_and_retried()
     {
         // Also root cannot make a folder there.
         File.WriteAllText(At("hook"), "");

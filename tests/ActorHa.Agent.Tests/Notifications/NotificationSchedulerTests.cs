@@ -14,7 +14,7 @@ public sealed class NotificationSchedulerTests
     private TimeSpan _now;
 
     [Fact]
-    public void An_alarm_that_two_report_is_told_once_when_it_has_lasted_and_its_end_when_both_are_quiet()
+    public void An_alarm_of_two_members_is_notified_once_and_resolved_when_neither_reports_it()
     {
         Assert.Empty(Step(5, ("applejack", [Unprotected]), ("witness", [Unprotected])));
         Assert.Equal(["Alarm applejack is not protected"], Step(10, ("applejack", [Unprotected]), ("witness", [Unprotected])));
@@ -41,11 +41,11 @@ public sealed class NotificationSchedulerTests
         Step(90, ("witness", [new NotificationItem("recovery/1/17/down", NoticeNames.VmDown, "mail does not run", Lasts: false)])));
 
     [Fact]
-    public void What_comes_and_goes_is_not_told() =>
+    public void A_brief_alarm_is_not_notified() =>
         Assert.Empty(Enumerable.Range(0, 20).SelectMany(i => Step(5, ("witness", i % 2 == 0 ? [Unprotected] : []))));
 
     [Fact]
-    public void What_lasts_is_told_again_ever_more_rarely_and_not_for_ever()
+    public void A_lasting_alarm_is_repeated_at_growing_intervals_and_not_for_ever()
     {
         var hours = new List<int>();
         for (var hour = 0; hour < 24 * 9; hour++)
@@ -54,7 +54,7 @@ public sealed class NotificationSchedulerTests
     }
 
     [Fact]
-    public void A_recovery_is_told_at_once_and_only_once()
+    public void A_failover_is_notified_at_once_and_only_once()
     {
         Assert.Equal(["Recovery mail runs on rainbowdash"], Step(5, ("applejack", [Recovered])));
         Assert.Empty(Step(5, ("applejack", [Recovered]), ("witness", [Recovered])));
@@ -63,7 +63,7 @@ public sealed class NotificationSchedulerTests
     }
 
     [Fact]
-    public void Whoever_takes_over_tells_nothing_again_and_still_tells_the_end()
+    public void A_scheduler_that_takes_over_repeats_nothing_and_still_notifies_the_end()
     {
         Step(5, ("witness", [Unprotected, Recovered]));
         Step(15, ("witness", [Unprotected, Recovered]));
@@ -82,7 +82,7 @@ public sealed class NotificationSchedulerTests
 
     /// <summary>A member that has died knows nothing any more. Where nobody reports at all, nothing is known to be over.</summary>
     [Fact]
-    public void Silence_is_no_end()
+    public void An_alarm_is_not_resolved_while_no_member_reports()
     {
         Step(5, ("witness", [Unprotected]));
         Assert.Single(Step(15, ("witness", [Unprotected])));

@@ -22,7 +22,7 @@ public sealed class OutboxTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Who_is_down_gets_all_of_it_later_and_holds_nobody_up()
+    public async Task A_failing_channel_gets_everything_later_and_delays_no_other()
     {
         var outbox = New();
         _down.Add("ops");
@@ -39,7 +39,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public async Task It_is_tried_again_with_growing_pauses_not_at_every_turn()
+    public async Task A_failed_delivery_is_retried_with_growing_pauses()
     {
         var outbox = New();
         _down.Add("ops");
@@ -56,7 +56,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public async Task What_waits_survives_the_agent()
+    public async Task Queued_notifications_survive_an_agent_restart()
     {
         _down.Add("ops");
         var before = New();
@@ -69,7 +69,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_file_is_said_and_left_behind()
+    public void A_damaged_outbox_file_is_logged_and_ignored()
     {
         _folder.File("notices.json", "{ half");
         var log = new ListLogger();
@@ -78,7 +78,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public async Task A_way_that_is_taken_out_gets_nothing_any_more()
+    public async Task A_removed_channel_gets_no_more_notifications()
     {
         var outbox = New();
         outbox.Put([Notice("1")], ["ops", "gone"]);

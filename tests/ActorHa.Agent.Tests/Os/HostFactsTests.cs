@@ -18,7 +18,7 @@ public class HostFactsTests
     }
 
     [Theory, InlineData(""), InlineData("not a guid"), InlineData("00000000-0000-0000-0000-000000000000")]
-    public void What_is_no_boot_id_is_refused_with_the_files_name(string content)
+    public void An_invalid_boot_id_is_refused_with_the_files_name(string content)
     {
         using var folder = new TempFolder();
         var file = folder.File("boot_id", content);
@@ -37,7 +37,8 @@ public class HostFactsTests
         Assert.DoesNotContain("00:00:00:00:00:00", macs);
         Assert.Equal(macs.Distinct().Order(StringComparer.Ordinal), macs);
         Assert.Equal("00:1e:67:0a:bc:0d", NetworkAddresses.Write([0, 0x1e, 0x67, 0x0a, 0xbc, 0x0d]));
-        foreach (var one in NetworkInterface.GetAllNetworkInterfaces()) Assert.Subset(macs.ToHashSet(), NetworkAddresses.Macs([one.Name]).ToHashSet());
+        foreach (var one in NetworkInterface.GetAllNetworkInterfaces()) Assert.Subset(
+            macs.ToHashSet(), NetworkAddresses.Macs([one.Name]).ToHashSet());
     }
 
     /// <summary>Bonded cards all show the bond's address; the chassis knows the one that each was built with.</summary>
@@ -64,7 +65,8 @@ public class HostFactsTests
 
     [Fact]
     public void A_misspelt_interface_is_refused() =>
-        Assert.Equal("no such network interface: eth99", Assert.Throws<InvalidDataException>(() => NetworkAddresses.Macs(["eth99"])).Message);
+        Assert.Equal(
+            "no such network interface: eth99", Assert.Throws<InvalidDataException>(() => NetworkAddresses.Macs(["eth99"])).Message);
 
     [Fact]
     public void Only_one_agent_holds_the_hosts_lock_and_the_next_gets_it_after_its_end()
@@ -76,7 +78,10 @@ public class HostFactsTests
             var refused = Assert.Throws<HostLockException>(() => HostLock.Take(state));
             Assert.DoesNotContain('\n', refused.Message);
             if (OperatingSystem.IsLinux())
-                Assert.Equal($"another agent (process {Environment.ProcessId}) runs on this host already: it holds {Path.Combine(state, "agent.lock")}", refused.Message);
+                Assert.Equal(
+                    $"another agent (process {Environment.ProcessId}) runs on this host already: "
+                        + $"it holds {Path.Combine(state, "agent.lock")}",
+                    refused.Message);
         }
         using var next = HostLock.Take(state);
         Assert.NotNull(next);
@@ -95,7 +100,7 @@ public class HostFactsTests
     }
 
     [Fact]
-    public void Who_cannot_write_down_its_number_holds_the_lock_all_the_same()
+    public void The_lock_is_held_even_if_the_pid_file_cannot_be_written()
     {
         using var folder = new TempFolder();
         Directory.CreateDirectory(Path.Combine(folder.Path, "agent.pid"));
@@ -108,7 +113,7 @@ public class HostFactsTests
     [Trait("Needs", "root")]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_lock_is_had_where_nothing_can_be_written(bool hasFile)
+    public void The_lock_can_be_taken_on_a_disk_that_cannot_be_written(bool hasFile)
     {
         using var folder = new TempFolder();
         using var disk = new SmallDisk(folder.Path, "1m");
@@ -120,7 +125,7 @@ public class HostFactsTests
     }
 
     [Fact]
-    public void A_state_directory_that_cannot_be_made_is_said_in_one_line()
+    public void A_state_directory_that_cannot_be_created_is_reported_in_one_line()
     {
         using var folder = new TempFolder();
         var file = folder.File("file", "");

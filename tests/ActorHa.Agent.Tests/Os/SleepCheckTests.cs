@@ -12,7 +12,8 @@ public class SleepCheckTests
     {
         using var root = Host("freeze mem disk", "quiet nohibernate");
         foreach (var target in Targets) Mask(root, target);
-        Assert.Equal(new SleepAnswer(false, "sleep targets are masked and the kernel does not hibernate (it offers freeze mem disk)"), SleepCheck.Look(root.Path));
+        Assert.Equal(new SleepAnswer(false, "sleep targets are masked and the kernel does not hibernate (it offers freeze mem disk)"),
+            SleepCheck.Look(root.Path));
     }
 
     [NeedsFact]
@@ -32,12 +33,13 @@ public class SleepCheckTests
         Mask(root, "sleep.target");
         Mask(root, "hibernate.target");
         root.File("etc/systemd/system/suspend.target", "[Unit]");
-        File.CreateSymbolicLink(Path.Combine(root.Path, "etc/systemd/system/hybrid-sleep.target"), "/lib/systemd/system/hybrid-sleep.target");
+        File.CreateSymbolicLink(
+            Path.Combine(root.Path, "etc/systemd/system/hybrid-sleep.target"), "/lib/systemd/system/hybrid-sleep.target");
         Assert.StartsWith("not masked: suspend.target, hybrid-sleep.target", SleepCheck.Look(root.Path).Detail);
     }
 
     [NeedsFact]
-    public void A_kernel_that_can_hibernate_is_told_even_where_all_is_masked()
+    public void A_kernel_that_can_hibernate_is_reported_even_if_all_targets_are_masked()
     {
         using var root = Host("freeze mem disk", "quiet");
         foreach (var target in Targets) Mask(root, target);
@@ -56,7 +58,7 @@ public class SleepCheckTests
     }
 
     [Fact]
-    public void What_cannot_be_read_counts_as_can_sleep()
+    public void Unreadable_sleep_settings_count_as_able_to_sleep()
     {
         using var root = new TempFolder();
         Assert.True(SleepCheck.Look(root.Path).CanSleep);

@@ -21,7 +21,7 @@ public sealed class ClusterReadModelTests
 
     /// <summary>The mind reads from the beginning until it learns where its copy goes on: the newest entries have no gap.</summary>
     [Fact]
-    public void What_was_read_before_a_leap_is_no_part_of_the_newest()
+    public void Entries_before_a_gap_are_dropped_from_the_newest_entries()
     {
         var readModel = new ClusterReadModel();
         foreach (var index in new[] { 1, 2, 3, 100, 101 }) readModel.Keep(Entry(index), DateTimeOffset.UnixEpoch);
@@ -30,7 +30,7 @@ public sealed class ClusterReadModelTests
     }
 
     [Fact]
-    public void What_the_state_speaks_of_is_at_hand_until_the_copy_proves_wrong()
+    public void Recalled_entries_are_available_until_the_archived_state_is_rejected()
     {
         var readModel = new ClusterReadModel();
         readModel.Recall([Entry(40)]);

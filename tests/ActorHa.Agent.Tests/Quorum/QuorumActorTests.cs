@@ -16,22 +16,27 @@ public sealed class QuorumActorTests
 
     /// <summary>A thousand letters at once fill a mailbox, and the last one would be lost.</summary>
     [Fact]
-    public async Task Of_a_journal_that_is_read_at_once_the_crew_is_told_where_it_leads()
+    public async Task The_workers_get_only_the_last_state_of_a_journal_that_is_read_at_once()
     {
         var journal = new MemoryJournalStore(new MemoryJournal());
         var (state, head) = (ClusterState.Empty, JournalHead.Empty);
         for (var i = 1; i <= 50; i++)
         {
-            Event e = i == 1 ? new ConfigurationApplied(1, "", "", ClusterConfig.None with { Name = "pony", Witnesses = [Witness] }, "operator") : new VmWanted(new("mail"), i % 2 == 0, "operator");
+            Event e = i == 1
+                ? new ConfigurationApplied(1, "", "", ClusterConfig.None with { Name = "pony", Witnesses = [Witness] }, "operator")
+                : new VmWanted(new("mail"), i % 2 == 0, "operator");
             state = state.Evolve([e], i);
-            var bytes = JournalCodec.Encode(new JournalEntry(1, i, $"elsewhere/{i}", new("applejack"), DateTimeOffset.UnixEpoch, "test", "a test says so", [], head.Hash, JournalCodec.Hash(state), [e]));
+            var bytes = JournalCodec.Encode(new JournalEntry(1, i, $"elsewhere/{i}", new("applejack"), DateTimeOffset.UnixEpoch, "test",
+                "a test says so", [], head.Hash, JournalCodec.Hash(state), [e]));
             var next = new JournalHead(1, i, JournalCodec.Hash(bytes));
-            Assert.IsType<Ports.AppendCommitted>(await journal.AppendAsync(head, next, bytes, TimeSpan.FromSeconds(1), CancellationToken.None));
+            Assert.IsType<Ports.AppendCommitted>(
+                await journal.AppendAsync(head, next, bytes, TimeSpan.FromSeconds(1), CancellationToken.None));
             head = next;
         }
         var (workers, readModel, clock, log) = (new Told(), new ClusterReadModel(), Agent.Os.MonotonicClock.System, new ListLogger());
         using var stage = new ActorTestBed(TimeProvider.System);
-        var engine = new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+        var engine =
+            new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
         var parts = new QuorumParts(journal, workers, new CommandGateway(), readModel, _ => { }, _ => { }, () => DateTimeOffset.UnixEpoch);
         stage.Start(Props.Create(() => new QuorumActor(engine, parts, log)), "quorum");
         await Eventually.True(() => readModel.Now?.Head.Index >= 50, "all is read");
@@ -49,12 +54,13 @@ public sealed class QuorumActorTests
 
     /// <summary>Whatever else wakes it: a second tick beside the first would bring a third, and soon nothing else would be heard.</summary>
     [Fact]
-    public async Task It_has_one_next_turn_not_more()
+    public async Task The_decision_loop_has_only_one_pending_tick()
     {
         var time = new FakeTimeProvider();
         using var stage = new ActorTestBed(time);
         var clock = new Agent.Os.MonotonicClock(time);
-        var engine = new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
+        var engine =
+            new DecisionEngine(new View { Self = Witness, Run = new("run"), IsHost = false, Started = clock.Now, Now = clock.Now }, null);
         var store = new MemoryJournalStore(new MemoryJournal());
         var parts = new QuorumParts(store, new Told(), new CommandGateway(), new ClusterReadModel(), _ => { }, _ => { }, time.GetUtcNow);
         var quorum = stage.Start(Props.Create(() => new QuorumActor(engine, parts, NullLogger.Instance)), "quorum");

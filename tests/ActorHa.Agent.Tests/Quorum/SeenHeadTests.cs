@@ -31,11 +31,12 @@ public sealed class SeenHeadTests
     {
         using var folder = new TempFolder();
         File.WriteAllText(Path.Combine(folder.Path, "seen-head"), "");
-        Assert.Contains(Path.Combine(folder.Path, "seen-head"), Assert.Throws<FormatException>(() => new SeenHead(folder.Path).Read()).Message, StringComparison.Ordinal);
+        Assert.Contains(Path.Combine(folder.Path, "seen-head"),
+            Assert.Throws<FormatException>(() => new SeenHead(folder.Path).Read()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_cannot_be_written_is_said_and_tried_again()
+    public async Task A_failed_write_of_the_seen_head_is_reported_and_retried()
     {
         using var folder = new TempFolder();
         var seen = new SeenHead(folder.Path, retry: TimeSpan.FromMilliseconds(20));

@@ -23,7 +23,7 @@ public sealed class FailoverCheckTests
     public FailoverCheckTests() => _check = new FailoverCheck(Self, new Looking(_lacks, _asked), _readModel, _time);
 
     [Fact]
-    public async Task Only_what_it_might_have_to_take_is_checked_and_seldom_while_all_is_there()
+    public async Task Only_vms_that_could_fail_over_here_are_checked_and_seldom_while_nothing_is_missing()
     {
         Runs("mail", Movable);
         Runs("pinned", Movable with { Failover = false });
@@ -40,7 +40,7 @@ public sealed class FailoverCheckTests
     }
 
     [Fact]
-    public async Task What_is_missing_twice_in_a_row_is_an_alarm_until_it_is_there_or_not_needed()
+    public async Task A_prerequisite_missing_twice_in_a_row_is_an_alarm_until_it_returns_or_is_not_needed()
     {
         Runs("mail", Movable);
         Runs("lists", Movable);

@@ -31,7 +31,7 @@ public sealed class GuestStateMonitorTests
 
     /// <summary>The cluster takes it for running: nothing else would tell.</summary>
     [Fact]
-    public void A_guest_that_stands_still_is_an_alarm_until_it_goes_on_or_is_gone()
+    public void A_halted_guest_is_an_alarm_until_it_resumes_or_exits()
     {
         Hears(VmNoticeKind.IoError);
         Assert.Empty(troubles.Alarms);
@@ -62,7 +62,7 @@ public sealed class GuestStateMonitorTests
 
     /// <summary>Its page's way out, stop and start, takes less time than lies between two searches.</summary>
     [Fact]
-    public void A_guest_that_was_started_anew_does_not_inherit_the_alarm()
+    public void A_restarted_guest_does_not_inherit_the_alarm()
     {
         Hears(VmNoticeKind.Stopped);
         troubles.Found([new(Mail, new Epoch(4), 8)]);

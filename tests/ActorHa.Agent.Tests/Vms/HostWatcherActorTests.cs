@@ -15,7 +15,7 @@ public sealed class HostWatcherActorTests
     private static readonly VmName Mail = new("mail");
 
     [Fact]
-    public async Task A_search_that_does_not_end_is_told_and_no_second_one_is_begun()
+    public async Task A_scan_that_hangs_is_reported_and_no_second_scan_begins()
     {
         var time = new FakeTimeProvider();
         await using var hypervisor = new Stuck();
@@ -81,7 +81,8 @@ public sealed class HostWatcherActorTests
         Assert.True((await supervisor.NextAsync<VmEnded>()).MayHaveMoved);
     }
 
-    private static async Task Searched(Stuck hypervisor, int times) => await Eventually.True(() => hypervisor.Searches == times, $"search {times}");
+    private static async Task Searched(Stuck hypervisor, int times) =>
+        await Eventually.True(() => hypervisor.Searches == times, $"search {times}");
 
     /// <summary>Its searches end when the test says so, its VMs never.</summary>
     private sealed class Stuck : IHypervisor
@@ -105,7 +106,8 @@ public sealed class HostWatcherActorTests
 
         public Task<StartAnswer> StartAsync(StartOrder order, CancellationToken cancel) => throw new NotSupportedException();
 
-        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) => Task.FromResult(new StopAnswer(vm, false, "it does not end"));
+        public Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel) =>
+            Task.FromResult(new StopAnswer(vm, false, "it does not end"));
 
         public ValueTask DisposeAsync()
         {

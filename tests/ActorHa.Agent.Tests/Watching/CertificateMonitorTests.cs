@@ -29,7 +29,7 @@ public sealed class CertificateMonitorTests : IDisposable
     private string[] Says() => [.. Watch().All.Select(a => a.Because.Split(':')[0])];
 
     [Fact]
-    public void It_is_told_thirty_days_before_or_at_a_third_of_a_shorter_life()
+    public void An_expiry_is_reported_thirty_days_ahead_or_at_a_third_of_a_shorter_validity()
     {
         var now = _time.GetUtcNow();
         _shown = new(now.AddDays(-335), now.AddDays(31));
@@ -43,7 +43,7 @@ public sealed class CertificateMonitorTests : IDisposable
     }
 
     [Fact]
-    public void After_it_the_reason_is_named()
+    public void An_expired_certificate_is_named_as_the_reason_for_silence()
     {
         Assert.Null(Watch().WhyNobodyAnswers);
         _shown = new(_time.GetUtcNow().AddDays(-9), _time.GetUtcNow().AddMinutes(-1));
@@ -53,14 +53,14 @@ public sealed class CertificateMonitorTests : IDisposable
     [Theory]
     [InlineData(1, false)]
     [InlineData(-1, true)]
-    public void No_tolerance_is_left_from_its_end_on(int minutesLeft, bool isSaid)
+    public void An_expired_certificate_leaves_no_fault_tolerance(int minutesLeft, bool isSaid)
     {
         _shown = new(_time.GetUtcNow().AddDays(-9), _time.GetUtcNow().AddMinutes(minutesLeft));
         Assert.Equal(isSaid, Watch().All.Any(a => a.Name == "no-tolerance"));
     }
 
     [Fact]
-    public void A_machine_that_boots_in_the_past_is_told_from_one_with_an_old_certificate()
+    public void A_clock_in_the_past_is_distinguished_from_an_expired_certificate()
     {
         var early = new FakeTimeProvider();
         var shown = new Dictionary<MemberName, CertificateTerm> { [Witness] = _shown };
@@ -73,7 +73,7 @@ public sealed class CertificateMonitorTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Of_two_authorities_the_one_counts_that_has_signed(bool isFirst)
+    public void Only_the_CA_that_signed_the_certificate_is_checked(bool isFirst)
     {
         using var ending = new TestPki(life: TimeSpan.FromHours(49));
         var (old, renewed) = (ending.Make(Self.Value, _time.GetUtcNow().AddMinutes(30)), _pki.Make(Self.Value));
@@ -89,6 +89,7 @@ public sealed class CertificateMonitorTests : IDisposable
     }
 
     [Fact]
-    public void Without_certificates_nothing_is_said() =>
-        Assert.Empty(new CertificateMonitor(Self, null, () => new Dictionary<MemberName, CertificateTerm> { [Witness] = _shown }, _time).All);
+    public void A_member_without_certificates_raises_no_certificate_alarm() =>
+        Assert.Empty(
+            new CertificateMonitor(Self, null, () => new Dictionary<MemberName, CertificateTerm> { [Witness] = _shown }, _time).All);
 }

@@ -59,7 +59,7 @@ public sealed class ChassisTrapsTests : IDisposable
     }
 
     [Fact]
-    public void Strangers_change_nothing()
+    public void Traps_from_other_addresses_are_ignored()
     {
         Assert.Equal(0, traps.Heard(IPAddress.Parse("192.0.2.99")));
         Assert.All(probes.Values, probe => Assert.Empty(probe.Told()));
@@ -99,7 +99,7 @@ public sealed class ChassisTrapsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_said_and_the_agent_goes_on()
+    public async Task A_trap_port_in_use_is_logged_and_the_agent_goes_on()
     {
         using var other = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         other.Bind(new IPEndPoint(IPAddress.Loopback, 0));

@@ -25,7 +25,7 @@ public sealed class DiskMonitorTests
     }
 
     [Fact]
-    public void What_is_left_is_told_once_for_each_disk_with_the_command_that_helps()
+    public void Low_space_is_reported_once_for_each_disk_with_a_helpful_command()
     {
         Assert.Null(Says(Disk(20_000, 1100)));
         Assert.Equal(
@@ -45,7 +45,7 @@ public sealed class DiskMonitorTests
     }
 
     [Fact]
-    public void A_disk_that_takes_no_write_is_told_at_the_next_look_though_the_kernel_calls_it_writable()
+    public void A_disk_that_refuses_writes_is_reported_although_it_is_mounted_writable()
     {
         using var folder = new TempFolder();
         var watch = new DiskMonitor(Self, [new(folder.Path, "the agent's state", true)], _ => Disk(20_000, 10_000));
@@ -62,7 +62,8 @@ public sealed class DiskMonitorTests
     [InlineData(1000, 200)]
     [InlineData(5000, 500)]
     [InlineData(1_000_000, 1024)]
-    public void A_tenth_is_needed_in_bounds(long total, long needed) => Assert.Equal(needed * MiB, DiskMonitor.Needed(total * MiB));
+    public void A_disk_needs_a_tenth_of_its_size_free_within_bounds(long total, long needed) =>
+        Assert.Equal(needed * MiB, DiskMonitor.Needed(total * MiB));
 
     [NeedsFact("mount umount", root: true)]
     [Trait("Needs", "root")]

@@ -27,7 +27,7 @@ public sealed class EtcdHealthMonitorTests
     }
 
     [Fact]
-    public async Task Who_has_not_answered_for_half_a_minute_is_told_until_he_answers()
+    public async Task A_voter_that_is_silent_for_half_a_minute_is_reported_until_it_answers()
     {
         var (time, probe) = (new FakeTimeProvider(), new Probe { Away = W });
         var sight = new EtcdHealthMonitor(probe, [A, W], time);

@@ -15,7 +15,7 @@ public sealed class NodeWatcherTests
     private static readonly TimeSpan LookAfter = new Timers().LookAfter;
 
     [Fact]
-    public async Task It_looks_when_a_beat_may_be_missing_not_before_and_not_later()
+    public async Task The_watcher_wakes_exactly_when_a_heartbeat_may_be_missing()
     {
         using var stage = new WatcherStage(asksPower: true);
         await stage.LaterAsync(LookAfter / 2);
@@ -30,7 +30,7 @@ public sealed class NodeWatcherTests
     }
 
     [Fact]
-    public async Task One_that_does_not_ask_the_power_still_tells_the_fencer_every_sign_of_life()
+    public async Task A_watcher_that_reads_no_power_still_tells_the_fencer_every_sign_of_life()
     {
         using var stage = new WatcherStage(asksPower: false);
         await stage.LaterAsync(TimeSpan.Zero);
@@ -54,7 +54,7 @@ public sealed class NodeWatcherTests
     }
 
     [Fact]
-    public async Task A_host_without_power_is_not_waited_for_so_long()
+    public async Task The_probe_of_a_host_without_power_times_out_early()
     {
         using var stage = new WatcherStage(asksPower: true) { AnswersAfter = TimeSpan.MaxValue };
         await stage.VerdictsAsync(LookAfter);

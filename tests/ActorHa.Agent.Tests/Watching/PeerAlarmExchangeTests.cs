@@ -18,7 +18,7 @@ public sealed class PeerAlarmExchangeTests
     private static Dictionary<MemberName, ReadOnlyMemory<byte>> Pulse(MemberName member, byte[] pulse) => new() { [member] = pulse };
 
     [Fact]
-    public void Every_member_says_it_until_it_is_over()
+    public void Every_member_shows_a_peers_alarm_until_it_ends()
     {
         var (here, there) = (Notes(Own), Notes(Other));
         here.Read(Pulse(Other, there.Write(new Instant(1))));
@@ -81,7 +81,7 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
-    public void A_pulse_that_stays_the_same_is_a_dead_members()
+    public void Alarms_in_a_quorum_probe_that_no_longer_changes_expire()
     {
         var (here, pulse) = (Notes(Own), Notes(Other).Write(new Instant(1)));
         here.Read(Pulse(Other, pulse));
@@ -96,7 +96,7 @@ public sealed class PeerAlarmExchangeTests
     [InlineData("12345678")]
     [InlineData("12345678[{\"name\":null},null]")]
     [InlineData("12345678{\"newer\":true}")]
-    public void What_another_version_writes_does_no_harm(string pulse)
+    public void A_quorum_probe_of_another_version_does_no_harm(string pulse)
     {
         var here = Notes(Own);
         here.Read(Pulse(Other, Encoding.UTF8.GetBytes(pulse)));
@@ -104,7 +104,7 @@ public sealed class PeerAlarmExchangeTests
     }
 
     [Fact]
-    public void What_a_member_says_is_bounded()
+    public void The_size_of_a_quorum_probe_is_bounded()
     {
         for (var i = 0; i < 1000; i++) _trouble.Add(new("disk-full", new string('x', 10_000)));
         Assert.InRange(Notes(Other).Write(new Instant(1)).Length, 100, 4096);
