@@ -20,10 +20,7 @@ internal sealed record VmSetting(string Key, ProxmoxValue Value, bool IsPending)
 /// </summary>
 internal sealed class VmFile
 {
-    private const long DefaultMemoryMb = 512;
-    private readonly Dictionary<string, string> _now = [];
-    private readonly Dictionary<string, string> _next = [];
-    private readonly List<ProxmoxVmLine> _lines = [];
+    private readonly ProxmoxVmSettings _settings;
 
     /// <summary>Parses a configuration.</summary>
     /// <param name="node">The node whose directory has the file, and which so owns the VM.</param>
@@ -31,13 +28,7 @@ internal sealed class VmFile
     internal VmFile(MemberName node, string text)
     {
         Node = node;
-        foreach (var line in ProxmoxVmLine.Read(text).Where(l => l.Section != ProxmoxVmSection.Other))
-        {
-            var isPending = line.Section == ProxmoxVmSection.Pending;
-            HasPending |= isPending;
-            if (line.Key is { } key) (isPending ? _next : _now)[key] = line.Value;
-            _lines.Add(line);
-        }
+        _settings = new(ProxmoxVmLine.Read(text));
     }
 
     /// <summary>The node whose directory has the file.</summary>
@@ -47,13 +38,14 @@ internal sealed class VmFile
 
     /// <summary>See <see cref="ContainerTies"/>.</summary>
     internal IEnumerable<string> Ties(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
-        _lines.Select(line => ContainerTies.Of(line, storages.Values)).OfType<string>().Distinct();
+        _settings.Lines.Select(line => ContainerTies.Of(line, storages.Values)).OfType<string>().Distinct();
 
     /// <summary>The settings that Proxmox passes to LXC unchanged. Their keys can repeat.</summary>
-    internal IEnumerable<ProxmoxVmLine> RawSettings => _lines.Where(line => line.Key?.StartsWith("lxc.", StringComparison.Ordinal) == true);
+    internal IEnumerable<ProxmoxVmLine> RawSettings =>
+        _settings.Lines.Where(line => line.Key?.StartsWith("lxc.", StringComparison.Ordinal) == true);
 
     /// <summary>The paths of the host that those settings mount.</summary>
-    internal IEnumerable<LxcMountEntry> MountEntries => _lines.Select(LxcMountEntry.Of).OfType<LxcMountEntry>();
+    internal IEnumerable<LxcMountEntry> MountEntries => _settings.Lines.Select(LxcMountEntry.Of).OfType<LxcMountEntry>();
 
     /// <summary>The raw mounts that are folders of a shared storage, and that the container writes to.</summary>
     internal IEnumerable<string> SharedEntries(IReadOnlyDictionary<string, ProxmoxStorage> storages) =>
@@ -63,7 +55,7 @@ internal sealed class VmFile
     internal IEnumerable<Drive> Folders => AllDrives.Where(drive => drive.IsFolder && !drive.Value.Is("ro"));
 
     /// <summary>The kind of task that has locked the VM, perhaps on a node that has died since; null = no lock.</summary>
-    internal string? Lock => _now.GetValueOrDefault("lock");
+    internal string? Lock => Value("lock");
 
     /// <summary>See <see cref="ProxmoxIdentity"/>.</summary>
     internal string? Identity => ProxmoxIdentity.Of(Value);
@@ -72,72 +64,76 @@ internal sealed class VmFile
     internal bool IsMigrating => Lock == "migrate";
 
     /// <summary>Its next start loads saved memory.</summary>
-    internal bool HasSavedMemory => _now.ContainsKey("vmstate");
+    internal bool HasSavedMemory => _settings.Current.ContainsKey("vmstate");
 
     /// <summary>Its memory was saved completely.</summary>
     internal bool IsHibernated => HasSavedMemory && Lock == "suspended";
 
     /// <summary>The drives that it has now or gets at its next start.</summary>
     internal IEnumerable<Drive> AllDrives =>
-        Numbered(_now, false, Drive.Kinds).Concat(Numbered(_next, true, Drive.Kinds)).Select(s => new Drive(s)).DistinctBy(d => d.Identity);
+        Numbered(isPending: false, Drive.Kinds)
+            .Concat(Numbered(isPending: true, Drive.Kinds)).Select(s => new Drive(s)).DistinctBy(d => d.Identity);
 
     /// <summary>The drives that its next start opens.</summary>
     internal IEnumerable<Drive> NextDrives => Next(Drive.Kinds).Select(s => new Drive(s));
 
     /// <summary>Whether the VM is a template, which is only cloned and never runs.</summary>
-    internal bool IsTemplate => _now.GetValueOrDefault("template") == "1";
+    internal bool IsTemplate => Value("template") == "1";
 
     /// <summary>Its node starts it at boot.</summary>
-    internal bool StartsAtBoot => _now.GetValueOrDefault("onboot") == "1";
+    internal bool StartsAtBoot => Value("onboot") == "1";
 
-    internal string[] Tags => ProxmoxValue.List(_now.GetValueOrDefault("tags", ""));
+    internal string[] Tags => ProxmoxValue.List(Value("tags") ?? "");
 
     /// <summary>Changes wait for its next start.</summary>
-    private bool HasPending { get; }
+    private bool HasPending => _settings.FirstPendingLine is not null;
 
     /// <summary>
     /// Whether the VM may start while its configuration is still in another node's directory. It may not if the start has to write to the
     /// file (pending changes, saved memory, a lock), or if it would reconnect a network card with <c>link_down</c>.
     /// </summary>
     internal bool MayStartInPlace =>
-        DriverCapabilities.Of(Kind.Driver).StartsInPlace && !HasPending && Lock is null && !HasSavedMemory && !_now.Any(IsPulledCable);
+        DriverCapabilities.Of(Kind.Driver).StartsInPlace && !HasPending && Lock is null && !HasSavedMemory
+        && !_settings.Current.Any(IsPulledCable);
 
     /// <summary>
     /// The memory that the guest needs on a host, in MiB, including its process's overhead. Ballooning is ignored, because it is not
     /// reliable. With a pending change, the larger value counts.
     /// </summary>
-    internal long MemoryMb => Kind.HostMemoryMb(Math.Max(Memory(_now) ?? DefaultMemoryMb, Memory(_next) ?? 0));
+    internal long MemoryMb => Kind.HostMemoryMb(
+        Math.Max(Memory(Value("memory")) ?? ProxmoxVmSettings.DefaultMemoryMb, Memory(_settings.PendingValue("memory")) ?? 0));
 
     /// <summary>Whether the VM has a tag. Case is ignored, as Proxmox does by default.</summary>
     internal bool HasTag(string tag) => Tags.Contains(tag, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The numbered settings of these kinds that its running process has.</summary>
-    internal IEnumerable<VmSetting> Now(params string[] kinds) => Numbered(_now, false, kinds);
+    internal IEnumerable<VmSetting> Now(params string[] kinds) => Numbered(isPending: false, kinds);
 
     /// <summary>A setting of its running process; null where there is none.</summary>
-    internal string? Value(string key) => _now.GetValueOrDefault(key);
+    internal string? Value(string key) => _settings.Value(key);
 
     /// <summary>The numbered settings of these kinds as its next start has them, with the pending changes applied.</summary>
     internal IEnumerable<VmSetting> Next(params string[] kinds) =>
-        Numbered(_now, false, kinds).Where(s => !_next.ContainsKey(s.Key) && !IsDeleted(s.Key)).Concat(Numbered(_next, true, kinds));
+        Numbered(isPending: false, kinds).Where(s => !_settings.Pending.ContainsKey(s.Key) && !IsDeleted(s.Key))
+            .Concat(Numbered(isPending: true, kinds));
 
     /// <summary>A setting as its next start has it; null where there is none.</summary>
-    internal string? NextValue(string key) => _next.GetValueOrDefault(key) ?? (IsDeleted(key) ? null : _now.GetValueOrDefault(key));
+    internal string? NextValue(string key) => _settings.PendingValue(key) ?? (IsDeleted(key) ? null : Value(key));
 
     /// <summary>A forced deletion is written <c>!scsi1</c>.</summary>
-    private bool IsDeleted(string key) => ProxmoxValue.List(_next.GetValueOrDefault("delete", "")).Any(k => k.TrimStart('!') == key);
+    private bool IsDeleted(string key) => ProxmoxValue.List(_settings.PendingValue("delete") ?? "").Any(k => k.TrimStart('!') == key);
 
-    private static IEnumerable<VmSetting> Numbered(Dictionary<string, string> section, bool isPending, string[] kinds) => section
+    private IEnumerable<VmSetting> Numbered(bool isPending, string[] kinds) => (isPending ? _settings.Pending : _settings.Current)
         .Where(s => s.Key.TrimEnd([.. "0123456789"]) is var kind && (kind != s.Key || kind == "rootfs") && kinds.Contains(kind))
-        .Select(s => new VmSetting(s.Key, new ProxmoxValue(s.Value), isPending));
+        .Select(s => new VmSetting(s.Key, new ProxmoxValue(s.Value.Value), isPending));
 
-    private static bool IsPulledCable(KeyValuePair<string, string> entry) =>
-        entry.Key.StartsWith("net", StringComparison.Ordinal) && entry.Value.Split(',').Contains("link_down=1");
+    private static bool IsPulledCable(KeyValuePair<string, ProxmoxVmLine> entry) =>
+        entry.Key.StartsWith("net", StringComparison.Ordinal) && entry.Value.Value.Split(',').Contains("link_down=1");
 
     /// <summary><c>2048</c>, or <c>current=2048</c>.</summary>
-    private static long? Memory(Dictionary<string, string> section)
+    private static long? Memory(string? text)
     {
-        if (!section.TryGetValue("memory", out var text)) return null;
+        if (text is null) return null;
         var number = text.Split(',')[0].Split('=')[^1];
         return long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var mb) && mb <= int.MaxValue ? mb : null;
     }
