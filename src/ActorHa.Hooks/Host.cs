@@ -9,7 +9,7 @@ namespace ActorHa.Hooks;
 public sealed record Host(string Root, Func<string, IReadOnlyList<string>, string?> Run)
 {
     /// <summary>A write to a cluster's file system may stand still for seconds after a death; nothing of ours waits longer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>This machine.</summary>
     public static Host This { get; } = new("", RunProgram);
@@ -19,20 +19,15 @@ public sealed record Host(string Root, Func<string, IReadOnlyList<string>, strin
 
     private static string? RunProgram(string program, IReadOnlyList<string> arguments)
     {
-        var how = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
+        var runner = new ProcessRunner(ProgramTimeout) { KillsProcessTree = true, WaitsForOutput = false };
         try
         {
-            using var process = Process.Start(how)!;
-            var said = Task.WhenAll(process.StandardError.ReadToEndAsync(), process.StandardOutput.ReadToEndAsync());
-            if (!process.WaitForExit(Patience))
-            {
-                process.Kill(entireProcessTree: true);
-                return $"{program} did not exit within {Patience.TotalSeconds:0} s";
-            }
-
-            if (process.ExitCode == 0) return null;
-            var words = said.Wait(TimeSpan.FromSeconds(1)) ? string.Join(' ', said.Result).Trim() : "";
-            return words.Length > 0 ? words : $"{program} exited with code {process.ExitCode}";
+            var run = runner.Run(new ProcessStartInfo(program, arguments) { RedirectStandardError = true });
+            if (run.ExitCode is null) return $"{program} did not exit within {ProgramTimeout.TotalSeconds:0} s";
+            if (run.ExitCode == 0) return null;
+            var isOutputClosed = Task.WaitAll([run.Errors, run.Output], TimeSpan.FromSeconds(1));
+            var message = isOutputClosed ? $"{run.ReadErrors()} {run.ReadOutput()}".Trim() : "";
+            return message.Length > 0 ? message : $"{program} exited with code {run.ExitCode}";
         }
         catch (Win32Exception e)
         {

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Text;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors;
@@ -51,23 +50,11 @@ internal class StorageSystem
     public virtual ProgramResult Run(TimeSpan timeout, string[] words, params (string Name, string Value)[] variables)
     {
         var program = Programs.OnPath(words[0]) ?? throw new IOException($"{words[0]} is not installed");
-        var start = new ProcessStartInfo(program, words[1..])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment.Clear();
-        start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        foreach (var (name, value) in variables) start.Environment[name] = value;
+        var runner = new ProcessRunner(timeout) { MaxOutputBytes = MaxOutput, MaxErrorBytes = MaxOutput, KillsProcessTree = true };
         try
         {
-            using var process = Process.Start(start)!;
-            process.StandardInput.Close();
-            var (output, errors) = (ReadAsync(process.StandardOutput), ReadAsync(process.StandardError));
-            if (Task.WhenAll(output, errors, process.WaitForExitAsync()).Wait(timeout))
-                return new(process.ExitCode, output.Result, errors.Result);
-            process.Kill(entireProcessTree: true);
+            var run = runner.Run(ProcessRunner.Isolated(program, words[1..], variables));
+            if (run.ExitCode is { } exitCode) return new(exitCode, run.ReadOutput(), run.ReadErrors());
             throw new StorageTimeoutException($"{Path.GetFileName(program)} has not ended within {Spans.Of(timeout)}");
         }
         catch (Win32Exception e)
@@ -83,14 +70,6 @@ internal class StorageSystem
         if (Read($"/sys/class/block/{name}/dev") is not null) return name;
         if (Path.GetDirectoryName(device) != "/dev/mapper") return null;
         return List("/sys/class/block").FirstOrDefault(other => Read($"/sys/class/block/{other}/dm/name") == name);
-    }
-
-    private static async Task<string> ReadAsync(StreamReader stream)
-    {
-        var (text, buffer) = (new StringBuilder(), new char[4096]);
-        while (await stream.ReadAsync(buffer) is > 0 and var count)
-            if (text.Length < MaxOutput) text.Append(buffer, 0, count);
-        return text.ToString();
     }
 }
 
