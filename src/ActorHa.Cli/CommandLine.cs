@@ -3,6 +3,7 @@ using System.CommandLine.Completions;
 using ActorHa.Cli.Commands;
 using ActorHa.Cli.Procedures;
 using ActorHa.Hocon;
+using ActorHa.Import;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli;
@@ -262,7 +263,7 @@ public sealed class CommandLine
         {
             NoAnswerException e => (ExitCodes.NoAnswer, e.Message),
             ProcedureException e => (ExitCodes.Refused, Terminal.Plain(e.Message)),
-            BadRequestException e => (ExitCodes.Bad, e.Message),
+            BadRequestException or InvalidChangeException => (ExitCodes.Bad, failure.Message),
             IOException { HResult: BrokenPipe } => (ExitCodes.Ok, ""), // head, grep -m1: who reads has seen enough
             // A full disk, a closed output.
             IOException or UnauthorizedAccessException => (ExitCodes.NoAnswer,

@@ -1,3 +1,5 @@
+using ActorHa.Import;
+
 namespace ActorHa.Cli;
 
 /// <summary>What the exit code says, for scripts. Also in --help and in docs/operate.md.</summary>
@@ -43,4 +45,11 @@ public static class ExitCodes
              watchdog: the change takes effect after a reboot
              doctor: there is a finding
         """;
+
+    internal static int Of(ConfigChangeOutcome outcome) => outcome switch
+    {
+        ConfigChangeOutcome.Done => Ok,
+        ConfigChangeOutcome.Refused => Refused,
+        _ => Bad,
+    };
 }

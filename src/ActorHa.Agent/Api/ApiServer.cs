@@ -18,6 +18,7 @@ public sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly string _socket;
+    private readonly Dictionary<string, Func<object, Task<CommandResult>>> _commandHandlers = [];
 
     /// <summary>Builds the server without listening yet.</summary>
     public ApiServer(
@@ -59,6 +60,9 @@ public sealed class ApiServer : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await _app.DisposeAsync();
 
+    /// <summary>Issues a command from inside the agent, as if its body had been posted to this path.</summary>
+    internal Task<CommandResult> IssueAsync(string path, object body) => _commandHandlers[path](body);
+
     private void Map(string cluster, StatusPage page, ClusterReadModel readModel, CommandGateway gateway, HistoryQueryService history)
     {
         _app.MapGet(ApiContract.Status, () => Json(page.Page()));
@@ -74,13 +78,14 @@ public sealed class ApiServer : IAsyncDisposable
         foreach (var (path, type) in parser.Routes)
         {
             Take(ApiContract.Preview + path, type, body => Task.FromResult(CommandPreview.Of(readModel, parser.Convert(path, body))));
-            Take(path, type, body =>
+            _commandHandlers[path] = body =>
             {
                 var command = parser.Convert(path, body);
                 if (command is DrillWatchdog && VoteMissing(page) is { } refusal) return Task.FromResult(refusal);
                 if (Give is not { } give) return gateway.IssueAsync(command);
                 return give(path, JsonSerializer.Serialize(body, type, ApiContract.Json), command);
-            });
+            };
+            Take(path, type, _commandHandlers[path]);
         }
     }
 

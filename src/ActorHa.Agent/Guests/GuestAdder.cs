@@ -48,7 +48,7 @@ public sealed class GuestAdder(MemberName self, Func<GuestAddRequested, Task<str
         }
     }
 
-    /// <summary>One at a time, because each starts a program.</summary>
+    /// <summary>Adds one guest at a time, because an import uses the agent's small heap.</summary>
     private async Task<GuestAddAnswered> AnswerAsync(GuestAddRequested request)
     {
         if (Interlocked.Exchange(ref _isAdding, 1) == 1) return new($"{self} is adding another guest: try again in a moment");

@@ -1,10 +1,8 @@
 using ActorHa.Agent.Api;
 using ActorHa.Agent.Forecasting;
 using ActorHa.Agent.Modules;
-using ActorHa.Agent.Os;
 using ActorHa.Core;
 using ActorHa.Drivers.Hypervisors.Libvirt;
-using ActorHa.Hooks;
 using ActorHa.Ports;
 using ActorHa.Ports.Api;
 
@@ -18,6 +16,9 @@ public sealed class GuestModule
     private readonly AgentContext _agent;
     private readonly ForecastModule _forecasts;
     private readonly GuestFileForwarder _files;
+
+    /// <summary>Set by <see cref="Map"/>, before the jobs and the management cluster start.</summary>
+    private GuestAddRunner? _runner;
 
     /// <summary>Registers the module.</summary>
     public GuestModule(AgentContext agent, ForecastModule forecasts)
@@ -49,12 +50,17 @@ public sealed class GuestModule
     /// <summary>Adds the routes.</summary>
     public void Map(ApiServer server, StatusPage status)
     {
-        server.Show(ApiContract.Guests, async () =>
+        server.Show(ApiContract.Guests, ListAsync);
+        server.Show(ApiContract.GuestFiles, async query => await FilesAsync(new($"{query["host"]}"), $"{query["key"]}"));
+        _runner = new GuestAddRunner(new(Config, () => status.Page(), ListAsync, FilesAsync, ApplyAsync), AddWithin);
+
+        Task<CommandResult> ApplyAsync(ApplyConfigCommand command) => server.IssueAsync(ApiContract.ConfigApply, command);
+
+        async Task<GuestListDto> ListAsync()
         {
             var forecast = await _forecasts.AnswerAsync();
             return _agent.ReadModel.Now is { } now ? GuestListMapper.Of(now.State, status.Page().Vms, forecast) : new([]);
-        });
-        server.Show(ApiContract.GuestFiles, async query => await FilesAsync(new($"{query["host"]}"), $"{query["key"]}"));
+        }
     }
 
     private Task<GuestFilesDto> FilesAsync(MemberName host, string key)
@@ -71,16 +77,12 @@ public sealed class GuestModule
             : $"{self} has no unprotected guest of this name";
     }
 
-    /// <summary>By the command that people use, so that there is one import with one set of checks.</summary>
-    private async Task<string?> AddAsync(IReadOnlyList<string> keys, string by, CancellationToken stop)
+    private Task<string?> AddAsync(IReadOnlyList<string> keys, string by, CancellationToken stop) =>
+        (_runner ?? throw new InvalidOperationException("the routes have not been mapped")).AddAsync(keys, by, stop);
+
+    private ConfigDto Config()
     {
-        string[] command = [.. HookSettings.InstalledCommand(), "--socket", _agent.Settings.ApiSocket, "vm", "add", "--yes", .. keys];
-        using var process = UserProgram.Start(command, [("USER", by)]);
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(AddWithin);
-        await using var kill = timeout.Token.Register(process.Kill);
-        var error = UserProgram.BeginningAsync(process.StandardError.BaseStream, stop);
-        await Task.WhenAll(error, UserProgram.BeginningAsync(process.StandardOutput.BaseStream, stop), process.WaitForExitAsync(stop));
-        return process.ExitCode == 0 ? null : await error;
+        var state = _agent.ReadModel.Now?.State ?? throw new InvalidOperationException("the journal has not been read yet");
+        return new(state.ConfigNumber, state.ConfigSha256, state.ConfigText);
     }
 }

@@ -6,13 +6,13 @@ namespace ActorHa.Agent.Guests;
 
 /// <summary>Adds this host's guests that are tagged, or that the policy <c>new-guests</c> protects.</summary>
 /// <param name="known">What the decision loop knows.</param>
-/// <param name="add">Runs <c>actorha vm add</c> for these keys in this operator's name; returns why it failed, or null.</param>
+/// <param name="add">Adds the guests with these keys in this operator's name; returns why it failed, or null.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Log.</param>
 public sealed partial class NewGuestJob(
     Func<Snapshot?> known, Func<IReadOnlyList<string>, string, CancellationToken, Task<string?>> add, TimeProvider time, ILogger log)
 {
-    /// <summary>Keeps the command line short.</summary>
+    /// <summary>Limits the memory and the time that one import takes.</summary>
     private const int MaxAtOnce = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);

@@ -17,13 +17,9 @@ public static class HostShutdown
         if (!Directory.Exists("/run/systemd/system")) return false;
         try
         {
-            using var ask = Process.Start(new ProcessStartInfo("systemctl", "is-system-running") { RedirectStandardOutput = true });
-            if (ask is null) return false;
-            // It asks process 1, which may be busy; our time to stop is running.
-            var answer = ask.StandardOutput.ReadToEndAsync();
-            if (answer.Wait(TimeLimit)) return answer.Result.Trim() == "stopping";
-            ask.Kill();
-            return false;
+            // systemctl asks process 1, which may be busy, while the agent's time to stop is running out.
+            var run = new ProcessRunner(TimeLimit).Run(new ProcessStartInfo("systemctl", "is-system-running"));
+            return run.ExitCode is not null && run.ReadOutput().Trim() == "stopping";
         }
         catch (System.ComponentModel.Win32Exception)
         {

@@ -28,15 +28,13 @@ internal static class HostProgram
     {
         try
         {
-            using var process = UserProgram.Start(words, []);
-            using var output = new MemoryStream();
-            var errors = UserProgram.BeginningAsync(process.StandardError.BaseStream, CancellationToken.None);
-            if (!Task.WaitAll([errors, process.StandardOutput.BaseStream.CopyToAsync(output), process.WaitForExitAsync()], Timeout))
+            var run = new ProcessRunner(Timeout) { MaxErrorBytes = UserProgram.MaxExcerptBytes }.Run(UserProgram.StartInfo(words, []));
+            return run.ExitCode switch
             {
-                process.Kill();
-                throw new IOException($"{words[0]} did not exit within {Timeout.TotalSeconds:0} s");
-            }
-            return process.ExitCode == 0 ? output.ToArray() : throw new IOException($"{words[0]} has failed: {errors.Result}");
+                0 => run.Output.Result,
+                null => throw new IOException($"{words[0]} did not exit within {Timeout.TotalSeconds:0} s"),
+                _ => throw new IOException($"{words[0]} has failed: {UserProgram.Excerpt(run.Errors.Result)}"),
+            };
         }
         catch (Win32Exception e)
         {

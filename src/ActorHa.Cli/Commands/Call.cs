@@ -1,3 +1,4 @@
+using ActorHa.Import;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
@@ -36,17 +37,14 @@ internal sealed record Call(Terminal Terminal, AgentClient Agent, CancellationTo
     public async Task<int> TellAsync(CommandResult result)
     {
         if (!result.Accepted) return await RefuseAsync(result);
-        var entry = result.Index is { } index ? $" (#{index})" : "";
-        await Terminal.Out.WriteLineAsync($"accepted{By(result)}{entry}: {Terminal.Plain(result.Because)}");
+        await Terminal.Out.WriteLineAsync(CommandResultText.Accepted(result));
         return ExitCodes.Ok;
     }
 
     /// <summary>Says who refused it and why.</summary>
     public async Task<int> RefuseAsync(CommandResult result)
     {
-        await Terminal.Error.WriteLineAsync($"refused{By(result)}: {Terminal.Plain(result.Because)}");
+        await Terminal.Error.WriteLineAsync(CommandResultText.Refused(result));
         return ExitCodes.Refused;
     }
-
-    private static string By(CommandResult result) => result.DecidedBy is { } other ? $" by {Terminal.Plain(other)}" : "";
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
-using ActorHa.Cli.Import;
 using ActorHa.Hocon;
+using ActorHa.Import;
 
 namespace ActorHa.Cli.Commands;
 

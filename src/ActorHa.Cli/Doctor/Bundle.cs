@@ -23,7 +23,7 @@ internal static partial class Bundle
         {
             ["findings.json"] = JsonSerializer.Serialize(findings, DoctorJson.Default.IReadOnlyListFindingDto),
             ["system.txt"] = $"actorha {Readers.Today}\n{System.Runtime.InteropServices.RuntimeInformation.OSDescription}\n",
-            ["services.log"] = await LogAsync(call),
+            ["services.log"] = ReadLog(call),
         };
         foreach (var own in new[] { files.Member, files.Peers, files.At("etcd.env") }.Where(File.Exists))
             parts[Path.GetFileName(own)] = await File.ReadAllTextAsync(own, call.Cancel);
@@ -62,15 +62,14 @@ internal static partial class Bundle
         }
     }
 
-    private static async Task<string> LogAsync(Call call)
+    private static string ReadLog(Call call)
     {
         var program = call.Terminal.Host.At("/usr/bin/journalctl");
         if (!File.Exists(program)) return "journalctl is not installed\n";
         string[] arguments = ["--no-pager", "--utc", "--lines=5000", "--unit=actorha-agent", "--unit=actorha-etcd"];
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
-        var text = process.StandardOutput.ReadToEndAsync(call.Cancel);
-        if (await Task.WhenAny(text, Task.Delay(LogTimeout, call.Cancel)) != text) process.Kill();
-        return await text;
+        var run = new ProcessRunner(LogTimeout).Run(new ProcessStartInfo(program, arguments), call.Cancel);
+        call.Cancel.ThrowIfCancellationRequested();
+        return run.ReadOutput();
     }
 
     /// <summary>A value after a name such as <c>passwd=</c> in a VM's definition: quoted in any of the usual ways, or bare.</summary>

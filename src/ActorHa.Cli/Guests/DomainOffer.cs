@@ -1,7 +1,7 @@
 using ActorHa.Cli.Commands;
-using ActorHa.Cli.Import;
 using ActorHa.Configuration;
 using ActorHa.Core;
+using ActorHa.Import;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Guests;
@@ -19,7 +19,8 @@ internal static class DomainOffer
         if (!Directory.Exists(folder)) return;
         try
         {
-            var (current, known) = (await CurrentConfig.GetAsync(call), await GuestList.GetAsync(call));
+            var session = new TerminalOperatorSession(call);
+            var (current, known) = (await CurrentConfig.GetAsync(session), await GuestList.GetAsync(call));
             var taken = known.Where(guest => guest.Managed).Select(guest => guest.Key).ToHashSet();
             var found = LibvirtFolder.Definitions(folder).Select(file => Read(call, file))
                 .Where(each => !NewGuests.IsIgnored(current.Config, each.Guest) && !taken.Contains(NewGuests.IgnoreEntry(each.Guest)))
@@ -27,13 +28,15 @@ internal static class DomainOffer
             if (found.Count == 0) return;
             var names = UnprotectedGuests.List([.. found.Keys.Select(guest => guest.Name)]);
             call.Terminal.Out.WriteLine(Terminal.Plain($"This host has unprotected domains: {names}."));
-            var add = new AddGuests(call, yes: false) { AlwaysAsks = true };
+            var add = new AddGuests(session) { AlwaysAsks = true };
             List<ListedGuestDto> running = [.. found.Keys.Where(guest => guest.Running)];
             var isOffered = call.Terminal.InputIsTerminal && running.Count > 0;
-            var isAdded = isOffered && await add.AddAsync(current, known, running, guest => Task.FromResult(found[guest])) == 0;
+            var isAdded = isOffered
+                && await add.AddAsync(current, known, running, guest => Task.FromResult(found[guest])) == ConfigChangeOutcome.Done;
             if (isAdded && running.Count == found.Count) return;
         }
-        catch (Exception e) when (e is BadRequestException or Hocon.HoconException or IOException or UnauthorizedAccessException)
+        catch (Exception e)
+            when (e is BadRequestException or InvalidChangeException or Hocon.HoconException or IOException or UnauthorizedAccessException)
         {
             call.Terminal.Error.WriteLine(Terminal.Plain($"warning: this host's domains were not added: {e.Message}"));
         }

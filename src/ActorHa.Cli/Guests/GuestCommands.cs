@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
+using ActorHa.Import;
 using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Guests;
@@ -24,7 +25,7 @@ internal static class GuestCommands
         {
             if (result.GetValue(all) == result.GetValue(added) is [_, ..]) result.AddError("name the guests, or use --all");
         });
-        act(add, (call, parsed) => new AddGuests(call, parsed.GetValue(sure)).RunAsync(parsed.GetValue(added) ?? []));
+        act(add, (call, parsed) => AddAsync(call, parsed.GetValue(added) ?? [], parsed.GetValue(sure)));
 
         var (released, yes) = (Several(ArgumentArity.OneOrMore), Yes());
         var release = new Command("release", "Give VMs back to their hypervisors, still running, and ignore them") { released, yes };
@@ -49,10 +50,13 @@ internal static class GuestCommands
         static Option<bool> Yes() => new("--yes") { Description = "Do not ask for confirmation" };
     }
 
+    private static async Task<int> AddAsync(Call call, string[] words, bool yes) =>
+        ExitCodes.Of(await new AddGuests(new TerminalOperatorSession(call, yes)).RunAsync(words));
+
     private static async Task<int> ReleaseAsync(Call call, string[] words, bool yes)
     {
-        var current = await CurrentConfig.GetAsync(call);
-        var guests = GuestList.Named(await GuestList.GetAsync(call), words, managed: true);
+        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
+        var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: true);
         if (guests.Find(guest => !guest.Managed) is { } other) return await call.RefuseAsync(new(false, $"{other.Name} is not managed"));
         foreach (var bare in guests.Where(guest => !yes && !Core.DriverCapabilities.Of(guest.Driver).HasOtherStarters))
             if (!call.Terminal.Confirm($"{bare.Name} has no hypervisor that could start it again. Release it?")) return ExitCodes.Bad;
@@ -60,8 +64,8 @@ internal static class GuestCommands
         var text = ConfigEdits.SetIgnored(
             ConfigEdits.RemoveVms(current.Text, names), current.Config.Ignored.Union(guests.Select(g => g.Key)));
         var result = await current.ReplaceAsync(text, command => command with { Release = names });
-        if (result == ExitCodes.Ok) await AwaitDefinitionsAsync(call, names);
-        return result;
+        if (result == ConfigChangeOutcome.Done) await AwaitDefinitionsAsync(call, names);
+        return ExitCodes.Of(result);
     }
 
     /// <summary>Until then, a guest that shuts down would be missing from its hypervisor.</summary>
@@ -82,17 +86,18 @@ internal static class GuestCommands
 
     private static async Task<int> IgnoreAsync(Call call, string[] words)
     {
-        var current = await CurrentConfig.GetAsync(call);
-        var guests = GuestList.Named(await GuestList.GetAsync(call), words, managed: false);
+        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
+        var guests = GuestLookup.Named(await GuestList.GetAsync(call), words, managed: false);
         if (guests.Find(guest => guest.Managed) is { } managed)
             return await call.RefuseAsync(new(false, $"{managed.Name} is managed: actorha vm release {managed.Name} gives it back"));
-        return await current.ReplaceAsync(ConfigEdits.SetIgnored(current.Text, current.Config.Ignored.Union(guests.Select(g => g.Key))));
+        var text = ConfigEdits.SetIgnored(current.Text, current.Config.Ignored.Union(guests.Select(g => g.Key)));
+        return ExitCodes.Of(await current.ReplaceAsync(text));
     }
 
     private static async Task<int> SetAsync(Call call, string word, string[] settings)
     {
-        var current = await CurrentConfig.GetAsync(call);
-        var guest = GuestList.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
+        var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
+        var guest = GuestLookup.Named(await GuestList.GetAsync(call), [word], managed: true)[0];
         if (!guest.Managed) return await call.RefuseAsync(new(false, $"{guest.Name} is not managed: run actorha vm add first"));
         return await KeySettings.ApplyAsync(current, settings, (text, key, value) => ConfigEdits.SetVmKey(text, guest.Name, key, value));
     }

@@ -6,7 +6,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Guests;
 
-/// <summary><c>actorha vm list</c>, and which guests a command's words name.</summary>
+/// <summary>Fetches and prints the list of guests, for <c>actorha vm list</c> and other commands.</summary>
 internal static class GuestList
 {
     private static readonly JsonSerializerOptions Indented = new(ApiContract.Json) { WriteIndented = true };
@@ -20,25 +20,6 @@ internal static class GuestList
         var text = json ? JsonSerializer.Serialize(list, Indented) : string.Join('\n', Lines(list.Guests));
         await call.Terminal.Out.WriteLineAsync(text);
         return ExitCodes.Ok;
-    }
-
-    /// <summary>
-    /// The guests that these names, IDs or keys mean. Where a word fits several, those that the command is for come first.
-    /// </summary>
-    /// <exception cref="BadRequestException">A word means none, or several.</exception>
-    public static List<ListedGuestDto> Named(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words, bool managed)
-    {
-        var byWord = guests.SelectMany(guest => new[] { guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
-            .ToLookup(each => each.word, each => each.guest, StringComparer.OrdinalIgnoreCase);
-        return [.. words.Select(word => One(word, [.. byWord[word].Distinct()])).Distinct()];
-
-        ListedGuestDto One(string word, List<ListedGuestDto> fitting)
-        {
-            if (fitting.Exists(guest => guest.Managed == managed)) fitting.RemoveAll(guest => guest.Managed != managed);
-            return fitting is [var one] ? one : throw new BadRequestException(Terminal.Plain(fitting.Count == 0
-                ? $"there is no guest {word}: see actorha vm list (a new guest appears there within 10 s)"
-                : $"{word} names several guests: use one of {string.Join(", ", fitting.Select(guest => guest.Key))}"));
-        }
     }
 
     /// <summary>Names the unmanaged guests that run on a host, before a person is asked whether to cut its power.</summary>

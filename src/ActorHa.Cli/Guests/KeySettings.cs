@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorHa.Cli.Commands;
 using ActorHa.Configuration;
 using ActorHa.Hocon;
+using ActorHa.Import;
 
 namespace ActorHa.Cli.Guests;
 
@@ -18,7 +19,7 @@ internal static class KeySettings
         var set = new Command("set", "Change timers, policies or the accepted risks") { settings };
         act(set, async (call, parsed) =>
         {
-            var current = await CurrentConfig.GetAsync(call);
+            var current = await CurrentConfig.GetAsync(new TerminalOperatorSession(call));
             // Another key may shut a VM down, and config edit asks before that.
             var sections = parsed.GetRequiredValue(settings).Select(setting => setting.Split('.', '=')[0].Trim());
             if (sections.Any(section => section is not ("timers" or "policies" or "accepted-risks")))
@@ -32,7 +33,7 @@ internal static class KeySettings
     /// <param name="current">The configuration.</param>
     /// <param name="settings">As they were typed.</param>
     /// <param name="set">Sets a key of a text to a value, or removes it.</param>
-    public static Task<int> ApplyAsync(CurrentConfig current, string[] settings, Func<string, string, string?, string> set)
+    public static async Task<int> ApplyAsync(CurrentConfig current, string[] settings, Func<string, string, string?, string> set)
     {
         var text = current.Text;
         foreach (var setting in settings)
@@ -48,7 +49,7 @@ internal static class KeySettings
                 throw new BadRequestException(Terminal.Plain($"{key}: found {e.Errors[0].Found}, expected {e.Errors[0].Expected}"));
             }
         }
-        return current.ReplaceAsync(text);
+        return ExitCodes.Of(await current.ReplaceAsync(text));
     }
 
     /// <summary>A value in brackets, braces or quotes is HOCON. Any other is taken as it is.</summary>

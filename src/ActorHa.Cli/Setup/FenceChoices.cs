@@ -1,5 +1,5 @@
 using System.Net.NetworkInformation;
-using ActorHa.Cli.Import;
+using ActorHa.Import;
 
 namespace ActorHa.Cli.Setup;
 

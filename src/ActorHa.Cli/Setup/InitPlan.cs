@@ -1,10 +1,10 @@
 using ActorHa.Cli.Guests;
-using ActorHa.Cli.Import;
 using ActorHa.Configuration;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
 using ActorHa.Hocon;
 using ActorHa.Hooks;
+using ActorHa.Import;
 using ActorHa.Ports.Api;
 using ActorHa.Setup;
 using ActorHa.Setup.Checks;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using ActorHa.Cli.Import;
+using ActorHa.Import;
 
 namespace ActorHa.Cli.Setup;
 

@@ -97,10 +97,8 @@ internal sealed class Machine(Call call)
     {
         var program = call.Terminal.Host.At("/usr/bin/etcd");
         if (!File.Exists(program)) return null;
-        using var process = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        if (!output.Wait(StepTimeout)) process.Kill();
-        var line = output.Result.Split('\n').FirstOrDefault(l => l.StartsWith("etcd Version:", StringComparison.Ordinal));
+        var output = new ProcessRunner(StepTimeout).Run(new ProcessStartInfo(program, "--version")).ReadOutput();
+        var line = output.Split('\n').FirstOrDefault(l => l.StartsWith("etcd Version:", StringComparison.Ordinal));
         return Version.TryParse(line?.Split(':', '-')[1], out var version) ? new Version(version.Major, version.Minor) : null;
     }
 

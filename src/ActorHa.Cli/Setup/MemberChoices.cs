@@ -1,7 +1,7 @@
 using System.Net;
-using ActorHa.Cli.Import;
 using ActorHa.Configuration.Proxmox;
 using ActorHa.Core;
+using ActorHa.Import;
 using ActorHa.Setup;
 
 namespace ActorHa.Cli.Setup;

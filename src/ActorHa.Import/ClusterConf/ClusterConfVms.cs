@@ -1,0 +1,116 @@
+using System.Xml.Linq;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>
+/// What rgmanager runs: virtual machines of Proxmox VE (<c>pvevm</c>) and of libvirt (<c>vm</c>). All else is left out by name.
+/// </summary>
+internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft draft)
+{
+    /// <summary>What a resource may say, and why nothing here has its meaning.</summary>
+    private static readonly Dictionary<string, string> NotHere = new(StringComparer.Ordinal)
+    {
+        ["depend"] = "virtual machines do not wait for each other; give the one that goes first a higher priority",
+        ["depend_mode"] = "virtual machines do not wait for each other",
+        ["status_program"] = "ActorHa runs no guest health checks",
+        ["migrate"] = "a move is a stop and a start",
+    };
+
+    private readonly HashSet<string> known = new(StringComparer.Ordinal);
+
+    public void Read(XElement cluster)
+    {
+        if (cluster.One("rm") is not { } manager) return;
+        var domains = new FailoverDomains(file, manager, draft, report);
+        var shared = manager.One("resources")?.Elements().Where(IsVm).GroupBy(KeyOf).ToDictionary(g => g.Key, g => g.First()) ?? [];
+        foreach (var element in manager.Elements().Where(e => e.Name.LocalName is not ("failoverdomains" or "resources")))
+        {
+            var vms = element.DescendantsAndSelf().Where(IsVm).ToList();
+            foreach (var vm in vms) ReadVm(vm, element, shared, domains);
+            if (vms.Count == 0)
+                report.LeftOut(element.At(file), $"<{element.Name.LocalName}> {element.Said("name")}: ActorHa runs virtual machines only");
+        }
+    }
+
+    /// <summary>One of them, with what the service around it and the shared resource behind it say where it is silent.</summary>
+    private void ReadVm(XElement vm, XElement service, Dictionary<string, XElement> shared, FailoverDomains domains)
+    {
+        var at = vm.At(file);
+        var source = vm.Said("ref") is { } key ? shared.GetValueOrDefault($"{vm.Name.LocalName} {key}") : null;
+        string? Of(string attribute) => vm.Said(attribute) ?? source.Said(attribute) ?? service.Said(attribute);
+        var isProxmox = vm.Name.LocalName == "pvevm";
+        var id = isProxmox ? vm.Said("vmid") ?? vm.Said("ref") : vm.Said("name") ?? vm.Said("ref");
+        if (id is null)
+        {
+            report.LeftOut(at, $"<{vm.Name.LocalName}> without {(isProxmox ? "vmid" : "name")}");
+            return;
+        }
+        if (!known.Add($"{vm.Name.LocalName} {id}"))
+        {
+            report.LeftOut(at, $"a second <{vm.Name.LocalName}> {id}");
+            return;
+        }
+        if (Of("hypervisor") is "xen")
+        {
+            report.LeftOut(at, $"{id}: a virtual machine of Xen; only those of QEMU are run");
+            return;
+        }
+        var draftVm = isProxmox ? ProxmoxVm(id, at) : LibvirtVm(id, at);
+        draft.Vms.Add(draftVm);
+        Place(draftVm, at, Of("domain"), domains);
+        Restarts(draftVm, at, Of);
+        foreach (var (attribute, why) in NotHere)
+            if (Of(attribute) is { } said) report.LeftOut(at, $"{attribute} = {said} of {draftVm.Name}: {why}");
+        if (Of("autostart") is "0" or "no")
+            report.Changed(at,
+                $"{draftVm.Name} was only started manually, but ActorHa starts every VM; to keep it off, "
+                + $"run actorha vm stop {draftVm.Name}");
+        if (Of("exclusive") is "1" or "yes") report.LeftOut(at, $"exclusive of {draftVm.Name}: it may run beside others");
+    }
+
+    /// <summary>The file of Proxmox VE has its name and memory, which its driver can read there.</summary>
+    private VmDraft ProxmoxVm(string vmid, Origin at)
+    {
+        var vm = new VmDraft(draft.VmNames.For($"vm-{vmid}"), "proxmox") { Source = vmid, Definition = vmid };
+        report.TakenOver(at, $"the virtual machine {vm.Name}, {vmid} in Proxmox VE");
+        return vm;
+    }
+
+    private VmDraft LibvirtVm(string name, Origin at)
+    {
+        var vm = new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
+        vm.Notes.Add("Its definition and memory come from libvirt: actorha import libvirt FILE --cluster-conf FILE");
+        report.TakenOver(at, $"the virtual machine {vm.Name}, without its definition, which libvirt has");
+        if (vm.Name != name) report.Changed(at, $"the virtual machine {name} is called {vm.Name}");
+        return vm;
+    }
+
+    private void Place(VmDraft vm, Origin at, string? domain, FailoverDomains domains)
+    {
+        if (domain is null) return;
+        if (domains.Find(domain) is { } placement) vm.Placement = placement;
+        else report.Changed(at, $"{vm.Name} names the failover domain {domain}, which does not exist: it may run on any host");
+    }
+
+    private void Restarts(VmDraft vm, Origin at, Func<string, string?> said)
+    {
+        // There 0 stands for as many as it takes, which nothing here does.
+        vm.MaxRestarts = Numbers.Whole(said("max_restarts"), 1, 1000);
+        if (Numbers.Whole(said("restart_expire_time"), 1, 30 * 24 * 3600) is { } seconds) vm.SteadyAfter = TimeSpan.FromSeconds(seconds);
+        switch (said("recovery"))
+        {
+            case "relocate":
+                vm.MaxRestarts = 0;
+                break;
+            case "disable":
+                vm.MaxRestarts = 0;
+                report.Changed(at, $"{vm.Name} was set to stay down after a failure; ActorHa retries it and raises an alarm");
+                break;
+        }
+    }
+
+    private static bool IsVm(XElement element) => element.Name.LocalName is "pvevm" or "vm";
+
+    private static string KeyOf(XElement vm) => $"{vm.Name.LocalName} {vm.Said("vmid") ?? vm.Said("name")}";
+}

@@ -1,0 +1,27 @@
+using ActorHa.Core;
+using ActorHa.Ports.Api;
+
+namespace ActorHa.Import;
+
+/// <summary>Finds the guests that the arguments of a command name.</summary>
+internal static class GuestLookup
+{
+    /// <summary>
+    /// The guests that these names, IDs or keys mean. Where a word fits several, those that the command is for come first.
+    /// </summary>
+    /// <exception cref="InvalidChangeException">A word means none, or several.</exception>
+    public static List<ListedGuestDto> Named(IReadOnlyList<ListedGuestDto> guests, IEnumerable<string> words, bool managed)
+    {
+        var byWord = guests.SelectMany(guest => new[] { guest.Name, guest.Id, guest.Key }.Select(word => (word, guest)))
+            .ToLookup(each => each.word, each => each.guest, StringComparer.OrdinalIgnoreCase);
+        return [.. words.Select(word => One(word, [.. byWord[word].Distinct()])).Distinct()];
+
+        ListedGuestDto One(string word, List<ListedGuestDto> fitting)
+        {
+            if (fitting.Exists(guest => guest.Managed == managed)) fitting.RemoveAll(guest => guest.Managed != managed);
+            return fitting is [var one] ? one : throw new InvalidChangeException(PlainText.Of(fitting.Count == 0
+                ? $"there is no guest {word}: see actorha vm list (a new guest appears there within 10 s)"
+                : $"{word} names several guests: use one of {string.Join(", ", fitting.Select(guest => guest.Key))}"));
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using System.Xml;
+using System.Xml.Linq;
+
+namespace ActorHa.Import;
+
+/// <summary>A domain's XML as it may stand in a configuration that everybody reads: without its secrets.</summary>
+internal sealed partial class DomainText(SourceFile file, string vm, ImportReport report, SecretFiles secrets)
+{
+    /// <summary>The text.</summary>
+    public string Of(XElement domain)
+    {
+        domain.SetAttributeValue("id", null); // the number of one run
+        foreach (var screen in domain.One("devices").All("graphics").ToList()) Close(screen);
+        foreach (var cookie in domain.Descendants().Where(e => e.Name.LocalName == "cookie" && e.Text() is not null).ToList())
+        {
+            Take(cookie, $"cookie-{cookie.Said("name")}", cookie.Value, "its disk cannot be opened without it");
+            cookie.Value = "";
+        }
+        foreach (var argument in domain.Elements().Where(e => e.Name.LocalName == "commandline").Elements())
+            if (argument.Attribute("value") is { } value && HasSecret($"{argument.Said("name")}={value.Value}"))
+                value.Value = Replace(argument, value.Value);
+        foreach (var entry in domain.All("sysinfo").Descendants().Where(e => !e.HasElements && HasSecret(e.Value)).ToList())
+            entry.Value = Replace(entry, entry.Value);
+        return Write(domain);
+    }
+
+    /// <summary>As libvirt itself writes it: who compares the two finds what was changed, and nothing else.</summary>
+    private static string Write(XElement domain)
+    {
+        using var text = new StringWriter { NewLine = "\n" };
+        using var writer = new XmlTextWriter(text) { QuoteChar = '\'' };
+        // One line would be a text that nobody can read.
+        var hasLines = domain.Nodes().Any(n => n is XText between && between.Value.Contains('\n'));
+        writer.Formatting = hasLines ? Formatting.None : Formatting.Indented;
+        domain.WriteTo(writer);
+        // Inside of texts and values the writer has &gt; for it; a block of characters stands as it is.
+        var hasBlocks = domain.DescendantNodes().OfType<XCData>().Any();
+        return hasBlocks ? text.ToString() : text.ToString().Replace(" />", "/>", StringComparison.Ordinal);
+    }
+
+    /// <summary>An empty password closes a screen: without the attribute it would be open to everybody.</summary>
+    private void Close(XElement screen)
+    {
+        var kind = screen.Said("type") ?? "";
+        if (screen.Attribute("passwd") is not { } password)
+        {
+            // virsh leaves a password out where it was not asked for it.
+            const string hidden = "virsh dumpxml shows passwords only with --security-info";
+            if (kind is "vnc" or "spice" && ListensTo(screen) is { } address)
+                report.Unsafe(screen.At(file), $"{vm}: no password for its {kind} console, open to {address} ({hidden})");
+            return;
+        }
+        if (password.Value.Length == 0) return;
+        if (password.Value.All(c => c == '*'))
+            report.Changed(password.At(file),
+                $"{vm}: the password of its {kind} console was already masked in the input: the console stays closed");
+        else
+            Take(password, $"{kind}-password", password.Value,
+                $"the console stays closed; {kind}_password in each host's qemu.conf opens it, if you remove passwd from the definition");
+        password.Value = "";
+    }
+
+    /// <summary>Who else than the host itself reaches a screen; null = nobody, which is libvirt's default.</summary>
+    private static string? ListensTo(XElement screen)
+    {
+        var listen = screen.One("listen");
+        if (listen.Said("type") == "network") return $"the network {listen.Said("network")}";
+        var address = listen.Said("address") ?? screen.Said("listen");
+        if (address is null or "localhost") return null;
+        return IPAddress.TryParse(address, out var ip) && IPAddress.IsLoopback(ip) ? null : address;
+    }
+
+    /// <summary>Without it the guest or QEMU gets something else: a person decides what.</summary>
+    private string Replace(XElement element, string value)
+    {
+        Take(element, "argument", value, $"{DraftPrinter.FillIn} replaces it in the definition");
+        report.Unsafe(element.At(file), $"{vm}: it will not start correctly until you replace {DraftPrinter.FillIn} in its definition");
+        return DraftPrinter.FillIn;
+    }
+
+    private void Take(XObject element, string what, string value, string then)
+    {
+        var name = $"{vm}-{NoFileName().Replace(what.ToLowerInvariant(), "-")}";
+        report.Changed(element.At(file), $"{vm}: a secret, {secrets.Keep(name, value)}; {then}");
+    }
+
+    private static bool HasSecret(string text) => SecretWord().IsMatch(text);
+
+    /// <summary>A password written out; not the name of a secret that stands elsewhere, nor the word that asks for one.</summary>
+    [GeneratedRegex(
+        """(^|[^-a-z0-9])(data|pass|passwd|password|passwordhash|password_hash|token|secret|(hashed|plaintext)-password(\.[a-z0-9_-]+)?)"""
+        + """["']?\s*[=:]\s*["']?(?!on\b|off\b)[^,\s"']""",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex SecretWord();
+
+    [GeneratedRegex("[^a-z0-9-]+")]
+    private static partial Regex NoFileName();
+}

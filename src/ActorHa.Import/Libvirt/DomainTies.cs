@@ -1,0 +1,197 @@
+using System.Net;
+using System.Xml.Linq;
+using ActorHa.Configuration;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>What ties a domain of libvirt to the host that it is defined on.</summary>
+internal sealed class DomainTies
+{
+    /// <summary>Where libvirt itself puts images: on the host's own disk, unless somebody has mounted shared storage there.</summary>
+    private const string OwnImages = "/var/lib/libvirt/images/";
+
+    /// <summary>How a source says where it is: each kind of device has another word.</summary>
+    private static readonly string[] Places = ["file", "dev", "dir", "path", "name", "socket"];
+
+    private readonly SourceFile file;
+    private readonly HashSet<string> said = new(StringComparer.Ordinal);
+
+    public DomainTies(SourceFile file, XElement domain)
+    {
+        this.file = file;
+        var devices = domain.One("devices");
+        foreach (var disk in devices.All("disk")) Disk(disk);
+        foreach (var device in devices.All("hostdev")) HostDevice(device);
+        foreach (var card in devices.All("interface")) Interface(card);
+        foreach (var folder in devices.All("filesystem"))
+            Danger(folder, $"its folder {SourceOf(folder)} is local to the host: each host needs it, with the same files");
+        foreach (var tpm in devices.All("tpm")) Tpm(tpm);
+        foreach (var port in devices.All("serial").Concat(devices.All("parallel")).Where(p => p.Said("type") == "dev"))
+            Bind(port, $"the port {SourceOf(port)} is passed through to it");
+        foreach (var screen in devices.All("graphics").Where(g => g.Said("port") is { } p and not "-1" && g.Said("autoport") != "yes"))
+            Need($"the port {screen.Said("port")} free for its console");
+        foreach (var screen in devices.All("graphics")) Listens(screen, screen.Said("listen"));
+        foreach (var listen in devices.All("graphics").SelectMany(g => g.All("listen"))) Listens(listen, listen.Said("address"));
+        foreach (var device in devices?.Elements() ?? []) Other(device);
+        Firmware(domain.One("os"));
+        Processor(domain);
+    }
+
+    /// <summary>What each of its hosts must have, in few words.</summary>
+    public List<string> Needs { get; } = [];
+
+    /// <summary>What keeps it from starting on another host.</summary>
+    public List<string> Bonds { get; } = [];
+
+    /// <summary>What a person must look at, with its place.</summary>
+    public List<(Origin At, string Text)> Dangers { get; } = [];
+
+    private void Disk(XElement disk)
+    {
+        // An empty drive may have a source that names nothing.
+        if (disk.One("source") is not { } source) return;
+        if (disk.Said("type") is null or "file" or "block" && SourceOf(disk) is null) return;
+        var name = SourceOf(disk) ?? source.Said("volume") ?? $"its disk {disk.One("target").Said("dev") ?? "without a target"}";
+        var drive = disk.Said("device") ?? "disk";
+        foreach (var secret in disk.Descendants().Where(e => e.Name.LocalName == "secret"))
+            Need($"the secret {secret.Said("uuid") ?? secret.Said("usage")} for {name} (virsh secret-define)");
+        switch (disk.Said("type"))
+        {
+            case "network":
+                return;
+            case "volume":
+                Need($"the pool {source.Said("pool")} with the same {source.Said("volume")}");
+                break;
+            case "nvme":
+                Bind(disk, $"an NVMe disk of the host is passed through to it ({disk.One("target").Said("dev") ?? "without a target"})");
+                return;
+            default:
+                Local(disk, drive, name);
+                break;
+        }
+        // An image may build on others, as a snapshot does.
+        foreach (var below in disk.Descendants().Where(e => e.Name.LocalName == "backingStore" && e.Said("type") is "file" or "block"))
+            if (SourceOf(below) is { } image) Local(below, "disk", image);
+        var mayWrite = disk.One("readonly") is null && drive is "disk" or "lun";
+        if (mayWrite && disk.One("driver").Said("cache") is not ("none" or "directsync"))
+            Danger(disk, $"{name} is opened without cache='none': after a failover the new host may read stale cached data");
+    }
+
+    private void Local(XElement disk, string drive, string name)
+    {
+        if (drive is "cdrom" or "floppy")
+            Danger(disk, $"its {drive} {name} must exist on each host, or the VM cannot start there: eject it (virsh change-media)");
+        else if (name.StartsWith(OwnImages, StringComparison.Ordinal))
+            Danger(disk, $"{name} is in libvirt's local image directory: the VM cannot move unless that is shared storage");
+        else if (DiskNames.IsNumberedByKernel(name))
+            Danger(disk, $"{name} may be another disk on the next host, and after a reboot: give it {DiskNames.Lasting}");
+        else Need($"{name} on shared storage");
+    }
+
+    private void HostDevice(XElement device)
+    {
+        var what = device.Said("type") ?? device.Said("mode") ?? "host";
+        Bind(device, $"a device of the host ({what}) is passed through to it");
+    }
+
+    private void Interface(XElement card)
+    {
+        var source = card.One("source");
+        switch (card.Said("type"))
+        {
+            case "hostdev":
+                Bind(card, "a network card of the host is passed through to it");
+                break;
+            case "vdpa":
+                Bind(card, $"the network card {source.Said("dev")} of the host is passed through to it");
+                break;
+            case "vhostuser" when source.Said("mode") != "server":
+                Need($"the socket {source.Said("path") ?? source.Said("dev")}");
+                break;
+            case "bridge":
+                Need($"the bridge {source.Said("bridge")}");
+                break;
+            case "network":
+                Need($"the network {source.Said("network")}");
+                break;
+            case "direct":
+                Need($"the network card {source.Said("dev")}");
+                break;
+        }
+        if (card.One("mac") is null) Danger(card, "a network card without <mac> gets a new address at every start");
+    }
+
+    /// <summary>Devices of any kind that bind an address or open something of the host's.</summary>
+    private void Other(XElement device)
+    {
+        var isServer = device.Name.LocalName == "interface" && device.Said("type") == "server";
+        foreach (var source in device.All("source").Where(s => isServer || s.Said("mode") == "bind"))
+            Listens(source, source.Said("host") ?? source.Said("address"));
+        if (device.Name.LocalName == "input" && device.Said("type") is "passthrough" or "evdev")
+            Bind(device, "an input device of the host is passed through to it");
+        if (device.Name.LocalName == "smartcard" && device.Said("mode") == "host") Need("a smart card reader");
+        if (device.Name.LocalName == "memory" && device.One("source").One("path").Text() is { } memory) Need(memory);
+    }
+
+    private void Listens(XElement element, string? address)
+    {
+        if (address is null or "" or "localhost") return;
+        if (IPAddress.TryParse(address, out var ip) && IsOnEveryHost(ip)) return;
+        if (said.Add($"listens on {address}"))
+            Danger(element, $"it listens on {address}, which only one host has: it cannot start on another. Use 127.0.0.1");
+    }
+
+    private static bool IsOnEveryHost(IPAddress ip) => IPAddress.IsLoopback(ip) || ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any);
+
+    private void Tpm(XElement tpm)
+    {
+        if (tpm.One("backend").One("encryption").Said("secret") is { } secret)
+            Need($"the secret {secret} for its TPM (virsh secret-define)");
+        if (tpm.One("backend").Said("type") == "passthrough") Bind(tpm, "the host's TPM is passed through to it");
+        else
+            Danger(tpm, "its TPM state is stored only on this host: elsewhere the guest may ask for a recovery key");
+    }
+
+    private void Firmware(XElement? os)
+    {
+        var isUefi = os.Said("firmware") == "efi" || os.One("loader").Said("type") == "pflash";
+        if (isUefi && os.One("nvram") is null && os.One("loader").Said("stateless") != "yes")
+            Danger(os!,
+                "its UEFI settings are stored only on this host and are reset on another. Use <nvram> to put them on shared storage");
+        if (os.One("nvram") is { } nvram)
+            Danger(nvram,
+                $"its UEFI settings are in {nvram.Text() ?? SourceOf(nvram)}: they are reset on another host unless that file is shared");
+        foreach (var part in os.All("loader").Concat(os.All("kernel")).Concat(os.All("initrd")))
+            if (part.Text() is { } path) Need(path);
+    }
+
+    private void Processor(XElement domain)
+    {
+        if (domain.One("cpu").Said("mode") is "host-passthrough" or "host-model" or "maximum")
+            Need("the same kind of processor (the guest has the host's)");
+        if (domain.One("vcpu").Said("cpuset") is not null || domain.One("cputune").One("vcpupin") is not null)
+            Need("the processors that it is pinned to");
+        if (domain.One("memoryBacking").One("hugepages") is not null) Need("huge pages");
+    }
+
+    private void Need(string what)
+    {
+        if (said.Add(what)) Needs.Add(what);
+    }
+
+    private void Bind(XElement element, string why)
+    {
+        if (said.Add(why)) Bonds.Add(why);
+        Danger(element, $"{why}: it cannot start on another host");
+    }
+
+    private void Danger(XElement element, string text) => Dangers.Add((element.At(file), text));
+
+    /// <summary>The path or name that an element's source says.</summary>
+    private static string? SourceOf(XElement element)
+    {
+        var source = element.One("source") ?? element;
+        return Places.Select(source.Said).FirstOrDefault(s => s is not null);
+    }
+}

@@ -1,0 +1,100 @@
+using System.Xml.Linq;
+using ActorHa.Configuration;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>Domains of libvirt as <c>virsh dumpxml --inactive</c> writes them, and as they lie in /etc/libvirt/qemu.</summary>
+internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Draft draft)
+{
+    private const string Expected = "<domain>, as virsh dumpxml --inactive NAME writes it";
+    private readonly Dictionary<string, (Origin At, string? Uuid)> met = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, VmDraft> named = draft.VmsOf("libvirt");
+
+    /// <summary>Reads all domains of one file.</summary>
+    /// <exception cref="HoconException">It holds something else.</exception>
+    public void Read(SourceFile file)
+    {
+        var elements = XmlSource.Elements(file);
+        if (elements.Count == 0) throw Refusal.Of(file.Start, "text that is not XML", Expected);
+        foreach (var element in elements)
+        {
+            if (element.Name.LocalName != "domain") throw XmlSource.Unexpected(file, element, Expected);
+            ReadDomain(file, element);
+        }
+    }
+
+    private void ReadDomain(SourceFile file, XElement domain)
+    {
+        var at = domain.At(file);
+        if (domain.One("name").Text() is not { } name) throw Refusal.Of(at, "a domain without a name", "<name> in <domain>");
+        if (domain.Said("type") is { } type and not ("kvm" or "qemu"))
+        {
+            report.LeftOut(at, $"{name}: a domain of the type {type}; only those of QEMU (kvm, qemu) are run");
+            return;
+        }
+        var uuid = domain.One("uuid").Text();
+        if (!met.TryAdd(name, (at, uuid)))
+        {
+            if (met[name].Uuid == uuid) report.LeftOut(at, $"{name}: this domain was read before, from {met[name].At}");
+            else
+                report.Unsafe(at,
+                    $"{name}: left out; it differs from the domain in {met[name].At}. Names must be unique across hosts: "
+                    + $"before you apply, shut one of them down, virsh domrename {Typed(name)} NEW-NAME, and import both again");
+            return;
+        }
+        // A cluster.conf may have named it: what that says of hosts stays.
+        if (!named.TryGetValue(name, out var vm))
+        {
+            vm = new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
+            draft.Vms.Add(vm);
+        }
+        // Domains that run are found by their identities, or by their names.
+        if (vm.Name != name && uuid is not null)
+            report.Changed(at, $"the domain {name} is called {vm.Name} here; where it runs it is found by its <uuid>");
+        else if (vm.Name != name)
+            report.Unsafe(at,
+                $"the domain {name} is called {vm.Name} here. If it runs as {name} when you apply, it is started a second time: "
+                + $"shut it down first, run virsh domrename {Typed(name)} {vm.Name}, and import it again");
+        vm.Notes.Clear();
+        var ties = new DomainTies(file, domain);
+        if (ties.Needs.Count > 0) vm.Notes.Add($"Each of its hosts needs {string.Join(", ", ties.Needs)}.");
+        report.TakenOver(at,
+            $"the virtual machine {vm.Name}{(ties.Needs.Count > 0 ? $"; each of its hosts needs {string.Join(", ", ties.Needs)}" : "")}");
+        foreach (var (place, text) in ties.Dangers) report.Unsafe(place, $"{vm.Name}: {text}");
+        Bind(vm, ties);
+        if (domain.Attribute("id") is { } id)
+            report.Changed(id.At(file),
+                $"{vm.Name}: this is the live XML, with the ports and addresses of this run; use dumpxml --inactive");
+        if (domain.One("uuid") is null)
+            report.Unsafe(at, $"{vm.Name}: without <uuid>, the guest and its licences see a different machine at every start");
+        LibvirtFolder.Look(file, name, vm.Name, at, report);
+        Define(file, domain, vm);
+    }
+
+    /// <summary>A name as a shell takes it.</summary>
+    private static string Typed(string name) => $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    /// <summary>What is tied to the host that it is on waits for that host.</summary>
+    private static void Bind(VmDraft vm, DomainTies ties)
+    {
+        if (ties.Bonds.Count == 0) return;
+        vm.Notes.Add($"It is bound to one host: {string.Join(", ", ties.Bonds)}.");
+        var home = vm.Placement.Hosts is { Count: > 0 } hosts ? hosts.Take(1).ToList() : null;
+        vm.Placement = new(home, false);
+    }
+
+    /// <summary>The text, and the memory that the configuration's own reader finds in it.</summary>
+    private void Define(SourceFile file, XElement domain, VmDraft vm)
+    {
+        var memory = domain.One("memory") ?? domain;
+        vm.Definition = new DomainText(file, vm.Name, report, secrets).Of(domain);
+        if (LibvirtDomain.Read(vm.Definition, out var why) is not { } read) throw Refusal.Of(domain.At(file), why, Expected);
+        if (read.MemoryMb == 0) throw Refusal.Of(memory.At(file), "a domain without memory", "<memory unit='KiB'>4194304</memory>");
+        vm.MemoryMb = read.MemoryMb;
+        if (domain.One("maxMemory") is { } most)
+            report.Changed(most.At(file),
+                $"{vm.Name}: planned with {Units.PrintMebibytes(read.MemoryMb)}, the most it can grow to while running; "
+                + "if you never enlarge it, set a lower memory to leave room for other VMs");
+    }
+}

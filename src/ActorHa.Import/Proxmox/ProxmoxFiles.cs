@@ -1,0 +1,127 @@
+using System.Text.RegularExpressions;
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>One virtual machine's file.</summary>
+/// <param name="Path">Where it lies.</param>
+/// <param name="Vmid">Its number, which only the file's name says.</param>
+/// <param name="Node">The node whose folder it lies in; null where it lies elsewhere.</param>
+internal sealed record ProxmoxVmFile(string Path, string Vmid, string? Node);
+
+/// <summary>
+/// Which files of Proxmox VE are meant: /etc/pve or a copy of it, one node's folder, or files by their names. What a folder holds besides
+/// is looked at where it helps.
+/// </summary>
+internal sealed partial class ProxmoxFiles
+{
+    /// <exception cref="HoconException">A path leads to nothing that is understood.</exception>
+    public ProxmoxFiles(IEnumerable<string> paths)
+    {
+        foreach (var path in paths)
+        {
+            if (Directory.Exists(path)) AddFolder(path);
+            else if (Path.GetFileName(path) == "storage.cfg") Storages.Add(path);
+            else if (Path.GetFileName(path) == "replication.cfg") Replications.Add(path);
+            else if (Path.GetFileName(path) == "corosync.conf") Corosync = path;
+            else if (ProxmoxHa.Knows(path)) Ha.Add(path);
+            else AddVm(path);
+        }
+    }
+
+    /// <summary>Virtual machines and containers.</summary>
+    public List<ProxmoxVmFile> Vms { get; } = [];
+
+    /// <summary>Files storage.cfg.</summary>
+    public List<string> Storages { get; } = [];
+
+    /// <summary>Files replication.cfg.</summary>
+    public List<string> Replications { get; } = [];
+
+    /// <summary>Files of the high availability.</summary>
+    public List<string> Ha { get; } = [];
+
+    /// <summary>The newest corosync.conf; null where there is none.</summary>
+    public string? Corosync { get; private set; }
+
+    /// <summary>All nodes that have a folder, also those without virtual machines.</summary>
+    public List<string> Nodes { get; } = [];
+
+    /// <summary>The cluster.conf of versions 2 and 3. Where there is a corosync.conf, too, an upgrade has left it behind.</summary>
+    public static string? ClusterConf(IEnumerable<string> paths) => paths
+        .Where(p => !File.Exists(Path.Combine(p, "corosync.conf")))
+        .Select(p => Path.Combine(p, "cluster.conf"))
+        .FirstOrDefault(File.Exists);
+
+    private void AddVm(string path)
+    {
+        var name = Path.GetFileName(path);
+        if (VmFile().Match(name) is not { Success: true } file)
+        {
+            const string expected = "VMID.conf, as 101.conf, corosync.conf, or a .cfg of Proxmox VE";
+            throw Refusal.Of(path, $"the name {name}", expected, "the file name is the VM ID");
+        }
+        Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
+    }
+
+    private void AddFolder(string path)
+    {
+        var before = Vms.Count;
+        var nodes = Path.Combine(path, "nodes");
+        if (Directory.Exists(nodes)) AddNodes(nodes);
+        else if (Path.GetFileName(Path.TrimEndingDirectorySeparator(path)) == "nodes") AddNodes(path);
+        else if (GuestFolders(path).Any()) AddNode(path);
+        else AddVms(path);
+        foreach (var name in new[] { "resources.cfg", "groups.cfg", "rules.cfg" })
+            if (File.Exists(Path.Combine(path, "ha", name))) Ha.Add(Path.Combine(path, "ha", name));
+        if (File.Exists(Path.Combine(path, "storage.cfg"))) Storages.Add(Path.Combine(path, "storage.cfg"));
+        if (File.Exists(Path.Combine(path, "replication.cfg"))) Replications.Add(Path.Combine(path, "replication.cfg"));
+        if (File.Exists(Path.Combine(path, "corosync.conf"))) Corosync = Path.Combine(path, "corosync.conf");
+        if (Vms.Count == before)
+        {
+            const string why = "without quorum, or with pve-cluster stopped, /etc/pve is empty";
+            throw Refusal.Of(path, "a folder without virtual machines", "/etc/pve, or one with files such as 101.conf", why);
+        }
+    }
+
+    private void AddNodes(string nodes)
+    {
+        foreach (var node in SourceFolder.Folders(nodes)) AddNode(node);
+    }
+
+    private void AddNode(string node)
+    {
+        var real = Real(Path.TrimEndingDirectorySeparator(Path.GetFullPath(node)));
+        if (Path.GetFileName(Path.GetDirectoryName(real)) == "nodes") Nodes.Add(Path.GetFileName(real));
+        foreach (var folder in GuestFolders(node)) AddVms(folder);
+    }
+
+    private static IEnumerable<string> GuestFolders(string node) =>
+        ProxmoxKind.All.Select(kind => Path.Combine(node, kind.Folder)).Where(Directory.Exists);
+
+    private void AddVms(string folder)
+    {
+        foreach (var path in SourceFolder.Files(folder))
+            if (VmFile().Match(Path.GetFileName(path)) is { Success: true } file) Vms.Add(new(path, file.Groups[1].Value, NodeOf(path)));
+    }
+
+    /// <summary>…/nodes/applejack/qemu-server/101.conf → applejack.</summary>
+    private static string? NodeOf(string path)
+    {
+        var folder = Real(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        if (ProxmoxKind.All.All(kind => kind.Folder != Path.GetFileName(folder))) return null;
+        var node = Real(Path.GetDirectoryName(folder)!);
+        return Path.GetFileName(Path.GetDirectoryName(node)) == "nodes" ? Path.GetFileName(node) : null;
+    }
+
+    /// <summary>/etc/pve/local and /etc/pve/qemu-server are links to the node that this is.</summary>
+    private static string Real(string folder)
+    {
+        if (!Directory.Exists(folder)) return folder;
+        return Directory.ResolveLinkTarget(folder, true)?.FullName ?? folder;
+    }
+
+    [GeneratedRegex(@"^([1-9][0-9]{0,8})\.conf\z")]
+    private static partial Regex VmFile();
+}

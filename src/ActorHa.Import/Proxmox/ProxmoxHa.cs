@@ -1,0 +1,142 @@
+using ActorHa.Core;
+
+namespace ActorHa.Import;
+
+/// <summary>
+/// What Proxmox VE's own high availability says: resources.cfg, with groups.cfg (up to version 8) or rules.cfg (from 9 on). Two such
+/// systems must not manage one virtual machine.
+/// </summary>
+internal sealed class ProxmoxHa(ImportReport report)
+{
+    /// <summary>By the kind of entry.</summary>
+    private static readonly Dictionary<string, string[]> KnownKeys = new(StringComparer.Ordinal)
+    {
+        ["vm"] = ["state", "group", "failback", "max_restart", "max_relocate", "comment"],
+        ["group"] = ["nodes", "restricted", "nofailback", "comment"],
+        ["node-affinity"] = ["resources", "nodes", "strict", "affinity", "disable", "comment"],
+        ["resource-affinity"] = ["resources", "affinity", "disable", "comment"],
+    };
+
+    private readonly Dictionary<string, SectionEntry> resources = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SectionEntry> groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SectionEntry> rules = new(StringComparer.Ordinal);
+    private readonly Dictionary<SectionEntry, List<(string Host, int Priority)>> members = new(ReferenceEqualityComparer.Instance);
+    private readonly ProxmoxAffinity affinity = new(report);
+    private readonly List<(VmDraft Vm, SectionEntry Place)> failingBack = [];
+
+    /// <summary>The files that are understood.</summary>
+    public static bool Knows(string path) => Path.GetFileName(path) is "resources.cfg" or "groups.cfg" or "rules.cfg";
+
+    /// <summary>Takes one of them.</summary>
+    public void Read(SourceFile file)
+    {
+        var entries = SectionConfig.Read(file);
+        foreach (var entry in entries) ReportUnknownKeys(entry);
+        switch (Path.GetFileName(file.Name))
+        {
+            case "resources.cfg":
+                foreach (var entry in entries.Where(IsGuest)) resources[$"{entry.Kind}:{entry.Id}"] = entry;
+                foreach (var entry in entries.Where(e => !IsGuest(e)))
+                    report.LeftOut(entry.At, $"{entry.Kind}:{entry.Id}: ActorHa runs virtual machines and containers only");
+                break;
+            case "groups.cfg":
+                foreach (var entry in entries) groups[entry.Id] = entry;
+                break;
+            default:
+                foreach (var entry in entries) ReadRule(entry);
+                break;
+        }
+    }
+
+    /// <summary>Judges one virtual machine, and takes over what its resource says.</summary>
+    public void Judge(string id, VmDraft vm, string? home, Draft draft)
+    {
+        if (!resources.TryGetValue(id, out var resource)) return;
+        report.Unsafe(resource.At,
+            $"{vm.Name}: Proxmox VE's HA also manages it, and only one HA manager may: run ha-manager remove {id}");
+        if (resource.Keys.GetValueOrDefault("state") is ("stopped" or "disabled") and var state)
+            report.Unsafe(resource.At,
+                $"{vm.Name} was kept off (state {state}), and ActorHa starts it: remove it from the configuration to keep it off");
+        vm.MaxRestarts = Numbers.Whole(resource.Keys.GetValueOrDefault("max_restart"), 0, 1000) ?? vm.MaxRestarts;
+        var place = rules.GetValueOrDefault(id) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
+        if (place is null) return;
+        vm.Placement = Place(place, home, draft);
+        report.TakenOver(place.At, $"{vm.Name} may run on {string.Join(", then ", vm.Placement.Hosts ?? [])}, as {place.Id} says");
+        if (resource.Keys.GetValueOrDefault("failback") != "0" && !place.Is("nofailback")) failingBack.Add((vm, place));
+    }
+
+    /// <summary>Takes over what needs all virtual machines, and what binds them to a host, to be known.</summary>
+    public void Finish(Draft draft)
+    {
+        affinity.Apply(draft);
+        foreach (var (vm, place) in failingBack)
+        {
+            if (vm.Placement is not { Failover: true, Hosts: [var first, _, ..] hosts } || members[place] is not [_, ..] named) continue;
+            var highest = named.Max(m => m.Priority);
+            var best = named.Count(m => m.Priority == highest);
+            if (best == 1)
+            {
+                vm.Placement = vm.Placement with { Failback = true };
+                if (DriverCapabilities.Of(vm.Driver).WhyNeverLive is { } why)
+                    report.Changed(place.At, $"{vm.Name} fails back to {first} only with failback-restart = yes, because {why}");
+                else report.TakenOver(place.At, $"{vm.Name} fails back to {first}, by live migration only");
+            }
+            else if (best < hosts.Count)
+                report.LeftOut(place.At, $"the failback of {vm.Name}: {place.Id} prefers {best} hosts equally, and failback needs one");
+        }
+    }
+
+    private static bool IsGuest(SectionEntry entry) => entry.Kind is "vm" or "ct";
+
+    /// <summary>A newer Proxmox VE may have a key that turns a rule's meaning round.</summary>
+    private void ReportUnknownKeys(SectionEntry entry)
+    {
+        if (!KnownKeys.TryGetValue(IsGuest(entry) ? "vm" : entry.Kind, out var known) || entry.Is("disable")) return;
+        foreach (var key in entry.Keys.Keys.Except(known))
+        {
+            var what = $"the key {key} of {entry.Kind}:{entry.Id}";
+            if (IsGuest(entry)) report.LeftOut(entry.At, $"{what}, which is not known");
+            else report.Unsafe(entry.At, $"{what} is not known, and was ignored: check where its VMs may run");
+        }
+    }
+
+    private void ReadRule(SectionEntry rule)
+    {
+        if (rule.Is("disable")) report.LeftOut(rule.At, $"the rule {rule.Id}, which is disabled");
+        else if (rule.Kind == "resource-affinity") affinity.Add(rule);
+        else if (rule.Kind != "node-affinity") report.LeftOut(rule.At, $"the rule {rule.Id}: its type {rule.Kind} is not known");
+        else if (rule.Keys.GetValueOrDefault("affinity", "positive") is not ("positive" or "negative"))
+            report.LeftOut(rule.At, $"the rule {rule.Id}: its affinity is neither positive nor negative");
+        else
+        {
+            foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", ""))) rules[resource] = rule;
+        }
+    }
+
+    /// <summary>Here the higher number is preferred; of those with one number the home goes first.</summary>
+    private Placement Place(SectionEntry place, string? home, Draft draft)
+    {
+        if (!members.TryGetValue(place, out var hosts)) members[place] = hosts = Members(place, draft);
+        var preferred = hosts.OrderByDescending(m => m.Priority).ThenByDescending(m => m.Host == home).Select(m => m.Host).ToList();
+        return place.Is("restricted") || place.Is("strict") ? Placement.Only(preferred) : Placement.Rather(preferred, draft);
+    }
+
+    private List<(string Host, int Priority)> Members(SectionEntry place, Draft draft)
+    {
+        var hosts = new List<(string Host, int Priority)>();
+        foreach (var node in SectionConfig.Words(place.Keys.GetValueOrDefault("nodes", "")))
+        {
+            var parts = node.Split(':', 2);
+            if (draft.FindHost(parts[0]) is not { } host)
+            {
+                report.LeftOut(place.At, $"{parts[0]} in {place.Id}, which is not a known host");
+                continue;
+            }
+            if (hosts.Exists(m => m.Host == host.Name)) continue;
+            hosts.Add((host.Name, Numbers.Whole(parts.ElementAtOrDefault(1)) ?? 0));
+        }
+        if (place.Keys.GetValueOrDefault("affinity") != "negative") return hosts;
+        // It lists the nodes to avoid.
+        return [.. draft.Hosts.Select(host => host.Name).Except(hosts.Select(m => m.Host)).Select(host => (host, 0))];
+    }
+}

@@ -1,0 +1,42 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>Proposes the greatest loss for a VM that Proxmox VE replicates. Only the operator can accept it, so it is never set.</summary>
+internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile from)
+{
+    private const long LeastMinutes = 5;
+
+    private readonly List<(ProxmoxJob Job, Origin At)> jobs = storages.JobsOf(from.Vmid, from.Node);
+
+    /// <summary>Whether a job sends this local drive.</summary>
+    public bool Sends(string drive, string storage) =>
+        jobs.Count > 0 && ProxmoxVolume.WhyNotReplicated(from.Vmid, new(drive), storages.Find(storage)) is null;
+
+    /// <summary>Goes by the job that runs most often, because a failover takes the newest replica.</summary>
+    public void Propose(VmDraft vm, ProxmoxNodeDependencies ties, ImportReport report)
+    {
+        if (jobs.Count == 0) return;
+        var (job, at) = jobs.MinBy(each => (!each.Job.IsEnabled, ProxmoxSchedule.LongestGap(each.Job.Schedule) ?? TimeSpan.MaxValue));
+        var copies = $"{vm.Name}: the replication job {job.Id} copies its disks to {job.TargetFrom(from.Node)}";
+        if (ties.Bonds.Count > 0 || !ties.HasReplicatedDisks)
+        {
+            report.Unsafe(at, $"{copies}. The job keeps running, but ActorHa does not start this VM from the replica");
+            return;
+        }
+
+        vm.Proposals.Add(("max-data-loss", BoundFor(job)));
+        if (ties.HasSharedDisks) vm.Proposals.Add(("mixed-disks", "yes"));
+        var when = job.IsEnabled ? $"schedule {job.Schedule}" : "it is disabled";
+        var mixed = ties.HasSharedDisks ? ", and its shared disks would be newer than the others" : "";
+        report.Unsafe(at, $"{copies} ({when}). A failover would lose the writes since the last run{mixed}. "
+            + "The VM is neither moved nor failed over until you accept that: "
+            + $"actorha vm set {vm.Name} {string.Join(' ', vm.Proposals.Select(key => $"{key.Key}={key.Value}"))}");
+    }
+
+    /// <summary>Twice the longest gap, which leaves time for the run itself.</summary>
+    private static string BoundFor(ProxmoxJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
+        ? Units.Print(TimeSpan.FromMinutes(Math.Max(LeastMinutes, 2 * (long)gap.TotalMinutes)))
+        : "DURATION";
+}

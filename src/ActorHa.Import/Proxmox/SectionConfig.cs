@@ -1,0 +1,45 @@
+using ActorHa.Configuration.Proxmox;
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>One entry of Proxmox VE's files of sections.</summary>
+/// <param name="Kind">The word before the colon.</param>
+/// <param name="Id">What stands behind it.</param>
+/// <param name="At">Where it begins.</param>
+/// <param name="Keys">Its indented lines; a key alone says nothing and is set.</param>
+internal sealed record SectionEntry(string Kind, string Id, Origin At, Dictionary<string, string> Keys)
+{
+    /// <summary>A key is set, and not to 0.</summary>
+    public bool Is(string key) => Keys.TryGetValue(key, out var value) && value != "0";
+}
+
+/// <summary>
+/// The form of storage.cfg and of the files in /etc/pve/ha: <c>kind: id</c> at the beginning of a line, below it indented lines <c>key
+/// value</c>.
+/// </summary>
+internal static class SectionConfig
+{
+    /// <summary>The words of a value that lists several.</summary>
+    public static string[] Words(string list) => ProxmoxValue.List(list);
+
+    /// <exception cref="HoconException">It is no such file.</exception>
+    public static List<SectionEntry> Read(SourceFile file) => [.. Sections(file).Select(section => Entry(file, section))];
+
+    /// <summary>The sections, where each has a kind.</summary>
+    /// <exception cref="HoconException">It is no such file.</exception>
+    public static IReadOnlyList<ProxmoxSection> Sections(SourceFile file)
+    {
+        var sections = ProxmoxSection.Read(file.Text);
+        if (sections.FirstOrDefault(s => s.Kind.Length == 0) is not { } wrong) return sections;
+        var found = wrong.Id.Length == 0 ? "an indented line" : "a line without a colon";
+        throw Refusal.Of(new Origin(file.Name, wrong.Line, 1), found, "\"kind: name\" at the beginning of a line");
+    }
+
+    private static SectionEntry Entry(SourceFile file, ProxmoxSection section)
+    {
+        var keys = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (key, value) in section.Settings) keys[key] = value;
+        return new(section.Kind, section.Id, new Origin(file.Name, section.Line, 1), keys);
+    }
+}

@@ -1,0 +1,45 @@
+using ActorHa.Hocon;
+
+namespace ActorHa.Import;
+
+/// <summary>A file that somebody else's program or a person wrote, as text with plain line ends.</summary>
+/// <param name="Name">Its path as it was given.</param>
+/// <param name="Text">All of it.</param>
+internal sealed record SourceFile(string Name, string Text)
+{
+    /// <summary>Length of one file. A virtual machine's definition has some kilobytes; a thousand of them fit.</summary>
+    public const int MostBytes = 4 << 20;
+
+    /// <summary>Its first line, for what is said about all of it.</summary>
+    public Origin Start => new(Name, 1, 1);
+
+    /// <summary>Reads a file, a pipe too.</summary>
+    /// <exception cref="HoconException">It cannot be read, is too long, or is no text.</exception>
+    public static SourceFile Read(string path)
+    {
+        try
+        {
+            using var file = PatientFile.OpenRead(path);
+            using var bytes = new MemoryStream();
+            var part = new byte[16 << 10];
+            // A pipe has no length: only reading tells when it is enough.
+            for (int read; (read = file.Read(part)) > 0;)
+            {
+                bytes.Write(part, 0, read);
+                if (bytes.Length > MostBytes) throw Refusal.Of(path, $"a file of more than {MostBytes >> 20} MiB", "a smaller one");
+            }
+            return Of(path, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        {
+            throw Refusal.Of(path, PatientFile.WhyNot(e), "a file to import");
+        }
+    }
+
+    /// <summary>The text of bytes.</summary>
+    public static SourceFile Of(string name, ReadOnlySpan<byte> bytes)
+    {
+        var text = SourceText.Decode(name, bytes);
+        return new(name, text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n'));
+    }
+}
