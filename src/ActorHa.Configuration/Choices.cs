@@ -5,7 +5,7 @@ namespace ActorHa.Configuration;
 /// <summary>Values that are one of a few words. They may be written in any letter case, and are stored in one.</summary>
 internal static class Choices
 {
-    /// <summary>The word that a text is; null if it is none of them.</summary>
+    /// <summary>The allowed word that matches the text; null if none does.</summary>
     public static string? Find(IEnumerable<string> words, string? text) =>
         words.FirstOrDefault(word => word.Equals(text, StringComparison.OrdinalIgnoreCase));
 

@@ -3,7 +3,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Configuration;
 
-/// <summary>The one form of all names: they appear in file names, journal keys and beats.</summary>
+/// <summary>Validates names. They are restricted because they appear in file names, journal keys and heartbeats.</summary>
 public static partial class Names
 {
     /// <summary>The form in words.</summary>
@@ -16,8 +16,9 @@ public static partial class Names
     internal static List<(string Name, Section Section)> NamedEntries(this Section section, string key, HoconObject? template) =>
         section.NamedEntries(key, _ => template);
 
-    /// <summary>The same, where the entry itself says which defaults are its own.</summary>
-    internal static List<(string Name, Section Section)> NamedEntries(this Section section, string key, Func<HoconObject?, HoconObject?> templateOf)
+    /// <summary>The entries with valid names, each with the defaults that are chosen from its content.</summary>
+    internal static List<(string Name, Section Section)> NamedEntries(
+        this Section section, string key, Func<HoconObject?, HoconObject?> templateOf)
     {
         var entries = section.Entries(key, templateOf).ToList();
         foreach (var (name, entry) in entries.Where(e => !IsName(e.Name)))

@@ -6,7 +6,9 @@ namespace ActorHa.Configuration;
 public static class Reference
 {
     private static readonly Lazy<HoconDocument> Read = new(() =>
-        HoconDocument.Parse(Text, "reference.conf") is { Errors.Count: 0 } document ? document : throw new HoconException(HoconDocument.Parse(Text, "reference.conf").Errors));
+        HoconDocument.Parse(Text, "reference.conf") is { Errors.Count: 0 } document
+            ? document
+            : throw new HoconException(HoconDocument.Parse(Text, "reference.conf").Errors));
 
     /// <summary>The file's text, with the explanation of every key.</summary>
     public static string Text
@@ -23,7 +25,7 @@ public static class Reference
     /// <summary>All defaults, under the same keys as in a user's file.</summary>
     public static HoconObject Root => Read.Value.Root;
 
-    /// <summary>What an entry has where it says nothing.</summary>
+    /// <summary>The defaults for a named entry, such as a host or a VM.</summary>
     public static HoconObject Template(params ReadOnlySpan<string> path)
     {
         var here = (HoconObject)Root.Fields["templates"].Value;
