@@ -1,6 +1,6 @@
 namespace ActorHa.Hocon;
 
-/// <summary>Where a value stands: file as it was named, line and column from 1 (columns in UTF-16 units).</summary>
+/// <summary>A position in a file. Lines and columns count from 1, and columns are in UTF-16 units.</summary>
 public readonly record struct Origin(string File, int Line, int Column)
 {
     /// <summary><c>file:line:column</c>, as editors and compilers understand it.</summary>

@@ -10,17 +10,16 @@ namespace ActorHa.Hocon;
 /// </summary>
 /// <param name="Root">The tree; what could not be read is missing from it.</param>
 /// <param name="Errors">All that is wrong, in the order of the files; empty = the tree is whole.</param>
-/// <param name="SelfContained">False when a file was included or the environment was asked: the text alone says less.</param>
+/// <param name="SelfContained">False if the text includes a file or refers to the environment.</param>
 /// <param name="Text">The text as it was read.</param>
 public sealed record HoconDocument(HoconObject Root, IReadOnlyList<HoconError> Errors, bool SelfContained, string Text)
 {
     /// <summary>
-    /// Keys that one and the same file names twice, without dots and without a reference: the language merges them, or takes the later
-    /// one, and whoever reads for people says so.
+    /// Keys that one file sets twice, without dots or references. HOCON merges them or takes the later one; callers may want to warn.
     /// </summary>
     public IReadOnlyList<HoconTwice> Twice { get; init; } = [];
 
-    /// <summary>Keys that would have the value of an environment variable, had it one here: they are missing in the tree.</summary>
+    /// <summary>Keys that refer to an unset environment variable, and are therefore missing from the tree.</summary>
     public IReadOnlyList<string> Unset { get; init; } = [];
 
     /// <summary>Reads a file. Never throws for what the file or the file system says: that becomes errors.</summary>
@@ -46,7 +45,7 @@ public sealed record HoconDocument(HoconObject Root, IReadOnlyList<HoconError> E
     /// <summary>Reads a text. Never throws for what the text says.</summary>
     /// <param name="text">The text.</param>
     /// <param name="file">Its name, for messages, and its folder, for includes.</param>
-    /// <param name="sources">What it may draw on; default nothing.</param>
+    /// <param name="sources">The source of included files and environment variables; by default there is none.</param>
     public static HoconDocument Parse(string text, string file, HoconSources? sources = null)
     {
         sources ??= HoconSources.None;
@@ -77,14 +76,14 @@ public sealed record HoconTwice(string Key, Origin First, Origin Second, bool Me
 /// <summary>Errors up to the bound.</summary>
 internal sealed class ErrorList
 {
-    private readonly List<HoconError> errors = [];
+    private readonly List<HoconError> _errors = [];
 
-    public bool Full => errors.Count >= HoconLimits.Errors;
+    public bool Full => _errors.Count >= HoconLimits.Errors;
 
-    public IReadOnlyList<HoconError> All => errors;
+    public IReadOnlyList<HoconError> All => _errors;
 
     public void Add(Origin origin, string key, string found, string expected, string why = "")
     {
-        if (!Full) errors.Add(new(origin, key, found, expected, why));
+        if (!Full) _errors.Add(new(origin, key, found, expected, why));
     }
 }

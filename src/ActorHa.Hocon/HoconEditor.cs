@@ -6,8 +6,8 @@ namespace ActorHa.Hocon;
 internal sealed record KeySpan(string[] Path, int Start, int ValueStart, int End);
 
 /// <summary>
-/// Changes keys in a text that stands for itself, and keeps its comments and layout. Each result is read again. If it says anything else
-/// than was asked for, as when other keys refer to the changed one, the tree is written out instead, without comments.
+/// Changes keys in a self-contained text, and keeps its comments and layout. Each result is parsed again. If it differs from the intended
+/// tree, as when other keys refer to the changed one, the tree is printed instead, without comments.
 /// </summary>
 public static class HoconEditor
 {
@@ -21,7 +21,7 @@ public static class HoconEditor
         var expected = Read(text);
         Merge(Without(expected, path), path.SkipLast(1), Read(member));
         var replaced = string.Concat(text.AsSpan(0, last.ValueStart), value, text.AsSpan(EndOf(text, last)));
-        return Says(replaced, expected) ? replaced : Add(Remove(text, [path]), [.. path.SkipLast(1)], member);
+        return ParsesTo(replaced, expected) ? replaced : Add(Remove(text, [path]), [.. path.SkipLast(1)], member);
     }
 
     /// <summary>Adds keys, written in HOCON, to an object, which need not exist yet.</summary>
@@ -33,8 +33,8 @@ public static class HoconEditor
         var around = Spans(text).Where(span => text[span.ValueStart] == '{' && StartsWith(parent, span.Path))
             .OrderBy(span => (span.Path.Length, span.End)).LastOrDefault();
         var added = around is null ? Appended() : Insert(text, around, Nested(parent.Skip(around.Path.Length), members));
-        if (Says(added, expected)) return added;
-        return Says(Appended(), expected) ? Appended() : HoconPrinter.Print(expected);
+        if (ParsesTo(added, expected)) return added;
+        return ParsesTo(Appended(), expected) ? Appended() : HoconPrinter.Print(expected);
 
         string Appended() => $"{text.TrimEnd()}{NewLine(text)}{NewLine(text)}{Indented(Nested(parent, members), "", NewLine(text))}";
     }
@@ -54,7 +54,7 @@ public static class HoconEditor
             copied = end;
         }
         var result = rest.Append(text, copied, text.Length - copied).ToString();
-        return Says(result, expected) ? result : HoconPrinter.Print(expected);
+        return ParsesTo(result, expected) ? result : HoconPrinter.Print(expected);
     }
 
     private static HoconObject Read(string text) => HoconDocument.Parse(text, "configuration").Whole();
@@ -144,10 +144,12 @@ public static class HoconEditor
         }
     }
 
-    private static bool Says(string text, HoconObject expected) =>
+    private static bool ParsesTo(string text, HoconObject expected) =>
         HoconDocument.Parse(text, "configuration") is { Errors.Count: 0 } read && Values(read.Root).ToHashSet().SetEquals(Values(expected));
 
-    /// <summary>An empty object has none: dotted keys create objects that go with their last key.</summary>
+    /// <summary>
+    /// Lists the leaf values. Empty objects are ignored, because an object made by dotted keys disappears with its last key.
+    /// </summary>
     private static IEnumerable<string> Values(HoconObject root) => root.Fields.SelectMany(field => field.Value.Value is HoconObject inner
         ? Values(inner).Select(value => $"{HoconPrinter.Key(field.Key)}.{value}")
         : [HoconPrinter.Print(root with { Fields = new() { [field.Key] = field.Value } })]);

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorHa.Hocon;
 
-/// <summary>Writes a tree as a text that stands for itself and reads back as the same tree.</summary>
+/// <summary>Prints a tree as a self-contained text that parses to the same tree.</summary>
 public static class HoconPrinter
 {
     /// <summary>Writes the named keys of the root (all, when none is named), two blanks for each level.</summary>
@@ -53,18 +53,18 @@ public static class HoconPrinter
     }
 
     /// <summary>
-    /// A text as a value: one of several lines in triple quotes, as it stands, where that can hold it; else on one line with escapes.
+    /// Quotes a string. A multi-line string gets triple quotes if they can hold it unchanged; any other is escaped on one line.
     /// </summary>
     public static string Quoted(string text)
     {
-        if (text.Contains('\n') && StandsAsItIs(text)) return $"\"\"\"{text}\"\"\"";
+        if (text.Contains('\n') && FitsTripleQuotes(text)) return $"\"\"\"{text}\"\"\"";
         return Escaped(text);
     }
 
     private static bool NeedsNoQuotes(string key) =>
         key.Length > 0
         && key.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
-        // It would include a file.
+        // An unquoted "include" would be read as a directive.
         && key != "include";
 
     private static string Escaped(string text)
@@ -79,7 +79,7 @@ public static class HoconPrinter
         return quoted.Append('"').ToString();
     }
 
-    private static bool StandsAsItIs(string text)
+    private static bool FitsTripleQuotes(string text)
     {
         if (text.Contains("\"\"\"", StringComparison.Ordinal)) return false;
         if (text.EndsWith('"')) return false;

@@ -4,8 +4,10 @@ using System.Text.Unicode;
 
 namespace ActorHa.Hocon;
 
-/// <summary>What a file may draw on besides itself.</summary>
-/// <param name="ReadFile">Text of a file by its path. Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</param>
+/// <summary>Gives the parser access to files and environment variables.</summary>
+/// <param name="ReadFile">
+/// Text of a file by its path. Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
+/// </param>
 /// <param name="Variable">Value of an environment variable, or null.</param>
 /// <param name="Includes">Whether <c>include</c> is allowed at all.</param>
 public sealed record HoconSources(Func<string, string> ReadFile, Func<string, string?> Variable, bool Includes)
@@ -22,7 +24,7 @@ public sealed record HoconSources(Func<string, string> ReadFile, Func<string, st
     {
         try
         {
-            // A device has no length: only reading tells when it is enough.
+            // A device file has no length, so the size limit is checked while reading.
             using var file = PatientFile.OpenRead(path);
             using var bytes = new MemoryStream();
             var part = new byte[16 << 10];
@@ -32,7 +34,7 @@ public sealed record HoconSources(Func<string, string> ReadFile, Func<string, st
                 if (bytes.Length > 4L * HoconLimits.Characters) throw new IOException($"more than {HoconLimits.Characters} characters");
             }
             var text = Decode(bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
-            // Saved with the line ends of an old Macintosh it is one line, and all of it a comment where it begins with one.
+            // A file with only CR line ends would be one line, and a leading comment would hide all of it.
             return text.Contains('\n') ? text : text.Replace('\r', '\n');
         }
         catch (ArgumentException wrong) // a path with a NUL in it
@@ -45,7 +47,7 @@ public sealed record HoconSources(Func<string, string> ReadFile, Func<string, st
         }
     }
 
-    /// <summary>UTF-8, or what the mark at its beginning says; else the place of the first wrong byte.</summary>
+    /// <summary>Decodes UTF-8, or UTF-16 with a byte order mark. Invalid UTF-8 throws with the position of the first bad byte.</summary>
     private static string Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.StartsWith<byte>([0xff, 0xfe])) return Encoding.Unicode.GetString(bytes[2..]);

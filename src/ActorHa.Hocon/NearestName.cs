@@ -15,7 +15,7 @@ public static class NearestName
         return best is not null && distance <= Math.Max(1, Math.Min(name.Length, best.Length) / 3) ? best : null;
     }
 
-    // Insertions, deletions, replacements, and two neighbours that changed places: fingers are quicker than heads.
+    // The edit distance counts insertions, deletions, replacements, and swaps of adjacent characters.
     private static int Edits(string a, string b)
     {
         var edits = new int[a.Length + 1, b.Length + 1];

@@ -6,17 +6,17 @@ namespace ActorHa.Hocon;
 /// </summary>
 internal sealed class Parser(HoconSources sources, ErrorList errors)
 {
-    private readonly List<string> includes = [];
-    private readonly List<string> path = [];
-    private Scanner scan = new("", "");
-    private string file = "";
-    private int files;
-    private long characters;
-    private bool spent;
-    private int dotted;
-    private int lists;
+    private readonly List<string> _includes = [];
+    private readonly List<string> _path = [];
+    private Scanner _scanner = new("", "");
+    private string _file = "";
+    private int _fileCount;
+    private long _characters;
+    private bool _isOverLimit;
+    private int _dottedDepth;
+    private int _listDepth;
 
-    /// <summary>What one file says twice.</summary>
+    /// <summary>The keys that one file sets twice.</summary>
     public List<HoconTwice> Twice { get; } = [];
 
     /// <summary>Collects where each key outside of lists stands in the text; null = nobody asks.</summary>
@@ -25,49 +25,49 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     /// <summary>Whether any file was included.</summary>
     public bool Included { get; private set; }
 
-    private string Key => string.Join('.', path);
+    private string Key => string.Join('.', _path);
 
     public RawObject ReadFile(string text, string name)
     {
-        var (outerScan, outerFile) = (scan, file);
-        (scan, file) = (new Scanner(text, name), name);
-        includes.Add(Identity(name));
-        characters += text.Length;
+        var (outerScan, outerFile) = (_scanner, _file);
+        (_scanner, _file) = (new Scanner(text, name), name);
+        _includes.Add(Identity(name));
+        _characters += text.Length;
         try
         {
-            var root = new RawObject(scan.Here);
+            var root = new RawObject(_scanner.Here);
             if (text.Length > HoconLimits.Characters)
             {
-                errors.Add(scan.Here, "", $"{text.Length} characters", $"at most {HoconLimits.Characters}");
+                errors.Add(_scanner.Here, "", $"{text.Length} characters", $"at most {HoconLimits.Characters}");
                 return root;
             }
-            scan.SkipLines();
-            var braces = scan.Take('{');
+            _scanner.SkipLines();
+            var braces = _scanner.Take('{');
             Members(root, braces, 1);
             if (!braces) return root;
-            scan.SkipLines();
-            if (!scan.End) Wrong("the end of the file after the closing '}'");
+            _scanner.SkipLines();
+            if (!_scanner.End) Wrong("the end of the file after the closing '}'");
             return root;
         }
         finally
         {
-            includes.RemoveAt(includes.Count - 1);
-            (scan, file) = (outerScan, outerFile);
+            _includes.RemoveAt(_includes.Count - 1);
+            (_scanner, _file) = (outerScan, outerFile);
         }
     }
 
     private void Members(RawObject into, bool braces, int depth)
     {
-        var opened = scan.Here;
+        var opened = _scanner.Here;
         while (!errors.Full)
         {
-            scan.SkipLines();
-            if (scan.End)
+            _scanner.SkipLines();
+            if (_scanner.End)
             {
                 if (braces) Wrong($"'}}' for the '{{' of line {opened.Line}");
                 return;
             }
-            if (braces && scan.Take('}')) return;
+            if (braces && _scanner.Take('}')) return;
             if (Member(into, depth) && MemberEnds(braces ? '}' : '\0')) continue;
             Recover('}', braces);
         }
@@ -76,17 +76,17 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     // After a member or an item: a comma, a line end or the closing bracket.
     private bool MemberEnds(char closing)
     {
-        if (scan.SkipLines())
+        if (_scanner.SkipLines())
         {
-            scan.Take(',');
+            _scanner.Take(',');
             return true;
         }
-        if (scan.Take(',') || scan.End || (closing != '\0' && scan.Current == closing)) return true;
-        return Wrong($"a comma, the end of the line{(closing != '\0' ? $" or '{closing}'" : "")}", scan.Current switch
+        if (_scanner.Take(',') || _scanner.End || (closing != '\0' && _scanner.Current == closing)) return true;
+        return Wrong($"a comma, the end of the line{(closing != '\0' ? $" or '{closing}'" : "")}", _scanner.Current switch
         {
             '"' or '$' or '{' or '[' => "values side by side are not joined: put the whole into quotes",
             // An address with its port, a URL, a mail address.
-            ':' or '@' or '&' or '?' or '*' or '!' or '\\' => $"a text with {scan.Current} in it stands in quotes",
+            ':' or '@' or '&' or '?' or '*' or '!' or '\\' => $"a text with {_scanner.Current} in it stands in quotes",
             _ => "",
         });
     }
@@ -94,36 +94,36 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     private bool Member(RawObject into, int depth)
     {
         if (IncludeFollows()) return Include(into);
-        var (origin, start) = (scan.Here, scan.Offset);
+        var (origin, start) = (_scanner.Here, _scanner.Offset);
         if (KeyPath() is not { } keys) return false;
-        path.AddRange(keys);
-        if (keys.Count > 1) dotted++;
+        _path.AddRange(keys);
+        if (keys.Count > 1) _dottedDepth++;
         try
         {
-            scan.SkipBlanks();
-            if (scan.Current == '+' && scan.At(1) == '=') return Wrong("'='", "'+=' is not supported: write the whole list");
-            if (scan.Current != '{')
+            _scanner.SkipBlanks();
+            if (_scanner.Current == '+' && _scanner.At(1) == '=') return Wrong("'='", "'+=' is not supported: write the whole list");
+            if (_scanner.Current != '{')
             {
-                if (!scan.Take('=') && !scan.Take(':')) return Wrong("'=', ':' or '{' after the key");
-                scan.SkipLines();
+                if (!_scanner.Take('=') && !_scanner.Take(':')) return Wrong("'=', ':' or '{' after the key");
+                _scanner.SkipLines();
             }
             if (depth + keys.Count > HoconLimits.Depth) return TooDeep();
-            var valueStart = scan.Offset;
+            var valueStart = _scanner.Offset;
             if (Value(depth + keys.Count) is not { } value) return false;
-            if (lists == 0) Spans?.Add(new([.. path], start, valueStart, scan.Offset));
+            if (_listDepth == 0) Spans?.Add(new([.. _path], start, valueStart, _scanner.Offset));
             for (var i = keys.Count - 1; i > 0; i--)
             {
                 var around = new RawObject(origin);
                 around.Add(keys[i], new(origin, value));
                 value = around;
             }
-            into.Add(keys[0], new(origin, value, Plain: dotted == 0), Twice, () => Key);
+            into.Add(keys[0], new(origin, value, Plain: _dottedDepth == 0), Twice, () => Key);
             return true;
         }
         finally
         {
-            if (keys.Count > 1) dotted--;
-            path.RemoveRange(path.Count - keys.Count, keys.Count);
+            if (keys.Count > 1) _dottedDepth--;
+            _path.RemoveRange(_path.Count - keys.Count, keys.Count);
         }
     }
 
@@ -132,10 +132,10 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
         var keys = new List<string>();
         do
         {
-            if (scan.Current == '"')
+            if (_scanner.Current == '"')
             {
-                var origin = scan.Here;
-                var quoted = scan.TakeQuoted(out var problem);
+                var origin = _scanner.Here;
+                var quoted = _scanner.TakeQuoted(out var problem);
                 if (quoted is null)
                 {
                     errors.Add(origin, Key, problem, "a key");
@@ -145,7 +145,7 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
             }
             else
             {
-                var plain = scan.TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+                var plain = _scanner.TakeWhile(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
                 if (plain.Length == 0)
                 {
                     Wrong("a key", "keys are letters, digits, - and _; anything else in quotes");
@@ -155,7 +155,7 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
             }
             if (keys[^1].Length > HoconLimits.Key)
             {
-                errors.Add(scan.Here, Key, $"a key of {keys[^1].Length} characters", $"at most {HoconLimits.Key}");
+                errors.Add(_scanner.Here, Key, $"a key of {keys[^1].Length} characters", $"at most {HoconLimits.Key}");
                 return null;
             }
             if (keys.Count > HoconLimits.Depth)
@@ -164,48 +164,48 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
                 return null;
             }
         }
-        while (scan.Take('.'));
+        while (_scanner.Take('.'));
         return keys;
     }
 
     private Raw? Value(int depth)
     {
-        var origin = scan.Here;
+        var origin = _scanner.Here;
         if (depth > HoconLimits.Depth)
         {
             TooDeep();
             return null;
         }
-        switch (scan.Current)
+        switch (_scanner.Current)
         {
             case '{':
-                scan.Next();
+                _scanner.Next();
                 var child = new RawObject(origin);
                 Members(child, true, depth + 1);
                 return child;
             case '[':
-                scan.Next();
-                lists++;
+                _scanner.Next();
+                _listDepth++;
                 var list = List(origin, depth);
-                lists--;
+                _listDepth--;
                 return list;
-            case '"' when scan.At(1) == '"' && scan.At(2) == '"':
-                if (scan.TakeTripleQuoted() is { } lines) return new RawScalar(origin, lines, true);
+            case '"' when _scanner.At(1) == '"' && _scanner.At(2) == '"':
+                if (_scanner.TakeTripleQuoted() is { } lines) return new RawScalar(origin, lines, true);
                 errors.Add(origin, Key, "a text whose closing \"\"\" is missing", "a text between triple quotes");
                 return null;
             case '"':
-                if (scan.TakeQuoted(out var problem) is { } quoted) return new RawScalar(origin, quoted, true);
+                if (_scanner.TakeQuoted(out var problem) is { } quoted) return new RawScalar(origin, quoted, true);
                 errors.Add(origin, Key, problem, "a quoted text on one line");
                 return null;
             case '$':
                 return Reference(origin);
         }
-        if (OtherQuotes.Contains(scan.Current))
+        if (OtherQuotes.Contains(_scanner.Current))
         {
-            errors.Add(scan.Here, Key, $"{scan.Current}", "\"", "texts stand in plain double quotes");
+            errors.Add(_scanner.Here, Key, $"{_scanner.Current}", "\"", "texts stand in plain double quotes");
             return null;
         }
-        var text = scan.TakeWhile(c => !ForbiddenUnquoted.Contains(c) && !char.IsControl(c)).TrimEnd();
+        var text = _scanner.TakeWhile(c => !ForbiddenUnquoted.Contains(c) && !char.IsControl(c)).TrimEnd();
         switch (text)
         {
             case "":
@@ -222,7 +222,7 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     // HOCON forbids these outside quotes.
     private const string ForbiddenUnquoted = "$\"{}[]:=,+#`^?!@*&\\";
 
-    // What word processors, web pages and shells have for them.
+    // Quotation marks that get pasted from word processors, web pages and shells.
     private const string OtherQuotes = "'\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb";
 
     private RawList List(Origin origin, int depth)
@@ -230,9 +230,9 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
         var list = new RawList(origin, []);
         while (!errors.Full)
         {
-            scan.SkipLines();
-            if (scan.Take(']')) return list;
-            if (scan.End)
+            _scanner.SkipLines();
+            if (_scanner.Take(']')) return list;
+            if (_scanner.End)
             {
                 Wrong($"']' for the '[' of line {origin.Line}");
                 return list;
@@ -246,15 +246,15 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
 
     private RawReference? Reference(Origin origin)
     {
-        scan.Next();
-        if (!scan.Take('{'))
+        _scanner.Next();
+        if (!_scanner.Take('{'))
         {
             errors.Add(origin, Key, "'$'", "${path} or ${?NAME}", "a text with $ in it must be quoted");
             return null;
         }
-        var optional = scan.Take('?');
+        var optional = _scanner.Take('?');
         if (KeyPath() is not { } keys) return null;
-        if (scan.Take('}')) return new(origin, [.. keys], optional);
+        if (_scanner.Take('}')) return new(origin, [.. keys], optional);
         Wrong("'}' after the path");
         return null;
     }
@@ -263,19 +263,19 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     {
         const string word = "include";
         for (var i = 0; i < word.Length; i++)
-            if (scan.At(i) != word[i]) return false;
+            if (_scanner.At(i) != word[i]) return false;
         var next = word.Length;
-        while (scan.At(next) is ' ' or '\t') next++;
-        return next > word.Length && (scan.At(next) is '"' or '/' or '.' || char.IsAsciiLetterOrDigit(scan.At(next)));
+        while (_scanner.At(next) is ' ' or '\t') next++;
+        return next > word.Length && (_scanner.At(next) is '"' or '/' or '.' || char.IsAsciiLetterOrDigit(_scanner.At(next)));
     }
 
     private bool Include(RawObject into)
     {
-        var origin = scan.Here;
-        scan.TakeWord("include");
-        scan.SkipBlanks();
-        if (scan.Current != '"') return Wrong("include \"file\"", "only files are included, by their path in quotes");
-        if (scan.TakeQuoted(out var problem) is not { } name)
+        var origin = _scanner.Here;
+        _scanner.TakeWord("include");
+        _scanner.SkipBlanks();
+        if (_scanner.Current != '"') return Wrong("include \"file\"", "only files are included, by their path in quotes");
+        if (_scanner.TakeQuoted(out var problem) is not { } name)
         {
             errors.Add(origin, Key, problem, "include \"file\"");
             return false;
@@ -287,21 +287,24 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
             return true; // the line itself was read
         }
         if (!sources.Includes) return Refuse($"include \"{name}\"", "a text that stands for itself", "all members must read the same");
-        if (includes.Count > HoconLimits.Includes) return Refuse($"{includes.Count} files inside each other", $"at most {HoconLimits.Includes}");
+        if (_includes.Count > HoconLimits.Includes)
+            return Refuse($"{_includes.Count} files inside each other", $"at most {HoconLimits.Includes}");
         if (name.Contains('\0') || name.Length == 0) return Refuse("no path", "include \"file\"");
-        // Said once: what is included by what is included multiplies.
-        if (spent) return true;
-        spent = ++files > HoconLimits.Files;
-        if (spent) return Refuse($"include \"{name}\", with which {files} files are read", $"at most {HoconLimits.Files} in all");
-        var target = Path.Combine(Path.GetDirectoryName(file) ?? "", name);
-        if (includes.Contains(Identity(target))) return Refuse($"include \"{name}\", which is being read already", "files that do not include each other");
+        // Report an exceeded limit only once, because nested includes multiply.
+        if (_isOverLimit) return true;
+        _isOverLimit = ++_fileCount > HoconLimits.Files;
+        if (_isOverLimit)
+            return Refuse($"include \"{name}\", with which {_fileCount} files are read", $"at most {HoconLimits.Files} in all");
+        var target = Path.Combine(Path.GetDirectoryName(_file) ?? "", name);
+        if (_includes.Contains(Identity(target)))
+            return Refuse($"include \"{name}\", which is being read already", "files that do not include each other");
         try
         {
             var text = sources.ReadFile(target);
-            spent = characters + text.Length > HoconLimits.AllCharacters;
-            if (spent)
+            _isOverLimit = _characters + text.Length > HoconLimits.AllCharacters;
+            if (_isOverLimit)
                 return Refuse(
-                    $"include \"{name}\", with which all files have {characters + text.Length} characters",
+                    $"include \"{name}\", with which all files have {_characters + text.Length} characters",
                     $"at most {HoconLimits.AllCharacters} in all");
             var included = ReadFile(text, target);
             foreach (var (key, field) in included.Fields) into.Add(key, field);
@@ -329,7 +332,7 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
 
     private bool Wrong(string expected, string why = "")
     {
-        errors.Add(scan.Here, Key, scan.Describe(), expected, why);
+        errors.Add(_scanner.Here, Key, _scanner.Describe(), expected, why);
         return false;
     }
 
@@ -337,13 +340,13 @@ internal sealed class Parser(HoconSources sources, ErrorList errors)
     private void Recover(char closing, bool stopAtClosing)
     {
         var inside = 0;
-        for (; !scan.LineEnd || inside > 0; scan.Next())
+        for (; !_scanner.LineEnd || inside > 0; _scanner.Next())
         {
-            if (scan.End) return;
-            if (scan.Current is '{' or '[') inside++;
-            if (scan.Current is not ('}' or ']')) continue;
+            if (_scanner.End) return;
+            if (_scanner.Current is '{' or '[') inside++;
+            if (_scanner.Current is not ('}' or ']')) continue;
             if (inside > 0) inside--;
-            else if (stopAtClosing && scan.Current == closing) return;
+            else if (stopAtClosing && _scanner.Current == closing) return;
         }
     }
 }

@@ -14,12 +14,12 @@ internal sealed record RawReference(Origin Origin, string[] Path, bool Optional)
     public string Text => $"${{{(Optional ? "?" : "")}{string.Join('.', Path)}}}";
 }
 
-/// <summary>The same key twice, where one of both is a reference: what becomes of it shows at resolution.</summary>
+/// <summary>Two values of one key, of which one is a reference. They are merged when references are resolved.</summary>
 internal sealed record RawLayers(Origin Origin, Raw Lower, Raw Upper) : Raw(Origin);
 
 /// <param name="KeyOrigin">Where its key stands.</param>
 /// <param name="Value">Its value.</param>
-/// <param name="Plain">No dotted key leads to it: who writes the same once more in that file has mostly forgotten the first.</param>
+/// <param name="Plain">The field was written without a dotted key, so a repetition in the same file is probably a mistake.</param>
 internal sealed record RawField(Origin KeyOrigin, Raw Value, bool Plain = false);
 
 internal sealed record RawObject(Origin Origin) : Raw(Origin)
@@ -29,8 +29,8 @@ internal sealed record RawObject(Origin Origin) : Raw(Origin)
     /// <summary>Adds a field; the same key again merges or replaces.</summary>
     /// <param name="key">Its key.</param>
     /// <param name="added">The field.</param>
-    /// <param name="twice">Is told of what one file says twice.</param>
-    /// <param name="path">The whole key, for that; worked out only then, for keys may be long and many.</param>
+    /// <param name="twice">Collects the keys that one file sets twice.</param>
+    /// <param name="path">Computes the full key. It is called only for duplicates, because keys may be long and many.</param>
     public void Add(string key, RawField added, List<HoconTwice>? twice = null, Func<string>? path = null)
     {
         if (!Fields.TryGetValue(key, out var old))

@@ -7,16 +7,16 @@ namespace ActorHa.Hocon;
 /// </summary>
 public sealed class Reader
 {
-    private readonly List<HoconError> errors;
-    private readonly List<Section> sections = [];
+    private readonly List<HoconError> _errors;
+    private readonly List<Section> _sections = [];
 
     /// <summary>Reads <paramref name="document"/>, whose own errors come first.</summary>
     /// <param name="document">What was read.</param>
     /// <param name="defaults">Defaults with the same keys (<c>reference.conf</c>), or null.</param>
     public Reader(HoconDocument document, HoconObject? defaults = null)
     {
-        errors = [.. document.Errors];
-        Broken = errors.Count > 0;
+        _errors = [.. document.Errors];
+        Broken = _errors.Count > 0;
         Root = Open(document.Root, defaults, "", document.Root.Origin);
     }
 
@@ -27,36 +27,38 @@ public sealed class Reader
     public bool Broken { get; }
 
     /// <summary>Errors so far.</summary>
-    public IReadOnlyList<HoconError> Errors => errors;
+    public IReadOnlyList<HoconError> Errors => _errors;
 
     /// <summary>Dotted paths of all keys that were asked for so far.</summary>
-    public IReadOnlyCollection<string> Asked => [.. sections.SelectMany(s => s.AskedKeys.Select(s.PathOf)).Distinct().Order(StringComparer.Ordinal)];
+    public IReadOnlyCollection<string> Asked =>
+        [.. _sections.SelectMany(s => s.AskedKeys.Select(s.PathOf)).Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Refuses unknown keys and gives all errors in the order of the file.</summary>
     public IReadOnlyList<HoconError> Finish()
     {
-        foreach (var section in sections.ToArray()) section.RefuseUnknown();
-        return [.. errors.OrderBy(e => e.Origin.File, StringComparer.Ordinal).ThenBy(e => e.Origin.Line).ThenBy(e => e.Origin.Column)];
+        foreach (var section in _sections.ToArray()) section.RefuseUnknown();
+        return [.. _errors.OrderBy(e => e.Origin.File, StringComparer.Ordinal).ThenBy(e => e.Origin.Line).ThenBy(e => e.Origin.Column)];
     }
 
     /// <summary>Adds an error. What is wrong is reported once: a second error of the same key and place is dropped.</summary>
     public void Refuse(HoconError error)
     {
-        if (errors.Count < HoconLimits.Errors && !errors.Exists(e => e.Origin == error.Origin && e.Key == error.Key && e.Expected == error.Expected))
-            errors.Add(error);
+        if (_errors.Count < HoconLimits.Errors
+            && !_errors.Exists(e => e.Origin == error.Origin && e.Key == error.Key && e.Expected == error.Expected))
+            _errors.Add(error);
     }
 
-    /// <summary>Drops what was said of a key that is not there, and of all that it would hold: an error that follows says why.</summary>
+    /// <summary>Removes the errors about a missing key and its children. The caller then reports the cause.</summary>
     internal void ForgetOf(string key) =>
-        errors.RemoveAll(e => e.Key == key || e.Key.StartsWith($"{key}.", StringComparison.Ordinal));
+        _errors.RemoveAll(e => e.Key == key || e.Key.StartsWith($"{key}.", StringComparison.Ordinal));
 
-    /// <summary>Drops what is said to be missing in the object at this place: an error that follows says why.</summary>
-    internal void ForgetMissing(Origin origin) => errors.RemoveAll(e => e.Origin == origin && e.Found == Section.Nothing);
+    /// <summary>Removes the errors about missing keys of the object at this position. The caller then reports the cause.</summary>
+    internal void ForgetMissing(Origin origin) => _errors.RemoveAll(e => e.Origin == origin && e.Found == Section.Nothing);
 
     internal Section Open(HoconObject? node, HoconObject? defaults, string path, Origin origin, bool silent = false)
     {
         var section = new Section(this, node, defaults, path, origin, silent);
-        sections.Add(section);
+        _sections.Add(section);
         return section;
     }
 }

@@ -5,28 +5,28 @@ namespace ActorHa.Hocon;
 /// <summary>Puts values in the place of references. Bounded in depth, and in the number and length of what comes out.</summary>
 internal sealed class Resolver(RawObject root, HoconSources sources, ErrorList errors)
 {
-    private readonly HashSet<RawReference> open = new(ReferenceEqualityComparer.Instance);
-    private int values;
-    private long characters;
-    private bool overflow;
-    private RawReference? copied;
+    private readonly HashSet<RawReference> _open = new(ReferenceEqualityComparer.Instance);
+    private int _values;
+    private long _characters;
+    private bool _overflow;
+    private RawReference? _currentReference;
 
     public bool AskedEnvironment { get; private set; }
 
     /// <summary>Keys whose variable has no value; a file full of them is not listed to its end.</summary>
     public List<string> Unset { get; } = [];
 
-    public HoconObject ResolveRoot() => (HoconObject)Resolve(root, Place.Root, 0)!;
+    public HoconObject ResolveRoot() => (HoconObject)Resolve(root, ValuePath.Root, 0)!;
 
-    private HoconValue? Resolve(Raw raw, Place key, int depth)
+    private HoconValue? Resolve(Raw raw, ValuePath key, int depth)
     {
-        if (++values > HoconLimits.Values || depth > HoconLimits.Depth) Overflow(raw.Origin, key);
-        if (raw is RawScalar { Text.Length: var length } && (characters += length) > HoconLimits.Texts)
+        if (++_values > HoconLimits.Values || depth > HoconLimits.Depth) Overflow(raw.Origin, key);
+        if (raw is RawScalar { Text.Length: var length } && (_characters += length) > HoconLimits.Texts)
         {
-            var found = $"{copied?.Text ?? "this text"}, with which all texts are longer";
-            Overflow(copied?.Origin ?? raw.Origin, key, found, $"at most {HoconLimits.Texts} characters after all references");
+            var found = $"{_currentReference?.Text ?? "this text"}, with which all texts are longer";
+            Overflow(_currentReference?.Origin ?? raw.Origin, key, found, $"at most {HoconLimits.Texts} characters after all references");
         }
-        if (overflow) return raw is RawObject ? HoconObject.Empty(raw.Origin) : null;
+        if (_overflow) return raw is RawObject ? HoconObject.Empty(raw.Origin) : null;
         return raw switch
         {
             RawScalar s => new HoconScalar(s.Origin, s.Text, s.Quoted),
@@ -40,13 +40,13 @@ internal sealed class Resolver(RawObject root, HoconSources sources, ErrorList e
         };
     }
 
-    private void Overflow(Origin at, Place key, string found = "references that multiply without end", string? expected = null)
+    private void Overflow(Origin at, ValuePath key, string found = "references that multiply without end", string? expected = null)
     {
-        if (!overflow) errors.Add(at, $"{key}", found, expected ?? $"at most {HoconLimits.Values} values, {HoconLimits.Depth} deep");
-        overflow = true;
+        if (!_overflow) errors.Add(at, $"{key}", found, expected ?? $"at most {HoconLimits.Values} values, {HoconLimits.Depth} deep");
+        _overflow = true;
     }
 
-    private HoconObject ResolveObject(RawObject raw, Place key, int depth)
+    private HoconObject ResolveObject(RawObject raw, ValuePath key, int depth)
     {
         var fields = new OrderedDictionary<string, HoconField>(raw.Fields.Count);
         foreach (var (name, field) in raw.Fields)
@@ -55,21 +55,21 @@ internal sealed class Resolver(RawObject root, HoconSources sources, ErrorList e
         return new(raw.Origin, fields);
     }
 
-    private HoconValue? ResolveReference(RawReference reference, Place key, int depth)
+    private HoconValue? ResolveReference(RawReference reference, ValuePath key, int depth)
     {
-        if (!open.Add(reference))
+        if (!_open.Add(reference))
         {
             errors.Add(reference.Origin, $"{key}", $"{reference.Text}, which leads back to itself", "a reference to another key");
             return null;
         }
-        var before = copied;
-        copied = reference;
+        var before = _currentReference;
+        _currentReference = reference;
         try
         {
             if (Find(root, reference.Path, 0, 0) is { } target) return Resolve(target, key, depth + 1);
-            // Not looked for to its end: it may well exist.
-            if (values > HoconLimits.Values) Overflow(reference.Origin, key);
-            if (overflow) return null;
+            // The search stopped at its limit, so the key may still exist.
+            if (_values > HoconLimits.Values) Overflow(reference.Origin, key);
+            if (_overflow) return null;
             if (!reference.Optional)
             {
                 errors.Add(reference.Origin, $"{key}", reference.Text, "a key that exists",
@@ -84,22 +84,24 @@ internal sealed class Resolver(RawObject root, HoconSources sources, ErrorList e
         }
         finally
         {
-            open.Remove(reference);
-            copied = before;
+            _open.Remove(reference);
+            _currentReference = before;
         }
     }
 
     private Raw? Find(Raw node, ReadOnlySpan<string> path, int hops, int depth)
     {
         // Counted as values: layered references that point at each other would else double the work with each hop.
-        if (depth > HoconLimits.Depth || hops > HoconLimits.Depth || ++values > HoconLimits.Values) return null;
+        if (depth > HoconLimits.Depth || hops > HoconLimits.Depth || ++_values > HoconLimits.Values) return null;
         if (path.IsEmpty) return node;
         switch (node)
         {
             case RawObject o:
                 return o.Fields.TryGetValue(path[0], out var field) ? Find(field.Value, path[1..], hops, depth + 1) : null;
             case RawReference r:
-                return Find(root, r.Path, hops + 1, depth + 1) is { } target && !ReferenceEquals(target, r) ? Find(target, path, hops + 1, depth + 1) : null;
+                return Find(root, r.Path, hops + 1, depth + 1) is { } target && !ReferenceEquals(target, r)
+                    ? Find(target, path, hops + 1, depth + 1)
+                    : null;
             case RawLayers l:
                 var upper = Find(l.Upper, path, hops + 1, depth + 1);
                 var lower = Find(l.Lower, path, hops + 1, depth + 1);
@@ -120,16 +122,16 @@ internal sealed class Resolver(RawObject root, HoconSources sources, ErrorList e
     }
 
     /// <summary>
-    /// Where a value goes. Its whole key is written out only where something is wrong:
-    /// long keys over many values would grow with the square.
+    /// The path of a value. Its text is built only for errors and unset variables, because building it for every value would take quadratic
+    /// time.
     /// </summary>
-    private sealed class Place(Place? outer, string name, int? item)
+    private sealed class ValuePath(ValuePath? outer, string name, int? item)
     {
-        public static readonly Place Root = new(null, "", null);
+        public static readonly ValuePath Root = new(null, "", null);
 
-        public Place Key(string inner) => new(this, inner, null);
+        public ValuePath Key(string inner) => new(this, inner, null);
 
-        public Place Item(int number) => new(this, "", number);
+        public ValuePath Item(int number) => new(this, "", number);
 
         public override string ToString()
         {

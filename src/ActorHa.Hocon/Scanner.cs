@@ -2,23 +2,23 @@ using System.Text;
 
 namespace ActorHa.Hocon;
 
-/// <summary>The text with a finger in it that knows its line and column.</summary>
+/// <summary>A cursor over the text that tracks its line and column.</summary>
 internal sealed class Scanner(string text, string file)
 {
-    private int at = text.StartsWith('\uFEFF') ? 1 : 0;
-    private int line = 1;
-    private int column = 1;
+    private int _offset = text.StartsWith('\uFEFF') ? 1 : 0;
+    private int _line = 1;
+    private int _column = 1;
 
-    public Origin Here => new(file, line, column);
+    public Origin Here => new(file, _line, _column);
 
     /// <summary>How many characters have been read.</summary>
-    public int Offset => at;
+    public int Offset => _offset;
 
-    public bool End => at >= text.Length;
+    public bool End => _offset >= text.Length;
 
     public char Current => At(0);
 
-    public char At(int ahead) => at + ahead < text.Length ? text[at + ahead] : '\0';
+    public char At(int ahead) => _offset + ahead < text.Length ? text[_offset + ahead] : '\0';
 
     public bool LineEnd => End || Current == '\n';
 
@@ -27,8 +27,8 @@ internal sealed class Scanner(string text, string file)
     public void Next()
     {
         if (End) return;
-        if (text[at++] == '\n') (line, column) = (line + 1, 1);
-        else column++;
+        if (text[_offset++] == '\n') (_line, _column) = (_line + 1, 1);
+        else _column++;
     }
 
     public bool Take(char expected)
@@ -40,7 +40,7 @@ internal sealed class Scanner(string text, string file)
 
     public bool TakeWord(string word)
     {
-        if (string.CompareOrdinal(text, at, word, 0, word.Length) != 0) return false;
+        if (string.CompareOrdinal(text, _offset, word, 0, word.Length) != 0) return false;
         foreach (var _ in word) Next();
         return true;
     }
@@ -56,12 +56,12 @@ internal sealed class Scanner(string text, string file)
     /// <summary>Blanks, comments and line ends. True when a line ended.</summary>
     public bool SkipLines()
     {
-        var before = line;
+        var before = _line;
         for (SkipBlanks(); !End && Current == '\n'; SkipBlanks()) Next();
-        return line != before;
+        return _line != before;
     }
 
-    /// <summary>What stands here, in words, for "found X".</summary>
+    /// <summary>Describes the current character, for "found X".</summary>
     public string Describe() => End ? "the end of the file"
         : Current == '\n' ? "the end of the line"
         : char.IsControl(Current) || char.IsSurrogate(Current) ? $"the character U+{(int)Current:X4}"
@@ -70,9 +70,9 @@ internal sealed class Scanner(string text, string file)
     /// <summary>The run of characters that <paramref name="belongs"/>, stopping before line end and comment.</summary>
     public string TakeWhile(Func<char, bool> belongs)
     {
-        var start = at;
+        var start = _offset;
         while (!LineEnd && !Comment && belongs(Current)) Next();
-        return text[start..at];
+        return text[start.._offset];
     }
 
     /// <summary>A quoted text from the opening quote on; null and a reason when it does not end or escapes wrongly.</summary>
@@ -109,21 +109,21 @@ internal sealed class Scanner(string text, string file)
     public string? TakeTripleQuoted()
     {
         const string quotes = "\"\"\"";
-        var start = at + quotes.Length;
+        var start = _offset + quotes.Length;
         var end = text.IndexOf(quotes, start, StringComparison.Ordinal);
         if (end < 0)
         {
-            // What follows is no configuration, but the rest of that text.
+            // The rest of the file belongs to the unterminated string.
             while (!End) Next();
             return null;
         }
         while (end + quotes.Length < text.Length && text[end + quotes.Length] == '"') end++;
-        while (at < end + quotes.Length) Next();
-        // A file that was saved elsewhere says the same.
+        while (_offset < end + quotes.Length) Next();
+        // Windows line ends must give the same value.
         return text[start..end].Replace("\r\n", "\n", StringComparison.Ordinal);
     }
 
-    // Leaves the finger on the last character of the escape.
+    // Leaves the cursor on the last character of the escape.
     private char? Escape()
     {
         Next();
@@ -135,7 +135,8 @@ internal sealed class Scanner(string text, string file)
             case 'b': return '\b';
             case 'f': return '\f';
             case '"' or '\\' or '/': return Current;
-            case 'u' when at + 4 < text.Length && ushort.TryParse(text.AsSpan(at + 1, 4), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var code):
+            case 'u' when _offset + 4 < text.Length
+                && ushort.TryParse(text.AsSpan(_offset + 1, 4), System.Globalization.NumberStyles.AllowHexSpecifier, null, out var code):
                 for (var i = 0; i < 4; i++) Next();
                 return (char)code;
             default: return null;

@@ -4,9 +4,9 @@ using System.Globalization;
 namespace ActorHa.Hocon;
 
 /// <summary>
-/// One object of the file, read by typed questions. A question that cannot be answered adds an error and gives a
-/// harmless value, so that reading goes on and all errors show at once. Values come from the file, else from the
-/// defaults, where the unquoted words <c>REQUIRED</c> and <c>NONE</c> stand for "must be set" and "not set".
+/// Gives typed access to one object of the file. A missing or invalid value adds an error and returns a harmless value, so that all errors
+/// are reported at once. Values come from the file, or else from the defaults, where the unquoted words <c>REQUIRED</c> and <c>NONE</c>
+/// mean "must be set" and "not set".
 /// </summary>
 public sealed class Section
 {
@@ -16,19 +16,19 @@ public sealed class Section
     /// <summary>Marks a key in the defaults that need not be set at all.</summary>
     public const string None = "NONE";
 
-    /// <summary>What stands where something is missing.</summary>
+    /// <summary>The text for "found" when a value is missing.</summary>
     internal const string Nothing = "nothing";
 
-    private readonly Reader reader;
-    private readonly HoconObject? node;
-    private readonly HoconObject? defaults;
-    private readonly bool silent;
-    private readonly HashSet<string> asked = new(StringComparer.Ordinal);
-    private readonly HashSet<string> bad = new(StringComparer.Ordinal);
+    private readonly Reader _reader;
+    private readonly HoconObject? _node;
+    private readonly HoconObject? _defaults;
+    private readonly bool _silent;
+    private readonly HashSet<string> _asked = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _bad = new(StringComparer.Ordinal);
 
     internal Section(Reader reader, HoconObject? node, HoconObject? defaults, string path, Origin origin, bool silent)
     {
-        (this.reader, this.node, this.defaults, this.silent, Path, Origin) = (reader, node, defaults, silent, path, origin);
+        (_reader, _node, _defaults, _silent, Path, Origin) = (reader, node, defaults, silent, path, origin);
     }
 
     /// <summary>Dotted key of this object; empty for the root.</summary>
@@ -38,33 +38,33 @@ public sealed class Section
     public Origin Origin { get; }
 
     /// <summary>The object stands in the file itself.</summary>
-    public bool Present => node is not null;
+    public bool Present => _node is not null;
 
     /// <summary>Keys that the file itself sets, in its order.</summary>
-    public IEnumerable<string> Keys => node?.Fields.Keys ?? Enumerable.Empty<string>();
+    public IEnumerable<string> Keys => _node?.Fields.Keys ?? Enumerable.Empty<string>();
 
     /// <summary>Whether the file itself (not the defaults) sets the key.</summary>
-    public bool Sets(string key) => node?.Fields.ContainsKey(key) == true;
+    public bool Sets(string key) => _node?.Fields.ContainsKey(key) == true;
 
-    /// <summary>Whether a question about this key already failed: what follows from it need not be checked.</summary>
-    public bool IsBad(string key) => bad.Contains(key);
+    /// <summary>Whether reading this key has failed, so that checks which depend on it can be skipped.</summary>
+    public bool IsBad(string key) => _bad.Contains(key);
 
     /// <summary>Full dotted key.</summary>
     public string PathOf(string key) => Path.Length > 0 ? $"{Path}.{key}" : key;
 
     /// <summary>Where the value stands, or this object if it does not.</summary>
-    public Origin OriginOf(string key) => node?.Fields.TryGetValue(key, out var field) == true ? field.Value.Origin : Origin;
+    public Origin OriginOf(string key) => _node?.Fields.TryGetValue(key, out var field) == true ? field.Value.Origin : Origin;
 
     /// <summary>Where the key stands, or this object if it does not.</summary>
-    public Origin KeyOriginOf(string key) => node?.Fields.TryGetValue(key, out var field) == true ? field.KeyOrigin : Origin;
+    public Origin KeyOriginOf(string key) => _node?.Fields.TryGetValue(key, out var field) == true ? field.KeyOrigin : Origin;
 
     /// <summary>The value as it stands, from the file or the defaults; null when it is not set. Counts as asked for.</summary>
     public HoconValue? Value(string key)
     {
-        asked.Add(key);
-        var fallback = defaults?.Fields.TryGetValue(key, out var known) == true ? known.Value : null;
-        if (node?.Fields.TryGetValue(key, out var field) == true)
-            // A line of the defaults that was copied says here what it says there.
+        _asked.Add(key);
+        var fallback = _defaults?.Fields.TryGetValue(key, out var known) == true ? known.Value : null;
+        if (_node?.Fields.TryGetValue(key, out var field) == true)
+            // NONE also means "not set" in a line that was copied from the defaults.
             return fallback is not null && IsMark(fallback, None) && IsMark(field.Value, None) ? null : field.Value;
         return fallback is null || IsMark(fallback, Required) || IsMark(fallback, None) ? null : fallback;
     }
@@ -72,12 +72,12 @@ public sealed class Section
     /// <summary>Whether the file itself says that a key is not set, for keys whose names it chooses. Counts as asked for.</summary>
     public bool SaysNone(string key)
     {
-        asked.Add(key);
-        return node?.Fields.TryGetValue(key, out var field) == true && IsMark(field.Value, None);
+        _asked.Add(key);
+        return _node?.Fields.TryGetValue(key, out var field) == true && IsMark(field.Value, None);
     }
 
-    /// <summary>Counts all keys of this object as asked for, where what it should hold cannot be known any more.</summary>
-    public void AskAll() => asked.UnionWith(Keys);
+    /// <summary>Marks all keys of this object as known. Use it when an earlier error leaves the valid keys undetermined.</summary>
+    public void AskAll() => _asked.UnionWith(Keys);
 
     /// <summary>Adds an error about a key of this object.</summary>
     public void Refuse(string key, string found, string expected, string why = "") => Refuse(key, OriginOf(key), found, expected, why);
@@ -85,16 +85,15 @@ public sealed class Section
     /// <summary>Adds an error about a key of this object at a place of its own (an item of a list).</summary>
     public void Refuse(string key, Origin origin, string found, string expected, string why = "")
     {
-        bad.Add(key);
-        reader.Refuse(new(origin, PathOf(key), found, expected, why));
+        _bad.Add(key);
+        _reader.Refuse(new(origin, PathOf(key), found, expected, why));
     }
 
     /// <summary>
-    /// Adds an error about a value that is well in itself but not beside the others: questions that follow from the
-    /// same key are still asked.
+    /// Adds an error about a valid value that conflicts with others. The key is not marked as bad, so further checks still run.
     /// </summary>
     public void Violate(string key, string found, string expected, string why = "") =>
-        reader.Refuse(new(OriginOf(key), PathOf(key), found, expected, why));
+        _reader.Refuse(new(OriginOf(key), PathOf(key), found, expected, why));
 
     /// <summary>A text, which must not be empty.</summary>
     public string Text(string key) => Scalar(key, "a text", t => t.Length > 0 ? t : null) ?? "";
@@ -118,7 +117,10 @@ public sealed class Section
             (int.MinValue, _) => $"a whole number of at most {most}",
             _ => $"a whole number from {least} to {most}",
         };
-        return Scalar(key, form, t => int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var n) && n >= least && n <= most ? (object)n : null)
+        return Scalar(key, form,
+            t => int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var n) && n >= least && n <= most
+                ? (object)n
+                : null)
             is int number ? number : default;
     }
 
@@ -160,14 +162,14 @@ public sealed class Section
         return texts.ToImmutable();
     }
 
-    /// <summary>A list of whatever.</summary>
+    /// <summary>A list of values of any type.</summary>
     public ImmutableArray<HoconValue> List(string key, string form)
     {
         switch (Value(key))
         {
             case HoconList list:
-                // In a broken text its items may be what could not be read: one error for one fault.
-                if (list.Items.IsEmpty && reader.Broken) bad.Add(key);
+                // After a syntax error, the list may be empty only because its items could not be parsed.
+                if (list.Items.IsEmpty && _reader.Broken) _bad.Add(key);
                 return list.Items;
             case null:
                 Missing(key, form);
@@ -182,8 +184,8 @@ public sealed class Section
     /// <summary>An object inside this one; an absent one is read as empty, from its defaults.</summary>
     public Section Child(string key)
     {
-        asked.Add(key);
-        var fallback = defaults?.Fields.TryGetValue(key, out var field) == true ? field.Value : null;
+        _asked.Add(key);
+        var fallback = _defaults?.Fields.TryGetValue(key, out var field) == true ? field.Value : null;
         return Open(key, fallback as HoconObject, required: fallback is not null && IsMark(fallback, Required));
     }
 
@@ -200,35 +202,36 @@ public sealed class Section
     /// <param name="template">Defaults of each entry.</param>
     public IEnumerable<(string Name, Section Section)> Entries(string key, HoconObject? template) => Entries(key, _ => template);
 
-    /// <summary>The same, where the entry itself says which defaults are its own.</summary>
+    /// <summary>The named objects inside an object, each with the defaults that are chosen from its content.</summary>
     /// <param name="key">Key of the outer object.</param>
     /// <param name="templateOf">Defaults of an entry; it is given null for one that is no object.</param>
     public IEnumerable<(string Name, Section Section)> Entries(string key, Func<HoconObject?, HoconObject?> templateOf)
     {
         var outer = Child(key);
-        return [.. outer.Keys.Select(name => (name, outer.Open(name, templateOf(outer.node!.Fields[name].Value as HoconObject), required: true)))];
+        return [.. outer.Keys.Select(name =>
+            (name, outer.Open(name, templateOf(outer._node!.Fields[name].Value as HoconObject), required: true)))];
     }
 
     /// <summary>An object that stands in a list of this object, as a section with its own defaults.</summary>
     public Section Item(string key, int number, HoconObject item, HoconObject? template) =>
-        reader.Open(item, template, $"{PathOf(key)}[{number}]", item.Origin);
+        _reader.Open(item, template, $"{PathOf(key)}[{number}]", item.Origin);
 
-    internal IEnumerable<string> AskedKeys => asked;
+    internal IEnumerable<string> AskedKeys => _asked;
 
     internal void RefuseUnknown()
     {
-        if (node is null) return;
-        foreach (var (key, field) in node.Fields)
+        if (_node is null) return;
+        foreach (var (key, field) in _node.Fields)
         {
-            if (asked.Contains(key)) continue;
-            var known = defaults is null ? asked : asked.Concat(defaults.Fields.Keys);
-            var meant = NearestName.Of(key, known.Where(k => !node.Fields.ContainsKey(k)));
-            // What the misspelt key was to say is not there: that is the same fault.
-            if (meant is not null) reader.ForgetOf(PathOf(meant));
-            // The object around it begins with the very same word: mail.example.org { }.
+            if (_asked.Contains(key)) continue;
+            var known = _defaults is null ? _asked : _asked.Concat(_defaults.Fields.Keys);
+            var meant = NearestName.Of(key, known.Where(k => !_node.Fields.ContainsKey(k)));
+            // Do not also report the intended key as missing.
+            if (meant is not null) _reader.ForgetOf(PathOf(meant));
+            // Detect a name with dots, such as mail.example.org { }: the key and its parent have the same position.
             var isDotted = meant is null && Path.Length > 0 && field.Value is HoconObject && field.KeyOrigin == Origin;
-            if (isDotted) reader.ForgetMissing(Origin);
-            reader.Refuse(new(
+            if (isDotted) _reader.ForgetMissing(Origin);
+            _reader.Refuse(new(
                 field.KeyOrigin,
                 PathOf(key),
                 "an unknown key",
@@ -243,21 +246,21 @@ public sealed class Section
     private string KnownKeys()
     {
         const int maxListed = 50;
-        var more = asked.Count > maxListed ? $" and {asked.Count - maxListed} more" : "";
-        return asked.Count > 0 ? $"one of {string.Join(", ", asked.Order(StringComparer.Ordinal).Take(maxListed))}{more}" : "no key here";
+        var more = _asked.Count > maxListed ? $" and {_asked.Count - maxListed} more" : "";
+        return _asked.Count > 0 ? $"one of {string.Join(", ", _asked.Order(StringComparer.Ordinal).Take(maxListed))}{more}" : "no key here";
     }
 
     private Section Open(string key, HoconObject? template, bool required)
     {
-        asked.Add(key);
-        if (node?.Fields.TryGetValue(key, out var field) != true)
+        _asked.Add(key);
+        if (_node?.Fields.TryGetValue(key, out var field) != true)
         {
             if (required) Missing(key, "an object { }");
-            return reader.Open(null, template, PathOf(key), Origin, silent || required);
+            return _reader.Open(null, template, PathOf(key), Origin, _silent || required);
         }
-        if (field!.Value is HoconObject child) return reader.Open(child, template, PathOf(key), field.KeyOrigin);
+        if (field!.Value is HoconObject child) return _reader.Open(child, template, PathOf(key), field.KeyOrigin);
         Refuse(key, field.Value.Describe(), "an object { }");
-        return reader.Open(null, template, PathOf(key), field.Value.Origin, silent: true);
+        return _reader.Open(null, template, PathOf(key), field.Value.Origin, silent: true);
     }
 
     private T? Scalar<T>(string key, string form, Func<string, T?> parse) where T : class
@@ -283,9 +286,9 @@ public sealed class Section
 
     private void Missing(string key, string form)
     {
-        bad.Add(key);
+        _bad.Add(key);
         // In a broken text the key may stand in the line that could not be read: one error for one fault.
-        if (!silent && !reader.Broken) reader.Refuse(new(Origin, PathOf(key), Nothing, form));
+        if (!_silent && !_reader.Broken) _reader.Refuse(new(Origin, PathOf(key), Nothing, form));
     }
 
     private static bool IsMark(HoconValue value, string mark) => value is HoconScalar { Quoted: false } scalar && scalar.Text == mark;

@@ -3,9 +3,9 @@ using ActorHa.Core;
 namespace ActorHa.Ports;
 
 /// <summary>
-/// One plug of one fence device: cuts one host's power and says truthfully whether it is off.
-/// One outstanding request per device. Nothing here throws for what the world does: a fault is an answer.
-/// A patience is the caller's; a device whose own configuration grants it longer takes that, and says so in its options.
+/// One plug of a fence device, which cuts one host's power and reports truthfully whether it is off. A device has one outstanding request
+/// at a time. Device and network faults are returned, never thrown. Each <c>patience</c> is the caller's timeout; a device that is
+/// configured with a longer timeout uses its own.
 /// </summary>
 public interface IFenceDevice : IAsyncDisposable
 {
@@ -19,15 +19,13 @@ public interface IFenceDevice : IAsyncDisposable
     {
     }
 
-    /// <summary>
-    /// Asks for the power. Each call is a new question: an answer to an older one is discarded, never returned.
-    /// </summary>
+    /// <summary>Reads the power state. Each call sends a new request, and responses to earlier requests are discarded.</summary>
     Task<PowerReading> ReadAsync(TimeSpan patience, CancellationToken cancel);
 
     /// <summary>
-    /// Takes the stamp that bounds the SETs of one switching (SNMPv3: the device's engine boots and time at this
-    /// moment; the device refuses a message outside 150 s of it, RFC 3414 section 3.2). Called once, just before the append of
-    /// FenceSwitching is sent: never younger than the commit. Null when the device has not been heard yet.
+    /// Takes the timestamp that limits how long the power-off commands of one attempt stay valid. For SNMPv3 it holds the device's engine
+    /// boots and time, and the device refuses a message more than 150 s from it (RFC 3414 section 3.2). It is taken once, just before
+    /// FenceSwitching is appended, so it is never newer than the commit. Null if the device has not responded yet.
     /// </summary>
     SwitchStamp? Stamp();
 
@@ -40,7 +38,7 @@ public interface IFenceDevice : IAsyncDisposable
     /// <summary>Checks without switching whether fencing would work and hits the right host.</summary>
     /// <param name="hostMacs">The host's own network addresses, lower case with colons.</param>
     /// <param name="patience">Bound of the whole check.</param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the call.</param>
     Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel);
 
     /// <summary>
@@ -50,7 +48,7 @@ public interface IFenceDevice : IAsyncDisposable
         Task.FromResult(new ProtectionCheck(false, $"{Name} is not checked in observe mode", TimeSpan.Zero));
 }
 
-/// <summary>Bounds the time in which SETs can take effect. What it holds is the driver's own.</summary>
+/// <summary>Limits the time in which power-off commands can take effect. Its content depends on the driver.</summary>
 public abstract record SwitchStamp;
 
 /// <summary>Answer to a switching order.</summary>
@@ -58,32 +56,34 @@ public abstract record SwitchStamp;
 /// <param name="Detail">For the operator.</param>
 public sealed record SwitchAnswer(SwitchResult Result, string Detail);
 
-/// <summary>What is known of a SET.</summary>
+/// <summary>The outcome of a power command.</summary>
 public enum SwitchResult
 {
     /// <summary>The device acknowledged. Proves nothing about the power: read it.</summary>
     Answered,
 
-    /// <summary>The device said no in an answer that it signed (no right to write, outside the time window): this SET had and will have no effect.</summary>
+    /// <summary>
+    /// The device refused in a signed response (no write access, or outside the time window). The command never takes effect.
+    /// </summary>
     Refused,
 
     /// <summary>No answer: it may still take effect.</summary>
     Unanswered,
 
-    /// <summary>It was never sent (no route, stamp missing).</summary>
+    /// <summary>The command was never sent (no route, or no stamp).</summary>
     NotSent,
 }
 
 /// <summary>Whether fencing would work.</summary>
-/// <param name="Ready">It would.</param>
+/// <param name="Ready">Fencing would work.</param>
 /// <param name="Detail">Why, or why not.</param>
 /// <param name="RoundTrip">Duration of the power question.</param>
 /// <param name="Wrong">Positively wrong: the plug is another host's. Fencing is then disarmed, not only unproven.</param>
 public sealed record ProtectionCheck(bool Ready, string Detail, TimeSpan RoundTrip, bool Wrong = false)
 {
     /// <summary>
-    /// What the plug reads, where nothing but this can show that it is the host's: on while the host is heard. Null where
-    /// the device itself showed it (by network addresses), or where the check did not come so far.
+    /// The plug's power state, if the only evidence that the plug is the host's is that it reads on while the host sends heartbeats. Null
+    /// if the device identified the host by its network addresses, or if the check failed earlier.
     /// </summary>
     public Power? Shown { get; init; }
 

@@ -26,8 +26,8 @@ public interface IHypervisor : IAsyncDisposable
     Task<StopAnswer> StopAsync(VmName vm, TimeSpan grace, CancellationToken cancel);
 
     /// <summary>
-    /// What a VM lacks on this host to be started, by looking alone (a disk that is not there); empty where nothing can be seen. Asked of
-    /// VMs that failed here every few seconds, and twice a minute of those that run elsewhere and might fail over to this host.
+    /// Names what this host lacks to start a VM, such as a disk, and changes nothing; empty if nothing is found. It is called every few
+    /// seconds for VMs that failed here, and twice a minute for VMs that might fail over to this host.
     /// </summary>
     Task<string> LacksAsync(VmName vm, VmDefinition definition, CancellationToken cancel) => Task.FromResult("");
 
@@ -61,17 +61,19 @@ public interface IFollowsDisks
     LiveDisks? DisksOf(VmName vm);
 }
 
-/// <summary>A hypervisor whose hosts share something: it stands still, or refuses, when one of them dies.</summary>
+/// <summary>A hypervisor with state shared between hosts, which blocks or refuses requests when a host dies.</summary>
 public interface IKnowsHosts
 {
-    /// <summary>All hosts, and whether the life of each is proven over: before any order, and with each change.</summary>
+    /// <summary>
+    /// Passes all hosts, each with whether its boot is proven to have ended. Called before any order, and after each change.
+    /// </summary>
     void Know(IReadOnlyDictionary<MemberName, bool> hosts);
 }
 
 /// <summary>A hypervisor that has a configuration of its own for the VMs: people change it there.</summary>
 public interface IDescribesVms
 {
-    /// <summary>What it says now, of each managed VM that it knows.</summary>
+    /// <summary>Reads the hypervisor's current configuration of each managed VM that it knows.</summary>
     Task<IReadOnlyList<VmDescription>> DescribeAsync(CancellationToken cancel);
 }
 
@@ -122,15 +124,15 @@ public sealed record StartOrder(VmName Vm, Epoch Epoch, string Definition)
 public sealed record StartAnswer(VmName Vm, Epoch Epoch, bool Started, int Pid, string Detail)
 {
     /// <summary>
-    /// It did not start because something holds it that passes without our doing: an image lock, a running task of the hypervisor, a
-    /// missing quorum. That is no failure: it is tried again, and <see cref="Detail"/> says what holds it, in the same words each time.
+    /// A temporary obstacle prevented the start: an image lock, a running task of the hypervisor, or a missing quorum. The start is retried
+    /// and does not count as failed. <see cref="Detail"/> names the obstacle, in the same words each time.
     /// </summary>
     public bool IsBlocked { get; init; }
 
-    /// <summary>It is blocked, but goes on by itself for as long as searches report <see cref="VmActivity.IsStarting"/>.</summary>
+    /// <summary>The start is blocked, but continues for as long as searches report <see cref="VmActivity.IsStarting"/>.</summary>
     public bool GoesOn { get; init; }
 
-    /// <summary>It was not started because it may run on another host: all hosts search for it before the next try.</summary>
+    /// <summary>The VM was not started because it may run on another host. All hosts search for it before the next try.</summary>
     public bool MayHaveMoved { get; init; }
 }
 
@@ -147,13 +149,15 @@ public sealed record StopAnswer(VmName Vm, bool Drained, string Detail)
 /// <summary>Something happened to a VM process.</summary>
 public sealed record VmNotice(VmName Vm, Epoch? Epoch, int Pid, VmNoticeKind Kind, string Detail)
 {
-    /// <summary>Of an end: it may be that of a migration. All hosts search for the VM before it is started again.</summary>
+    /// <summary>The process may have ended by a migration. All hosts search for the VM before it is started again.</summary>
     public bool MayHaveMoved { get; init; }
 
-    /// <summary>Of an end: the hypervisor says that a completed migration caused it, and it is not known to be ActorHa's own.</summary>
+    /// <summary>
+    /// The hypervisor reports that a completed migration ended the process, and the migration is not known to be ActorHa's.
+    /// </summary>
     public bool WasMigrated { get; init; }
 
-    /// <summary>Of an end: the task of a person or a tool that caused it; null = none did.</summary>
+    /// <summary>The task of a person or a tool that ended the process; null = none did.</summary>
     public HypervisorTask? EndedBy { get; init; }
 
     /// <summary>
@@ -180,7 +184,7 @@ public enum VmNoticeKind
     /// <summary>The hypervisor has stopped the guest by itself: its process lives, and does nothing.</summary>
     Stopped,
 
-    /// <summary>A guest that stood still goes on.</summary>
+    /// <summary>A paused guest runs again.</summary>
     Resumed,
 
     /// <summary>What <see cref="IFollowsDisks.DisksOf"/> answers has changed.</summary>

@@ -16,8 +16,9 @@ public interface IJournalStore : IAsyncDisposable
     /// <param name="entry">The entry's bytes; unique by the id inside, so equal bytes mean "ours".</param>
     /// <param name="patience">How long to try in all before the outcome is called unknown.</param>
     /// <param name="cancel">Ends the attempts; the outcome is then unknown.</param>
-    /// <returns>Never throws for what the world does: every fault is an <see cref="AppendUnknown"/>.</returns>
-    Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan patience, CancellationToken cancel);
+    /// <returns>The outcome. A network or store fault is returned as <see cref="AppendUnknown"/>, never thrown.</returns>
+    Task<AppendOutcome> AppendAsync(JournalHead expected, JournalHead next, ReadOnlyMemory<byte> entry, TimeSpan patience,
+        CancellationToken cancel);
 
     /// <summary>Head and all entries after <paramref name="after"/> (in order), read in one transaction.</summary>
     /// <exception cref="JournalUnavailableException">No member answered in time.</exception>
@@ -35,17 +36,17 @@ public interface IJournalStore : IAsyncDisposable
     Task WatchAsync(Action wake, CancellationToken cancel);
 }
 
-/// <summary>What became of an append.</summary>
+/// <summary>The outcome of an append.</summary>
 public abstract record AppendOutcome;
 
 /// <summary>The entry is in the journal, known from a transaction that went through Raft.</summary>
 public sealed record AppendCommitted : AppendOutcome;
 
-/// <summary>Head was another: the entry is not in the journal and, by the comparison, never will be.</summary>
+/// <summary>The head was not the expected one, so the entry is not in the journal and never will be.</summary>
 /// <param name="Head">Head as the failed transaction saw it; null = the key does not exist.</param>
 public sealed record AppendConflict(JournalHead? Head) : AppendOutcome;
 
-/// <summary>Nobody knows: it may be in the journal, or get there later, until head moves on.</summary>
+/// <summary>The outcome is unknown. The entry may be in the journal, or may still arrive until the head changes.</summary>
 public sealed record AppendUnknown(string Why) : AppendOutcome
 {
     /// <summary>The store is full, and takes no writes at all.</summary>
@@ -58,7 +59,7 @@ public sealed record JournalTail(JournalHead? Head, IReadOnlyList<StoredEntry> E
 /// <summary>One stored entry.</summary>
 public sealed record StoredEntry(long Index, ReadOnlyMemory<byte> Bytes);
 
-/// <summary>Outcome of a pulse.</summary>
+/// <summary>The outcome of a quorum probe.</summary>
 /// <param name="Accepted">A majority took the write.</param>
 /// <param name="Detail">Member that answered, or the fault.</param>
 /// <param name="Head">Head as the very transaction of the write saw it; null = unknown, or no entry yet.</param>

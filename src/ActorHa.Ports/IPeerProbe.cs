@@ -3,8 +3,8 @@ using ActorHa.Core;
 namespace ActorHa.Ports;
 
 /// <summary>
-/// Asks whether another process of a host still answers (a status call to its etcd member). A ping or an accepted
-/// connection is the kernel's word and proves nothing; a complete answer to a question asked now does.
+/// Checks whether a host's etcd member answers a status request. A ping or an accepted connection would show only that the kernel runs, so
+/// a complete response to a new request is required.
 /// </summary>
 public interface IPeerProbe
 {

@@ -4,35 +4,35 @@ using ActorHa.Core;
 namespace ActorHa.Ports;
 
 /// <summary>
-/// Where the members agree which cluster of the site system is the newest. It stands beside the journal and is no part of it:
-/// nothing that must be safe rests on it.
+/// The register in which members agree on the newest generation ("line") of the management cluster. It is stored beside the journal, and no
+/// safety decision depends on it.
 /// </summary>
 public interface ISiteRegister
 {
-    /// <summary>What stands there; null when nobody answered.</summary>
+    /// <summary>Reads the register; null if the store did not answer.</summary>
     Task<SiteRegister?> ReadAsync(TimeSpan patience, CancellationToken cancel);
 
-    /// <summary>Begins another line, with its founder in it, if <paramref name="after"/> is still the newest.</summary>
+    /// <summary>Begins a new generation with its founder as a member, if <paramref name="after"/> is still the newest.</summary>
     /// <param name="after">The newest line as it was read; 0 = there was none.</param>
     /// <param name="line">The line to begin.</param>
     /// <param name="founder">Who begins it.</param>
     /// <param name="patience">How long to try.</param>
-    /// <param name="cancel">Ends it.</param>
-    /// <returns>False when another was first, or when nobody knows.</returns>
+    /// <param name="cancel">Cancels the call.</param>
+    /// <returns>False if another member was first, or if the outcome is unknown.</returns>
     Task<bool> BeginAsync(long after, long line, MemberName founder, TimeSpan patience, CancellationToken cancel);
 
-    /// <summary>A member says in which line it is. False: nobody answered.</summary>
+    /// <summary>Records which generation a member is in. False if the store did not answer.</summary>
     Task<bool> SayAsync(MemberName member, SiteClaim claim, TimeSpan patience, CancellationToken cancel);
 }
 
 /// <summary>What the register holds.</summary>
 /// <param name="Line">The newest line; 0 = none was begun.</param>
-/// <param name="Claims">What members said last of themselves. Who died took nothing back.</param>
+/// <param name="Claims">Each member's last claim. The claims of dead members remain.</param>
 /// <param name="Pulses">Of each member a number that rises while its agent lives and a majority takes its writes.</param>
 public sealed record SiteRegister(
     long Line, ImmutableSortedDictionary<MemberName, SiteClaim> Claims, ImmutableSortedDictionary<MemberName, long> Pulses);
 
-/// <summary>What a member says of itself.</summary>
+/// <summary>A member's claim to be in a generation of the management cluster.</summary>
 /// <param name="Line">The line that it is in; 0 = none.</param>
 /// <param name="Company">How many members it sees there, itself included.</param>
 public sealed record SiteClaim(long Line, int Company)

@@ -3,19 +3,19 @@ using ActorHa.Core;
 
 namespace ActorHa.Ports;
 
-/// <summary>How the members of the journal's store do, this member's own part first of all: for people, nothing is decided by it.</summary>
+/// <summary>Metrics of the etcd members. They are for operators, and no decision depends on them.</summary>
 public interface IStoreFigures
 {
-    /// <summary>Newest figures of this member's own part; null when it has not answered lately.</summary>
+    /// <summary>The newest metrics of the local etcd member; null if it has not answered recently.</summary>
     StoreFigures? Now { get; }
 
-    /// <summary>Those of each member that has answered lately.</summary>
+    /// <summary>The metrics of each member that has answered recently.</summary>
     IReadOnlyDictionary<MemberName, StoreFigures> Members => ImmutableDictionary<MemberName, StoreFigures>.Empty;
 
     /// <summary>Members that small packets reach from here, and large ones do not.</summary>
     IReadOnlyList<MemberName> LargeLost => [];
 
-    /// <summary>When the certificates are valid that the members show, also those that are not.</summary>
+    /// <summary>The validity period of each member's certificate, including invalid certificates.</summary>
     IReadOnlyDictionary<MemberName, CertificateTerm> Certificates => ImmutableDictionary<MemberName, CertificateTerm>.Empty;
 }
 

@@ -1,12 +1,12 @@
 namespace ActorHa.Ports;
 
 /// <summary>
-/// The watchdog timer of this host. What restarts the timer is said at each act: whoever calls it must have the right to
-/// feed at that moment. Not for two threads at once.
+/// This host's watchdog timer. A caller may use a method that restarts the timer only while it has the right to feed the watchdog. Not
+/// thread-safe.
 /// </summary>
 public interface IWatchdogDevice : IDisposable
 {
-    /// <summary>What can be known without touching the timer.</summary>
+    /// <summary>Reads the device's properties without touching the timer.</summary>
     /// <exception cref="WatchdogException">There is no such device, or its facts cannot be read.</exception>
     WatchdogFacts Look();
 
@@ -14,11 +14,11 @@ public interface IWatchdogDevice : IDisposable
     /// <exception cref="WatchdogException">It is held by another, or is no watchdog.</exception>
     WatchdogFacts Open();
 
-    /// <summary>Time-out of the open device.</summary>
+    /// <summary>Timeout of the open device.</summary>
     /// <exception cref="WatchdogException">The device does not say.</exception>
     TimeSpan ReadTimeout();
 
-    /// <summary>Sets the time-out (whole seconds). <b>Restarts the timer.</b> The device may take another: read it back.</summary>
+    /// <summary>Sets the timeout (whole seconds). <b>Restarts the timer.</b> The device may take another: read it back.</summary>
     /// <exception cref="WatchdogException">The device refuses.</exception>
     void SetTimeout(TimeSpan timeout);
 
@@ -33,7 +33,7 @@ public interface IWatchdogDevice : IDisposable
     bool Release();
 }
 
-/// <summary>What a watchdog is.</summary>
+/// <summary>The properties of a watchdog device.</summary>
 /// <param name="Identity">Its driver's name for it; <c>Software Watchdog</c> is the kernel's own.</param>
 /// <param name="Nowayout">It cannot be switched off once it runs.</param>
 /// <param name="MagicClose">It runs on when it is closed without the letter V; null = not known before it is open.</param>

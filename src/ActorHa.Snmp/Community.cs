@@ -15,10 +15,7 @@ public enum SnmpVersion
     V3 = 3,
 }
 
-/// <summary>
-/// What SNMPv1 and v2c have for a password: a word that stands in every message for all to read. Answers under it prove
-/// nothing about who speaks.
-/// </summary>
+/// <summary>The password of SNMPv1 and v2c. It is sent in clear text in every message, so it does not authenticate a response.</summary>
 public sealed class Community
 {
     /// <param name="version"><see cref="SnmpVersion.V1"/> or <see cref="SnmpVersion.V2c"/>.</param>
@@ -38,6 +35,6 @@ public sealed class Community
 
     internal byte[] Octets { get; }
 
-    /// <summary>The version; not the word, which opens devices all the same.</summary>
+    /// <summary>Names the version, but not the community string, which grants access to devices.</summary>
     public override string ToString() => $"an SNMP{(Version == SnmpVersion.V1 ? "v1" : "v2c")} community";
 }

@@ -3,27 +3,25 @@ using System.Globalization;
 
 namespace ActorHa.Snmp;
 
-/// <summary>
-/// The name of a thing in a device: a path of numbers, <c>1.3.6.1.2.1.1.3.0</c>. Ordered as a walk visits them.
-/// </summary>
+/// <summary>An object identifier, such as <c>1.3.6.1.2.1.1.3.0</c>. Identifiers sort in the order of an SNMP walk.</summary>
 public sealed class Oid : IEquatable<Oid>, IComparable<Oid>
 {
     /// <summary>Most numbers in a path (RFC 3416 section 4.1).</summary>
     public const int MaxArcs = 128;
 
-    private readonly uint[] arcs;
-    private string? text;
+    private readonly uint[] _arcs;
+    private string? _text;
 
-    private Oid(uint[] arcs) => this.arcs = arcs;
+    private Oid(uint[] arcs) => _arcs = arcs;
 
     /// <summary>Count of numbers.</summary>
-    public int Length => arcs.Length;
+    public int Length => _arcs.Length;
 
     /// <summary>The number at a place, from 0.</summary>
-    public uint this[int at] => arcs[at];
+    public uint this[int at] => _arcs[at];
 
     /// <summary>The numbers.</summary>
-    public ReadOnlySpan<uint> Arcs => arcs;
+    public ReadOnlySpan<uint> Arcs => _arcs;
 
     /// <summary>A path from its numbers.</summary>
     /// <exception cref="ArgumentException">Not a path that can be sent: two numbers at least, the first at most 2.</exception>
@@ -52,16 +50,16 @@ public sealed class Oid : IEquatable<Oid>, IComparable<Oid>
     }
 
     /// <summary>This path and more numbers.</summary>
-    public Oid With(params ReadOnlySpan<uint> more) => Of([.. arcs, .. more]);
+    public Oid With(params ReadOnlySpan<uint> more) => Of([.. _arcs, .. more]);
 
     /// <summary>Whether this path lies in the other's subtree (or is it).</summary>
-    public bool IsIn(Oid root) => arcs.AsSpan().StartsWith(root.arcs);
+    public bool IsIn(Oid root) => _arcs.AsSpan().StartsWith(root._arcs);
 
     /// <inheritdoc/>
-    public int CompareTo(Oid? other) => other is null ? 1 : arcs.AsSpan().SequenceCompareTo(other.arcs);
+    public int CompareTo(Oid? other) => other is null ? 1 : _arcs.AsSpan().SequenceCompareTo(other._arcs);
 
     /// <inheritdoc/>
-    public bool Equals(Oid? other) => other is not null && arcs.AsSpan().SequenceEqual(other.arcs);
+    public bool Equals(Oid? other) => other is not null && _arcs.AsSpan().SequenceEqual(other._arcs);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as Oid);
@@ -70,12 +68,12 @@ public sealed class Oid : IEquatable<Oid>, IComparable<Oid>
     public override int GetHashCode()
     {
         var hash = new HashCode();
-        foreach (var arc in arcs) hash.Add(arc);
+        foreach (var arc in _arcs) hash.Add(arc);
         return hash.ToHashCode();
     }
 
     /// <inheritdoc/>
-    public override string ToString() => text ??= string.Join('.', arcs);
+    public override string ToString() => _text ??= string.Join('.', _arcs);
 
     /// <summary>Why these numbers cannot be encoded (X.690 8.19.4: the first two share an octet group).</summary>
     internal static string? Fault(ReadOnlySpan<uint> arcs) => arcs switch

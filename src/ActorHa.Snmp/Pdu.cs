@@ -24,7 +24,7 @@ public enum PduType
     /// <summary>SNMPv2-Trap.</summary>
     Trap = 0xA7,
 
-    /// <summary>Report: the security layer's own word.</summary>
+    /// <summary>Report: a message from the security layer.</summary>
     Report = 0xA8,
 }
 
@@ -97,7 +97,7 @@ public enum SnmpError
 /// <param name="Binds">Names and values.</param>
 public sealed record Pdu(PduType Type, int RequestId, int Status, int Index, IReadOnlyList<VarBind> Binds)
 {
-    /// <summary>A question or a SET.</summary>
+    /// <summary>A request or a SET.</summary>
     public static Pdu Request(PduType type, int requestId, IReadOnlyList<VarBind> binds) => new(type, requestId, 0, 0, binds);
 
     /// <summary>The error of a response; a number without name is <see cref="SnmpError.General"/>.</summary>

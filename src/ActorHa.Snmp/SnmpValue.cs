@@ -3,8 +3,8 @@ using System.Text;
 namespace ActorHa.Snmp;
 
 /// <summary>
-/// What stands behind a name (RFC 3416 section 3). The three exceptions are values too: they come in a response without
-/// an error, and whoever takes "no such row" for a number is wrong.
+/// The value of an SNMP object (RFC 3416 section 3). Callers must check for the three exception values, such as noSuchInstance, which
+/// arrive in a response without an error.
 /// </summary>
 public abstract record SnmpValue
 {
@@ -37,7 +37,7 @@ public abstract record SnmpValue
         public override string ToString() => $"Octets {{ {Convert.ToHexStringLower(Bytes.Span)} }}";
     }
 
-    /// <summary>NULL: the place of the value in a question. Tag 05.</summary>
+    /// <summary>NULL: the place of the value in a request. Tag 05.</summary>
     public sealed record Null : SnmpValue;
 
     /// <summary>OBJECT IDENTIFIER. Tag 06.</summary>
@@ -71,7 +71,7 @@ public abstract record SnmpValue
     public static readonly SnmpValue Empty = new Null();
 }
 
-/// <summary>A name and what stands behind it.</summary>
+/// <summary>An object identifier with its value.</summary>
 public sealed record VarBind(Oid Name, SnmpValue Value)
 {
     /// <summary>A name whose value is asked.</summary>

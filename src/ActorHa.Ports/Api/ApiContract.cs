@@ -20,7 +20,7 @@ public static class ApiContract
     /// <summary>GET → <see cref="StatusDto"/>.</summary>
     public const string Status = "/status";
 
-    /// <summary>GET → <see cref="SiteDto"/>, within a second whoever is dead.</summary>
+    /// <summary>GET → <see cref="SiteDto"/>. The answer comes within a second, even if members are down.</summary>
     public const string Site = "/site";
 
     /// <summary>
@@ -109,7 +109,10 @@ public static class ApiContract
     /// <summary>GET with the query <c>host</c>: <see cref="FenceProbeDto"/>.</summary>
     public const string FenceProbe = "/fence/probe";
 
-    /// <summary>The same for a host's watchdog. It is no flag, because an older agent would ignore that and cut the power.</summary>
+    /// <summary>
+    /// Like <see cref="FenceDrill"/>, for a host's watchdog. It has its own path, because an older agent would ignore a flag and cut the
+    /// power.
+    /// </summary>
     public const string WatchdogDrill = "/fence/drill-watchdog";
 
     /// <summary>POST <see cref="HostReleaseCommand"/> → <see cref="CommandResult"/>.</summary>
@@ -133,7 +136,9 @@ public static class ApiContract
     /// <summary>POST <see cref="JournalAcceptCommand"/> → <see cref="CommandResult"/>.</summary>
     public const string JournalAccept = "/journal/accept";
 
-    /// <summary>POST <see cref="NotifyTestCommand"/> → <see cref="CommandResult"/>; accepted when every way has taken the notice.</summary>
+    /// <summary>
+    /// POST <see cref="NotifyTestCommand"/> → <see cref="CommandResult"/>; accepted if every channel took the notification.
+    /// </summary>
     public const string NotifyTest = "/notify/test";
 
     /// <summary>
@@ -163,8 +168,8 @@ public static class ApiContract
 /// <param name="Error">The reason, one sentence.</param>
 public sealed record ApiProblem(string Error);
 
-/// <summary>What became of a command.</summary>
-/// <param name="Accepted">It is in the journal. Its effects follow; they are not awaited.</param>
+/// <summary>The result of a command.</summary>
+/// <param name="Accepted">The command is in the journal. Its effects follow, and are not awaited.</param>
 /// <param name="Because">Why, in the decider's words; also when accepted.</param>
 /// <param name="Index">The journal entry; null when refused, or when nothing had to be changed.</param>
 public sealed record CommandResult(bool Accepted, string Because, long? Index = null)

@@ -29,7 +29,7 @@ public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string
 /// <param name="Vm">Its name.</param>
 /// <param name="Action">What.</param>
 /// <param name="Target">Where to move it; null = where it fits best. Only with <see cref="VmAction.Move"/>.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record VmCommand(string Vm, VmAction Action, string? Target, string Operator)
 {
     /// <summary>Of a move: true = live or not at all, false = by stop and start, null = live if that is possible.</summary>
@@ -53,26 +53,26 @@ public sealed record FencePeerCommand(string Resource);
 /// <summary>Starts a VM on the disks that a host has, even if they are older or other ones than it last wrote to.</summary>
 /// <param name="Vm">Its name.</param>
 /// <param name="Host">The host.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record UseCopyCommand(string Vm, string Host, string Operator);
 
 /// <summary>If this host is being shut down and its policy is to migrate, it begins with that now.</summary>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record EvacuateCommand(string Operator);
 
 /// <summary>What to do with a VM.</summary>
 [JsonConverter(typeof(WordConverter<VmAction>))]
 public enum VmAction
 {
-    /// <summary>It is wanted: started where it fits.</summary>
+    /// <summary>Start the VM on a host that has room for it.</summary>
     [JsonStringEnumMemberName("start")]
     Start,
 
-    /// <summary>It is not wanted: stopped, and it stays so.</summary>
+    /// <summary>Stop the VM, and keep it stopped.</summary>
     [JsonStringEnumMemberName("stop")]
     Stop,
 
-    /// <summary>To another host.</summary>
+    /// <summary>Move the VM to another host.</summary>
     [JsonStringEnumMemberName("move")]
     Move,
 
@@ -81,28 +81,28 @@ public enum VmAction
     CancelMove,
 }
 
-/// <summary>Hands off, or on again.</summary>
+/// <summary>Begins or ends maintenance, in which nothing is started, stopped or fenced.</summary>
 /// <param name="On">Begin or end.</param>
 /// <param name="ForSeconds">It ends by itself after this, s, from 1 to a century; null = by hand. Only with <paramref name="On"/>.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record MaintenanceCommand(bool On, long? ForSeconds, string Operator);
 
 /// <summary>Shuts all VMs down. They start again when the hosts have booted again.</summary>
-/// <param name="Hold">They do not.</param>
+/// <param name="Hold">The VMs stay stopped even after the hosts have rebooted.</param>
 /// <param name="ForSeconds">They start after this time at the latest; null = time alone starts nothing.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record ClusterStopCommand(bool Hold, long? ForSeconds, string Operator);
 
 /// <summary>Switches a host by its fence device.</summary>
-/// <param name="Host">Which.</param>
+/// <param name="Host">The host.</param>
 /// <param name="Action">Off or on.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 /// <param name="Force">Also when it owns VMs, whose unwritten data is lost.</param>
 public sealed record PowerCommand(string Host, PowerAction Action, string Operator, bool Force = false);
 
 /// <summary>Forgets a host's fences: it may be admitted again.</summary>
-/// <param name="Host">Which.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Host">The host.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record HostReleaseCommand(string Host, string Operator);
 
 /// <summary>Off or on.</summary>
@@ -118,9 +118,11 @@ public enum PowerAction
     On,
 }
 
-/// <summary>Drills a host without VMs: off, proven, on, joined, admitted, measured.</summary>
-/// <param name="Host">Which.</param>
-/// <param name="Operator">Who.</param>
+/// <summary>
+/// Tests the fencing of a host without VMs: powers it off and on, waits until it is admitted again, and measures the times.
+/// </summary>
+/// <param name="Host">The host.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record FenceDrillCommand(string Host, string Operator)
 {
     /// <summary>Also when unmanaged guests run on the host, which lose their power with it.</summary>
@@ -129,15 +131,15 @@ public sealed record FenceDrillCommand(string Host, string Operator)
 }
 
 /// <summary>States that a host's power is physically removed.</summary>
-/// <param name="Host">Which.</param>
+/// <param name="Host">The host.</param>
 /// <param name="TypedName">The name as the person typed it; must be the same.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record FenceConfirmCommand(string Host, string TypedName, string Operator);
 
 /// <summary>Keeps a host free of VMs, or no longer.</summary>
-/// <param name="Host">Which.</param>
+/// <param name="Host">The host.</param>
 /// <param name="On">True: its VMs move away, and it takes one only where no other host can.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record StandbyCommand(string Host, bool On, string Operator)
 {
     /// <summary>Its VMs do not wait for the tasks that its hypervisor is running, such as backups.</summary>
@@ -145,11 +147,11 @@ public sealed record StandbyCommand(string Host, bool On, string Operator)
     public bool Force { get; init; }
 }
 
-/// <summary>Accepts a journal that was put back to an older state.</summary>
+/// <summary>Accepts a journal that was restored from a backup.</summary>
 /// <param name="TypedName">The cluster's name as the person typed it.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record JournalAcceptCommand(string TypedName, string Operator);
 
-/// <summary>Sends a notice by every way of <c>cluster.notify</c>, from this member.</summary>
-/// <param name="Operator">Who.</param>
+/// <summary>Sends a test notification from this member through every channel of <c>cluster.notify</c>.</summary>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record NotifyTestCommand(string Operator);

@@ -31,15 +31,15 @@ public sealed record ListedGuestDto(
 [JsonConverter(typeof(WordConverter<GuestProtection>))]
 public enum GuestProtection
 {
-    /// <summary>It would not.</summary>
+    /// <summary>The guest would stay down.</summary>
     [JsonStringEnumMemberName("unprotected")]
     Unprotected,
 
-    /// <summary>It would; or it is managed and stopped.</summary>
+    /// <summary>The guest would fail over, or it is managed and stopped.</summary>
     [JsonStringEnumMemberName("protected")]
     Protected,
 
-    /// <summary>It would not, and that is meant.</summary>
+    /// <summary>The guest is deliberately unprotected.</summary>
     [JsonStringEnumMemberName("ignored")]
     Ignored,
 }
@@ -49,7 +49,7 @@ public enum GuestProtection
 /// <param name="Obstacle">Why the guest cannot be added now; null = nothing is known against it.</param>
 public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, string? Obstacle)
 {
-    /// <summary>Between members whose hosts sign: that of the host which has read the files.</summary>
+    /// <summary>The signature of the host that read the files, if the cluster's hosts sign their messages.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Signature { get; init; }
 
@@ -61,5 +61,5 @@ public sealed record GuestFilesDto(IReadOnlyDictionary<string, string> Files, st
 /// <summary>Pauses a VM's health checks, or resumes them.</summary>
 /// <param name="Vm">Its name.</param>
 /// <param name="ForSeconds">For how long; null = they are resumed.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record PauseChecksCommand(string Vm, long? ForSeconds, string Operator);

@@ -43,15 +43,15 @@ public sealed record HistoryDto(
 /// <param name="Index">Its number.</param>
 /// <param name="When">When it was written, by its writer's clock.</param>
 /// <param name="Who">The member; with an operator's command <c>member (operator)</c>.</param>
-/// <param name="Command">What was heard or ordered.</param>
+/// <param name="Command">The command or observation that led to the entry.</param>
 /// <param name="Because">Why it was decided.</param>
 /// <param name="Evidence">On what grounds, one line each.</param>
-/// <param name="Events">What is a fact since then, one line each.</param>
+/// <param name="Events">The recorded events, one line each.</param>
 /// <param name="Learned">
-/// When the answering member learned that it is committed, by its own clock; null where that was another agent of it.
+/// When the answering member learned of the commit, by its own clock; null if that was in an earlier agent run.
 /// </param>
 /// <param name="Lost">
-/// It stood in a line of the journal that was given up when an older one was put back: it happened, and counts no more.
+/// The entry belongs to a journal generation that was abandoned in a restore. It happened, but no longer affects the state.
 /// </param>
 [method: JsonConstructor]
 public sealed record HistoryEntryDto(
@@ -106,7 +106,7 @@ public sealed record DrillResultDto(string Host, string Grade);
 /// <summary>The configuration in force.</summary>
 /// <param name="Number">Its number; 0 = none was applied yet, and <paramref name="Text"/> is empty.</param>
 /// <param name="Sha256">Hash of the text's UTF-8, lower-case hexadecimal.</param>
-/// <param name="Text">HOCON that stands for itself.</param>
+/// <param name="Text">Self-contained HOCON.</param>
 public sealed record ConfigDto(long Number, string Sha256, [property: JsonConverter(typeof(LongTextConverter))] string Text);
 
 /// <summary>What a person should know before confirming that a host has no power.</summary>

@@ -1,8 +1,8 @@
 namespace ActorHa.Ports.Api;
 
-/// <summary>How a host's hypervisors are kept from starting managed VMs past the cluster.</summary>
+/// <summary>The state of the hooks that keep a host's hypervisors from starting managed VMs outside ActorHa.</summary>
 /// <param name="List">Folder with the list of managed VMs that their hooks read.</param>
-/// <param name="Permits">Folder with the permits that the agent lays down before its own orders.</param>
+/// <param name="Permits">The folder with the permits that the agent writes before its own starts.</param>
 /// <param name="Stale">Why the list is older than what the cluster knows; null when it is not.</param>
 /// <param name="Hypervisors">Those that this host has, bare QEMU apart.</param>
 public sealed record HooksDto(string List, string Permits, string? Stale, IReadOnlyList<HookDto> Hypervisors)
@@ -17,7 +17,7 @@ public sealed record HooksDto(string List, string Permits, string? Stale, IReadO
 /// <summary>One hypervisor of a host.</summary>
 /// <param name="Driver"><c>libvirt</c> or <c>proxmox</c>.</param>
 /// <param name="Installed">Its hook is there.</param>
-/// <param name="On">It asks before each start of every managed VM.</param>
+/// <param name="On">The hypervisor asks the hook before every start of a managed VM.</param>
 /// <param name="Vms">Managed VMs that it could start.</param>
 /// <param name="Detail">Why it does not ask; empty when it does.</param>
 public sealed record HookDto(string Driver, bool Installed, bool On, int Vms, string Detail)

@@ -1,7 +1,7 @@
 namespace ActorHa.Ports.Api;
 
 /// <summary>Turns protection on or off; the path says which.</summary>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record ModeCommand(string Operator);
 
 /// <summary>What <c>actorha protect</c> would find.</summary>

@@ -23,5 +23,5 @@ public sealed record KeptCopyDto(string Name, string Host, IReadOnlyList<string>
 /// <summary>Destroys a kept copy.</summary>
 /// <param name="Vm">Its VM.</param>
 /// <param name="Copy">See <see cref="KeptCopyDto.Name"/>.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record DiscardCopyCommand(string Vm, string Copy, string Operator);

@@ -8,17 +8,17 @@ public sealed record SecretsDto(long Index, string? Rotation, IReadOnlyDictionar
 
 /// <summary>Has the CA and the heartbeat key replaced.</summary>
 /// <param name="Revoked">A member whose present machine does not get the new ones; null = none.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record RotateSecretsCommand(string? Revoked, string Operator);
 
 /// <summary>Has the other members fetch a password from this host's file.</summary>
 /// <param name="Name">Its name in <c>member.secrets</c>.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record ShareSecretCommand(string Name, string Operator);
 
 /// <summary>Adds, changes or removes a user of the dashboard.</summary>
 /// <param name="Name">The user.</param>
 /// <param name="Role"><c>viewer</c>, <c>operator</c> or <c>metrics</c>; null removes the user.</param>
 /// <param name="Hash">Of the password.</param>
-/// <param name="Operator">Who.</param>
+/// <param name="Operator">The operator who gives the command.</param>
 public sealed record DashboardUserCommand(string Name, string? Role, string? Hash, string Operator);

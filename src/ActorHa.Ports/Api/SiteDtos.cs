@@ -2,27 +2,27 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
-/// <summary>The whole site: what each member says of itself, as the answering member has heard it just now.</summary>
-/// <param name="Connected">The answering member is in the cluster of all members.</param>
+/// <summary>The status reports that the answering member has just collected from all members.</summary>
+/// <param name="Connected">The answering member is in the management cluster.</param>
 /// <param name="Because">Why it is not; empty when it is.</param>
 /// <param name="Members">All members by name, the answering one included.</param>
-/// <param name="Alarms">What of this needs a person.</param>
+/// <param name="Alarms">The alarms that follow from these reports.</param>
 public sealed record SiteDto(bool Connected, string Because, IReadOnlyList<MemberWordDto> Members, IReadOnlyList<AlarmDto> Alarms);
 
-/// <summary>One member's own word.</summary>
+/// <summary>A member's status report, or the reason why it is missing.</summary>
 /// <param name="Name">The member.</param>
 /// <param name="Version">Version of its agent, by the journal; empty = it never started.</param>
-/// <param name="WhyNot">Why there is no word of it; empty when there is.</param>
-/// <param name="Word">What it says.</param>
+/// <param name="WhyNot">Why the member gave no report; empty if it did.</param>
+/// <param name="Word">The report.</param>
 public sealed record MemberWordDto(string Name, string Version, string WhyNot, OwnWordDto? Word = null);
 
-/// <summary>What a member says of itself.</summary>
+/// <summary>A member's report of its own status.</summary>
 /// <param name="Version">Version of its agent.</param>
 /// <param name="RunsMs">How long its agent has run, ms.</param>
-/// <param name="Hears">Members whose beats it hears.</param>
+/// <param name="Hears">Members whose heartbeats it hears.</param>
 /// <param name="Checks">What its own checks say of the fencing of each other host.</param>
 /// <param name="Etcd">Its etcd member; null when that does not answer.</param>
-/// <param name="CertificateEnds">When its certificate ends; null = it has none.</param>
+/// <param name="CertificateEnds">When its certificate expires; null = it has none.</param>
 /// <param name="Vms">VMs whose processes it sees on its host.</param>
 /// <param name="Hooks">What keeps others from starting them there; null on a witness.</param>
 public sealed record OwnWordDto(
@@ -58,7 +58,7 @@ public sealed record OwnWordDto(
 
 /// <summary>One member's check of the fencing of one host.</summary>
 /// <param name="Host">The host.</param>
-/// <param name="Ready">It found all well.</param>
+/// <param name="Ready">The check passed.</param>
 /// <param name="Detail">What it found.</param>
 /// <param name="AgeMs">How old it is, ms.</param>
 /// <param name="RoundTripMs">Duration of the device's answer, ms.</param>

@@ -8,16 +8,16 @@ namespace ActorHa.Ports.Api;
 /// <param name="Role"><c>host</c> or <c>witness</c>.</param>
 /// <param name="Quorate">A majority accepted a write of this member lately.</param>
 /// <param name="QuorateDetail">Since when, or why not.</param>
-/// <param name="Lineage">The journal's line.</param>
+/// <param name="Lineage">The journal's generation.</param>
 /// <param name="Index">Newest entry that this member has seen.</param>
 /// <param name="ConfigNumber">Configuration in force; 0 = none was applied yet.</param>
-/// <param name="Maintenance">Whether the cluster keeps its hands off.</param>
+/// <param name="Maintenance">Whether the cluster is in maintenance.</param>
 /// <param name="Alarms">What needs a person, worst first.</param>
-/// <param name="Refusals">What is not done at the moment, and why.</param>
+/// <param name="Refusals">The blocked actions, with their reasons.</param>
 /// <param name="Members">All members, this one included, by name.</param>
 /// <param name="Vms">All VMs by name.</param>
 /// <param name="Beats">Heartbeats of this member since its agent's start.</param>
-/// <param name="Site">Each member's own word, where <c>actorha</c> has asked for it; nothing else here depends on it.</param>
+/// <param name="Site">Each member's status report, if <c>actorha</c> asked for them. No other field depends on it.</param>
 [method: JsonConstructor]
 public sealed record StatusDto(
     string Cluster,
@@ -96,9 +96,9 @@ public sealed record StatusDto(
 }
 
 /// <summary>Heartbeats since the agent's start.</summary>
-/// <param name="Sent">Beats sent, each to all peers.</param>
+/// <param name="Sent">Heartbeats sent, each to all peers.</param>
 /// <param name="Late">Of these, more than an interval after their time.</param>
-/// <param name="Heard">Beats of peers that were accepted.</param>
+/// <param name="Heard">Heartbeats of peers that were accepted.</param>
 /// <param name="Refused">Datagrams that were dropped, by reason; reasons that never occurred are absent.</param>
 public sealed record BeatsDto(long Sent, long Late, long Heard, IReadOnlyDictionary<string, long> Refused);
 
@@ -121,7 +121,7 @@ public sealed record AlarmDto(string Name, string Because, DateTimeOffset? Since
     public string? Subject { get; init; }
 }
 
-/// <summary>Something that is not done.</summary>
+/// <summary>A blocked action.</summary>
 /// <param name="Subject">The VM or host.</param>
 /// <param name="Because">Why not.</param>
 public sealed record RefusalDto(string Subject, string Because);
@@ -129,20 +129,22 @@ public sealed record RefusalDto(string Subject, string Because);
 /// <summary>One member, as the answering member sees it.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Role"><c>host</c> or <c>witness</c>.</param>
-/// <param name="Verdict"><c>alive</c>, <c>degraded</c>, <c>silent</c>, <c>agent-silent</c>, <c>powered-off</c>, <c>contradiction</c>, <c>unknown</c>.</param>
+/// <param name="Verdict">
+/// <c>alive</c>, <c>degraded</c>, <c>silent</c>, <c>agent-silent</c>, <c>powered-off</c>, <c>contradiction</c>, <c>unknown</c>.
+/// </param>
 /// <param name="Incarnation">Number of its boot; 0 = never joined.</param>
 /// <param name="Admitted">It may own VMs.</param>
 /// <param name="Closed">It has an open fence request.</param>
 /// <param name="Leaving">It is being shut down: it hands its VMs over and takes none.</param>
 /// <param name="Protection">Whether fencing it would work; null for a witness.</param>
 /// <param name="ConfigNumber">The configuration that it says it has; null = not heard.</param>
-/// <param name="BeatAgeMs">Age of its last valid beat, ms; null = itself, or never heard.</param>
+/// <param name="BeatAgeMs">Age of its last valid heartbeat, ms; null = itself, or never heard.</param>
 /// <param name="MemoryUsedMb">Memory that its VMs take, MiB.</param>
 /// <param name="MemoryTotalMb">Memory that VMs may take, MiB.</param>
 /// <param name="Fences">Fences within the window.</param>
 /// <param name="Standby">Who keeps it free of VMs; null = nobody.</param>
 /// <param name="SyncMs">How long its etcd's disk took to sync a write, on the average of the last minute, ms; null = not known.</param>
-/// <param name="Off">Its newest life is over, by proof, and it has not joined since.</param>
+/// <param name="Off">The host's newest boot is proven to have ended, and the host has not joined since.</param>
 /// <param name="FenceRequest">The open fence request against it; null = none, or the member's version does not say.</param>
 [method: JsonConstructor]
 public sealed record MemberDto(
@@ -206,14 +208,14 @@ public sealed record MemberDto(
     }
 }
 
-/// <summary>An open fence request, and where it is in its life.</summary>
+/// <summary>An open fence request and its phase.</summary>
 /// <param name="Number">Its number; the history repeats it.</param>
 /// <param name="State">
-/// <c>challenged</c>, <c>switching</c>, <c>disputed</c>, <c>challenged-anew</c>, <c>half-proven</c>. No enumeration: a later version may
+/// <c>challenged</c>, <c>switching</c>, <c>disputed</c>, <c>challenged-again</c>, <c>half-proven</c>. No enumeration: a later version may
 /// have another word, and who does not know it can still read <paramref name="Detail"/>.
 /// </param>
-/// <param name="Detail">The same in plain words, with who is at it.</param>
-/// <param name="Since">When the host was asked for; null = not known here.</param>
+/// <param name="Detail">The phase in plain words, with the member that executes the request.</param>
+/// <param name="Since">When fencing was requested; null = not known here.</param>
 public sealed record FenceRequestDto(long Number, string State, string Detail, DateTimeOffset? Since);
 
 /// <summary>Whether fencing would work, by the last check.</summary>
@@ -276,7 +278,7 @@ public sealed record ProtectionDto(
 /// <param name="Since">Since when it is in this state.</param>
 /// <param name="Reason">Why it is so, in the decider's words.</param>
 /// <param name="MemoryMb">What it takes, MiB.</param>
-/// <param name="Failover">It is recovered elsewhere.</param>
+/// <param name="Failover">The VM fails over when its host is lost.</param>
 public sealed record VmDto(
     string Name,
     int Priority,
@@ -289,11 +291,11 @@ public sealed record VmDto(
     long MemoryMb,
     bool Failover)
 {
-    /// <summary>It is active, and its guest is paused. Left out of the JSON where it is not.</summary>
+    /// <summary>The VM is active, and its guest is paused. Left out of the JSON if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Paused { get; init; }
 
-    /// <summary>It has a working host, and waits there for its start. Left out of the JSON where it does not.</summary>
+    /// <summary>The VM has a working host, and waits there for its start. Left out of the JSON if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Blocked { get; init; }
 
@@ -346,7 +348,7 @@ public sealed record GuestDto(bool Answers, double? AnsweredAfterSeconds, string
 /// <param name="Percent">How much of its memory is copied; null if that is not known.</param>
 public sealed record MoveDto(string? Target, bool IsMigrating, int? Percent);
 
-/// <summary>Where a VM stands.</summary>
+/// <summary>The state of a VM.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<VmState>))]
 public enum VmState
 {
@@ -355,13 +357,13 @@ public enum VmState
     Stopped,
 
     /// <summary>
-    /// Wanted, and it does not run: for want of room, of a host, of proof. With <see cref="VmDto.Host"/> it was lost with that host, and
-    /// starts elsewhere when that one is proven off.
+    /// The VM should run, but waits for memory, a host or a fence. If <see cref="VmDto.Host"/> is set, the VM was lost with that host, and
+    /// fails over once the host is proven off.
     /// </summary>
     [JsonStringEnumMemberName("waiting")]
     Waiting,
 
-    /// <summary>It has an owner that has not begun.</summary>
+    /// <summary>The VM has an owner, which has not yet begun to start it.</summary>
     [JsonStringEnumMemberName("assigned")]
     Assigned,
 

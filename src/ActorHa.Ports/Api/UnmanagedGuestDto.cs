@@ -17,7 +17,7 @@ public static class UnprotectedGuests
     /// <summary>What to do about them.</summary>
     public const string Advice = "actorha vm add NAME protects one, actorha vm ignore NAME accepts it";
 
-    private const int MostNamed = 10;
+    private const int MaxNamed = 10;
 
     /// <summary>Those of all hosts, as in "web (105) on pve1".</summary>
     public static IReadOnlyList<string> Of(IEnumerable<MemberDto> members) =>
@@ -33,5 +33,5 @@ public static class UnprotectedGuests
 
     /// <summary>The first of these names, and how many more there are.</summary>
     public static string List(IReadOnlyList<string> names) =>
-        string.Join(", ", names.Take(MostNamed)) + (names.Count > MostNamed ? $" and {names.Count - MostNamed} more" : "");
+        string.Join(", ", names.Take(MaxNamed)) + (names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "");
 }

@@ -4,9 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace ActorHa.Ports.Api;
 
-/// <summary>
-/// Reads and writes a value by its word. A number is no word: who sends 7 would else be taken for having ordered something.
-/// </summary>
+/// <summary>Converts an enum to and from its JSON name. Numbers are refused, so that a stray 7 cannot be taken for a command.</summary>
 /// <typeparam name="T">Its words stand in <see cref="JsonStringEnumMemberNameAttribute"/>.</typeparam>
 public sealed class WordConverter<T> : JsonConverter<T> where T : struct, Enum
 {

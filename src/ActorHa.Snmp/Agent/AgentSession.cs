@@ -3,15 +3,15 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp.Agent;
 
 /// <summary>
-/// An engine that is asked, without sockets: one datagram in, at most one out (RFC 3414 section 3.2, the authoritative
-/// engine's side). What a genuine PDU is answered with is <paramref name="respond"/>'s business.
+/// The authoritative engine's side of SNMPv3, without sockets (RFC 3414 section 3.2). Each datagram gets at most one response.
+/// Authenticated PDUs are passed to <paramref name="respond"/>.
 /// </summary>
 internal sealed class AgentSession(
     EngineId engine, int boots, IReadOnlyList<AgentUser> users, Func<Pdu, AgentUser, Pdu?> respond, TimeProvider time)
 {
-    private readonly Dictionary<string, AgentUser> users = users.ToDictionary(u => u.User.Name);
-    private readonly uint[] reports = new uint[Enum.GetValues<UsmReport>().Length];
-    private readonly long startedAt = time.GetTimestamp();
+    private readonly Dictionary<string, AgentUser> _users = users.ToDictionary(u => u.User.Name);
+    private readonly uint[] _reports = new uint[Enum.GetValues<UsmReport>().Length];
+    private readonly long _startedAt = time.GetTimestamp();
 
     /// <summary>An agent that shows a tree.</summary>
     public AgentSession(EngineId engine, int boots, IReadOnlyList<AgentUser> users, IMibTree tree, TimeProvider time)
@@ -20,7 +20,7 @@ internal sealed class AgentSession(
     }
 
     public EngineMoment Now =>
-        new(engine, boots, (int)Math.Min(int.MaxValue, (long)time.GetElapsedTime(startedAt).TotalSeconds));
+        new(engine, boots, (int)Math.Min(int.MaxValue, (long)time.GetElapsedTime(_startedAt).TotalSeconds));
 
     /// <summary>The answer, or null where none is due.</summary>
     public byte[]? Answer(ReadOnlySpan<byte> datagram)
@@ -28,7 +28,7 @@ internal sealed class AgentSession(
         if (!V3Message.TryDecode(datagram, out var message, out _)) return null;
         var security = message.Security;
         if (!engine.Octets.SequenceEqual(security.Engine)) return Report(message, UsmReport.UnknownEngineId);
-        if (!users.TryGetValue(security.User, out var who)) return Report(message, UsmReport.UnknownUserName);
+        if (!_users.TryGetValue(security.User, out var who)) return Report(message, UsmReport.UnknownUserName);
         var (user, level) = (who.User, message.Flags & (MessageFlags.Auth | MessageFlags.Priv));
         if ((level & ~user.Level) != 0) return Report(message, UsmReport.UnsupportedSecurityLevel);
 
@@ -36,13 +36,13 @@ internal sealed class AgentSession(
         if (message.Has(MessageFlags.Auth))
         {
             if (!Sealing.IsGenuine(datagram, message, keys)) return Report(message, UsmReport.WrongDigest);
-            // The keys of one's own engine: they need making once.
+            // Cache the keys of the local engine, so that they are derived only once.
             user.Remember(keys);
             if (!InWindow(security)) return Report(message, UsmReport.NotInTimeWindow, signer: user);
         }
         if (!Sealing.TryOpen(message, keys, out var scoped, out _)) return Report(message, UsmReport.DecryptionError);
 
-        // A user that can sign but did not is not admitted, as net-snmp has it: an answer, not a report.
+        // Like net-snmp, refuse a request below the user's security level with an error response, not with a report.
         var answer = level == user.Level
             ? respond(scoped.Pdu, who)
             : PduResponder.Bad(scoped.Pdu, SnmpError.AuthorizationError, 0);
@@ -66,7 +66,7 @@ internal sealed class AgentSession(
         {
             var datagram = Seal(answer);
             if (datagram.Length <= most || answer.Binds.Count == 0) return datagram;
-            // A GetBulk gets fewer rows; whoever asked for named things gets all or "too big".
+            // A GetBulk gets fewer rows. Other requests cannot be shortened, and get tooBig.
             answer = scoped.Pdu.Type == PduType.GetBulk
                 ? answer with { Binds = [.. answer.Binds.Take(answer.Binds.Count / 2)] }
                 : PduResponder.Bad(scoped.Pdu, SnmpError.TooBig, 0);
@@ -78,7 +78,7 @@ internal sealed class AgentSession(
 
     private byte[]? Report(V3Message message, UsmReport why, UsmUser? signer = null)
     {
-        var counted = ++reports[(int)why];
+        var counted = ++_reports[(int)why];
         // RFC 3412 section 7.1.3: a report to a report would go round in circles.
         if (!message.Has(MessageFlags.Reportable)) return null;
         var binds = new VarBind[] { new(UsmStats.Name(why), new SnmpValue.Counter(counted)) };

@@ -11,7 +11,7 @@ public sealed record AgentCommunity(Community Community, bool MayWrite);
 /// <summary>The agent's side of SNMPv1 and v2c: one datagram in, at most one out.</summary>
 internal sealed class CommunityResponder(IReadOnlyList<AgentCommunity> communities, PduResponder responder)
 {
-    /// <summary>The answer; null for what is no question, and for unknown communities, which get silence (RFC 1157 section 4.1).</summary>
+    /// <summary>The answer; null for what is no request, and for unknown communities, which get silence (RFC 1157 section 4.1).</summary>
     public byte[]? Answer(ReadOnlySpan<byte> datagram)
     {
         if (!CommunityMessage.TryDecode(datagram, out var message, out _) || message.Pdu is not { } asked) return null;
@@ -26,7 +26,7 @@ internal sealed class CommunityResponder(IReadOnlyList<AgentCommunity> communiti
         byte[] Encode(Pdu pdu) => new CommunityMessage(message.Version, message.Community, pdu, null).Encode();
     }
 
-    /// <summary>What version 1 cannot say, in its own words (RFC 3584 sections 4.2.2 and 4.4).</summary>
+    /// <summary>Answers a request, and maps results that SNMPv1 cannot express to its errors (RFC 3584 sections 4.2.2 and 4.4).</summary>
     private Pdu? Version1(Pdu asked, bool mayWrite)
     {
         var answer = responder.Answer(asked, mayWrite);
@@ -34,7 +34,8 @@ internal sealed class CommunityResponder(IReadOnlyList<AgentCommunity> communiti
         if (answer.Error != SnmpError.None) return PduResponder.Bad(asked, Older(answer.Error), answer.Index);
         for (var i = 0; i < answer.Binds.Count; i++)
         {
-            if (answer.Binds[i].Value is SnmpValue.NoSuchObject or SnmpValue.NoSuchInstance or SnmpValue.EndOfMibView or SnmpValue.BigCounter)
+            if (answer.Binds[i].Value
+                is SnmpValue.NoSuchObject or SnmpValue.NoSuchInstance or SnmpValue.EndOfMibView or SnmpValue.BigCounter)
                 return PduResponder.Bad(asked, SnmpError.NoSuchName, i + 1);
         }
         return answer;

@@ -12,7 +12,7 @@ public static class EngineBoots
         var text = File.Exists(file) ? File.ReadAllText(file).Trim() : "0";
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var last))
             throw new InvalidDataException($"{file} holds no count of boots");
-        // At its end the count stays, and with it all authentication, until the engine gets new keys (RFC 3414 section 2.2.1).
+        // The counter stays at its maximum, and authentication then fails until the engine gets new keys (RFC 3414 section 2.2.1).
         var next = last == int.MaxValue ? last : last + 1;
         AtomicFile.Write(file, next.ToString(CultureInfo.InvariantCulture), durable: true);
         return next;

@@ -1,6 +1,6 @@
 namespace ActorHa.Snmp.Agent;
 
-/// <summary>What an agent shows of its device. Called by one thread at a time.</summary>
+/// <summary>The objects that an SNMP agent exposes. Called by one thread at a time.</summary>
 public interface IMibTree
 {
     /// <summary>The value behind a name, or <see cref="SnmpValue.NoSuchObject"/> or <see cref="SnmpValue.NoSuchInstance"/>.</summary>
@@ -9,7 +9,9 @@ public interface IMibTree
     /// <summary>The first row after a name; null at the end.</summary>
     VarBind? Next(Oid after);
 
-    /// <summary>Whether a SET would be taken. Changes nothing: all of a SET is checked before any of it is done (RFC 3416 section 4.2.5).</summary>
+    /// <summary>
+    /// Whether a SET would be taken. Changes nothing: all of a SET is checked before any of it is done (RFC 3416 section 4.2.5).
+    /// </summary>
     SnmpError Check(Oid name, SnmpValue value);
 
     /// <summary>Does a SET that was checked. <see cref="SnmpError.CommitFailed"/> where it fails all the same.</summary>

@@ -3,8 +3,8 @@ namespace ActorHa.Snmp.Agent;
 /// <summary>Answers PDUs from a tree (RFC 3416 section 4.2).</summary>
 internal sealed class PduResponder(IMibTree tree)
 {
-    /// <summary>A GetBulk asks for what it likes; this is what it gets at most.</summary>
-    private const int MostBulkRows = 256;
+    /// <summary>The limit of rows in a GetBulk response.</summary>
+    private const int MaxBulkRows = 256;
 
     /// <summary>Null for PDUs that are not answered.</summary>
     public Pdu? Answer(Pdu asked, bool mayWrite) => asked.Type switch
@@ -16,7 +16,7 @@ internal sealed class PduResponder(IMibTree tree)
         _ => null,
     };
 
-    /// <summary>The answer that says no; names and values go back as they came (RFC 3416 section 4.2.1).</summary>
+    /// <summary>An error response, which repeats the request's varbinds (RFC 3416 section 4.2.1).</summary>
     public static Pdu Bad(Pdu asked, SnmpError error, int index) =>
         new(PduType.Response, asked.RequestId, (int)error, index, error == SnmpError.TooBig ? [] : asked.Binds);
 
@@ -29,7 +29,7 @@ internal sealed class PduResponder(IMibTree tree)
         var (once, rounds) = (Math.Clamp(asked.Status, 0, asked.Binds.Count), Math.Max(asked.Index, 0));
         var rows = asked.Binds.Take(once).Select(b => Next(b.Name)).ToList();
         var columns = asked.Binds.Skip(once).Select(b => b.Name).ToArray();
-        for (var round = 0; round < rounds && columns.Length > 0 && rows.Count + columns.Length <= MostBulkRows; round++)
+        for (var round = 0; round < rounds && columns.Length > 0 && rows.Count + columns.Length <= MaxBulkRows; round++)
         {
             var found = columns.Select(Next).ToArray();
             rows.AddRange(found);

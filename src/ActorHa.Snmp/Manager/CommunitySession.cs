@@ -4,8 +4,8 @@ using ActorHa.Snmp.Wire;
 namespace ActorHa.Snmp.Manager;
 
 /// <summary>
-/// SNMPv1 and v2c: nothing is signed, so nothing is proven. The request id, drawn at random for the question, and the
-/// community are all that tells an answer from a stranger's word.
+/// A manager's session for SNMPv1 and v2c. Nothing is signed, so only the random request id and the community distinguish a response from a
+/// forgery.
 /// </summary>
 internal sealed class CommunitySession(Community community) : IManagerSession
 {

@@ -6,10 +6,10 @@ public enum DropReason
     /// <summary>Not a message of the version that is spoken.</summary>
     Malformed,
 
-    /// <summary>Not an answer to what is being asked: a late answer to an older question, or a stranger.</summary>
+    /// <summary>Not an answer to what is being asked: a late answer to an older request, or a stranger.</summary>
     NotAsked,
 
-    /// <summary>Less secure than the question.</summary>
+    /// <summary>Less secure than the request.</summary>
     WrongLevel,
 
     /// <summary>From another engine or for another user.</summary>
@@ -34,13 +34,13 @@ public enum DropReason
 /// <summary>Counters by reason. Thread-safe.</summary>
 public sealed class DropCounters
 {
-    private readonly long[] counts = new long[Enum.GetValues<DropReason>().Length];
+    private readonly long[] _counts = new long[Enum.GetValues<DropReason>().Length];
 
     /// <summary>How many datagrams were dropped for this reason.</summary>
-    public long this[DropReason reason] => Interlocked.Read(ref counts[(int)reason]);
+    public long this[DropReason reason] => Interlocked.Read(ref _counts[(int)reason]);
 
     /// <summary>How many in all.</summary>
     public long Total => Enum.GetValues<DropReason>().Sum(reason => this[reason]);
 
-    internal void Count(DropReason reason) => Interlocked.Increment(ref counts[(int)reason]);
+    internal void Count(DropReason reason) => Interlocked.Increment(ref _counts[(int)reason]);
 }

@@ -2,22 +2,22 @@ using ActorHa.Snmp.Security;
 
 namespace ActorHa.Snmp.Manager;
 
-/// <summary>What a datagram meant for the question that is being asked.</summary>
+/// <summary>The meaning of a received datagram for the pending request.</summary>
 internal abstract record Heard
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>The datagram is ignored.</summary>
     public sealed record Dropped(DropReason Reason, string Why) : Heard;
 
     /// <summary>Engine or time are known now: ask again at once.</summary>
     public sealed record AskAgain : Heard;
 
-    /// <summary>The end of the question.</summary>
+    /// <summary>The request is complete.</summary>
     public sealed record Answer(SnmpAnswer What) : Heard;
 }
 
 /// <summary>
-/// A manager's side towards one device, without sockets: builds the datagrams of a question and judges what comes back.
-/// Not thread-safe: one question at a time.
+/// A manager's side towards one device, without sockets: builds the datagrams of a request and judges what comes back.
+/// Not thread-safe: one request at a time.
 /// </summary>
 internal interface IManagerSession
 {
@@ -27,12 +27,14 @@ internal interface IManagerSession
     /// <summary>The device's engine and time; null before it was heard, authenticated where the user signs, and without engines.</summary>
     EngineMoment? Now { get; }
 
-    /// <summary>How often the device's clock went back: it forgets its boots, and old stamps may come true again.</summary>
+    /// <summary>
+    /// How often the device's clock went back. Such a device loses its boot counter, so old timestamps may become valid again.
+    /// </summary>
     int ClockWentBack { get; }
 
-    /// <summary>The next datagram of a question.</summary>
+    /// <summary>The next datagram of a request.</summary>
     byte[] Build(Question question);
 
-    /// <summary>What a datagram means for it.</summary>
+    /// <summary>Validates a received datagram against the pending request.</summary>
     Heard Hear(Question question, ReadOnlySpan<byte> datagram);
 }

@@ -3,9 +3,7 @@ using ActorHa.Snmp.Security;
 
 namespace ActorHa.Snmp.Manager;
 
-/// <summary>
-/// One question and all its tries. Its ids are drawn for it alone: whatever answers an older question cannot fit.
-/// </summary>
+/// <summary>One request with all its attempts. Its ids are random, so a response to an earlier request cannot match.</summary>
 /// <param name="type">Its kind.</param>
 /// <param name="binds">Names, with values where it writes.</param>
 /// <param name="at">The moment that the message must carry.</param>
@@ -13,10 +11,10 @@ namespace ActorHa.Snmp.Manager;
 /// <param name="rounds">Of a GetBulk: how many rows of each other name (max-repetitions).</param>
 internal sealed class Question(PduType type, IReadOnlyList<VarBind> binds, EngineMoment? at, int once = 0, int rounds = 0)
 {
-    // Every loop has a bound: a device (or a liar) that keeps telling us another engine or time is not followed for ever.
-    private const int MostSteps = 4;
+    // Limits the restarts that a faulty or forged device can cause by reporting one new engine or time after another.
+    private const int MaxSteps = 4;
 
-    private readonly Dictionary<int, Attempt> outstanding = [];
+    private readonly Dictionary<int, Attempt> _outstanding = [];
 
     public PduType Type => Pdu.Type;
 
@@ -28,24 +26,24 @@ internal sealed class Question(PduType type, IReadOnlyList<VarBind> binds, Engin
     /// <summary>The moment that the message must carry, however late it is sent; null = the device's time by now.</summary>
     public EngineMoment? At { get; } = at;
 
-    /// <summary>Asked before each datagram is sent: a text holds it back and ends the question.</summary>
+    /// <summary>Asked before each datagram is sent: a text holds it back and ends the request.</summary>
     public Func<string?>? WhyNot { get; init; }
 
     public int RequestId => Pdu.RequestId;
 
     /// <summary>
-    /// The engine that an unsigned report named. It steers this question and nothing else, until that engine has signed.
+    /// The engine that an unsigned report named. It steers this request and nothing else, until that engine has signed.
     /// </summary>
     public EngineClock? Candidate { get; set; }
 
-    /// <summary>How often it was begun anew, because engine or time were learnt.</summary>
+    /// <summary>How often it was begun again, because engine or time were learnt.</summary>
     public int Steps { get; private set; }
 
-    /// <summary>Whether the question itself (not only a discovery) was sent.</summary>
+    /// <summary>Whether the request itself (not only a discovery) was sent.</summary>
     public bool Sent { get; set; }
 
     /// <summary>Tries that may still be answered.</summary>
-    public int Outstanding => outstanding.Count;
+    public int Outstanding => _outstanding.Count;
 
     /// <summary>When the try was built that the last datagram answered; null where tries cannot be told apart (SNMPv1 and v2c).</summary>
     public long? AnsweredTryAt { get; set; }
@@ -57,20 +55,20 @@ internal sealed class Question(PduType type, IReadOnlyList<VarBind> binds, Engin
     public int Try(Step step, long at, EngineMoment? earliest = null)
     {
         int id;
-        do { id = RandomId(); } while (!outstanding.TryAdd(id, new Attempt(step, at, earliest)));
+        do { id = RandomId(); } while (!_outstanding.TryAdd(id, new Attempt(step, at, earliest)));
         return id;
     }
 
-    public Attempt? Asked(int messageId) => outstanding.GetValueOrDefault(messageId);
+    public Attempt? Asked(int messageId) => _outstanding.GetValueOrDefault(messageId);
 
-    /// <summary>Forgets the tries so far: they were answered "not so", and are not sent again.</summary>
+    /// <summary>Discards the rejected attempts so that the request can start again. False if it has restarted too often.</summary>
     public bool MayStepOn()
     {
-        outstanding.Clear();
-        return ++Steps <= MostSteps;
+        _outstanding.Clear();
+        return ++Steps <= MaxSteps;
     }
 
-    /// <summary>Why a PDU is no answer to this question; null when it is one.</summary>
+    /// <summary>Why a PDU is no answer to this request; null when it is one.</summary>
     public string? Mismatch(Pdu pdu)
     {
         if (pdu.Type != PduType.Response) return $"{pdu.Type} is no answer";

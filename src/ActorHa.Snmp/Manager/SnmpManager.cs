@@ -6,31 +6,33 @@ using ActorHa.Snmp.Security;
 namespace ActorHa.Snmp;
 
 /// <summary>
-/// Asks one device: one socket, one question at a time, the others wait in a queue with an end. It finds the engine and
-/// its time by itself. Questions (Get, GetNext, GetBulk) are repeated until their patience is over; a SET is one datagram
-/// and never sent twice, because SNMP knows no duplicates: a device executes each copy.
+/// An SNMP client for one device. It sends one request at a time over one socket, keeps the others in a bounded queue, and discovers the
+/// device's engine and time. Get, GetNext and GetBulk are retried until their timeout. A SET is never sent twice, because SNMP does not
+/// detect duplicates and the device would execute each copy.
 /// </summary>
 public sealed class SnmpManager : IAsyncDisposable
 {
-    /// <summary>The queue's end: a device that is silent for long is not asked more and more.</summary>
-    private const int MostAsking = 128;
+    /// <summary>Limits the queue, so that requests to a silent device do not pile up.</summary>
+    private const int MaxPendingRequests = 128;
 
-    private readonly IPEndPoint device;
-    private readonly TimeProvider time;
-    private readonly RepeatPace pace;
-    private readonly IManagerSession session;
-    private readonly SemaphoreSlim turn = new(1);
-    private readonly byte[] buffer = new byte[V3Message.LargestSize + 1];
-    private readonly CancellationTokenSource closed = new();
-    private Socket? socket;
-    private int asking;
-    // When the first question was begun that silence has ended since the last answer.
-    private long? unanswered;
+    private readonly IPEndPoint _device;
+    private readonly TimeProvider _time;
+    private readonly RepeatPace _pace;
+    private readonly IManagerSession _session;
+    private readonly SemaphoreSlim _requestLock = new(1);
+    private readonly byte[] _buffer = new byte[V3Message.LargestSize + 1];
+    private readonly CancellationTokenSource _closed = new();
+    private Socket? _socket;
+    private int _pendingRequests;
+    // The start time of the first request that has gone unanswered since the last response.
+    private long? _unansweredSince;
 
     /// <param name="device">Where it listens.</param>
     /// <param name="user">Who asks, and how it signs.</param>
-    /// <param name="firstRetry">Silence before a question is repeated; doubles with each try up to 1 s; twice the last answer's time where the device is slower.</param>
-    /// <param name="time">Clock for patience and for carrying the device's time on (monotonic).</param>
+    /// <param name="firstRetry">
+    /// Silence before a request is repeated; doubles with each try up to 1 s; twice the last answer's time where the device is slower.
+    /// </param>
+    /// <param name="time">Clock for timeouts and for carrying the device's time on (monotonic).</param>
     public SnmpManager(IPEndPoint device, UsmUser user, TimeSpan? firstRetry = null, TimeProvider? time = null)
         : this(device, t => new UsmSession(user, t), firstRetry, time)
     {
@@ -39,36 +41,38 @@ public sealed class SnmpManager : IAsyncDisposable
     /// <summary>SNMPv1 or v2c. Its answers are never authenticated: whoever can send datagrams can lie.</summary>
     /// <param name="device">Where it listens.</param>
     /// <param name="community">Version and community.</param>
-    /// <param name="firstRetry">Silence before a question is repeated; doubles with each try up to 1 s; twice the last answer's time where the device is slower.</param>
-    /// <param name="time">Clock for patience (monotonic).</param>
+    /// <param name="firstRetry">
+    /// Silence before a request is repeated; doubles with each try up to 1 s; twice the last answer's time where the device is slower.
+    /// </param>
+    /// <param name="time">Clock for timeouts (monotonic).</param>
     public SnmpManager(IPEndPoint device, Community community, TimeSpan? firstRetry = null, TimeProvider? time = null)
         : this(device, _ => new CommunitySession(community), firstRetry, time)
     {
     }
 
-    private SnmpManager(IPEndPoint device, Func<TimeProvider, IManagerSession> speak, TimeSpan? firstRetry, TimeProvider? time)
+    private SnmpManager(IPEndPoint device, Func<TimeProvider, IManagerSession> createSession, TimeSpan? firstRetry, TimeProvider? time)
     {
-        this.device = device;
-        this.time = time ?? TimeProvider.System;
-        pace = new RepeatPace(firstRetry ?? TimeSpan.FromMilliseconds(300));
-        session = speak(this.time);
+        _device = device;
+        _time = time ?? TimeProvider.System;
+        _pace = new RepeatPace(firstRetry ?? TimeSpan.FromMilliseconds(300));
+        _session = createSession(_time);
     }
 
     /// <summary>The device's engine and its time by now, from authenticated answers; null before the first.</summary>
-    public EngineMoment? Now => session.Now;
+    public EngineMoment? Now => _session.Now;
 
     /// <summary>
-    /// How often the device's clock was seen to go back with the same boots or fewer: it does not keep its boots, so a
-    /// message recorded in an earlier life may be in its time window again. Alarm, and have the device's clock kept.
+    /// How often the device's clock went back without a higher boot counter. A message recorded in an earlier boot of such a device may be
+    /// inside its time window again, so callers should raise an alarm.
     /// </summary>
-    public int ClockWentBack => session.ClockWentBack;
+    public int ClockWentBack => _session.ClockWentBack;
 
     /// <summary>Which version it speaks.</summary>
-    public SnmpVersion Version => session.Version;
+    public SnmpVersion Version => _session.Version;
 
-    internal TimeProvider Time => time;
+    internal TimeProvider Time => _time;
 
-    /// <summary>Datagrams that were not believed.</summary>
+    /// <summary>Datagrams that were not trusted.</summary>
     public DropCounters Dropped { get; } = new();
 
     /// <summary>Reads values, all in one PDU: what is answered was so at one moment.</summary>
@@ -81,7 +85,7 @@ public sealed class SnmpManager : IAsyncDisposable
 
     /// <summary>
     /// Reads what follows the first <paramref name="once"/> names, and the next <paramref name="rounds"/> rows of each
-    /// other name. A device may answer with fewer rows. SNMPv1 has no such question.
+    /// other name. A device may answer with fewer rows. SNMPv1 has no such request.
     /// </summary>
     /// <exception cref="InvalidOperationException">With an SNMPv1 community.</exception>
     public Task<SnmpAnswer> GetBulkAsync(
@@ -89,7 +93,7 @@ public sealed class SnmpManager : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(once);
         ArgumentOutOfRangeException.ThrowIfNegative(rounds);
-        if (session.Version == SnmpVersion.V1) throw new InvalidOperationException("SNMPv1 has no GetBulk");
+        if (_session.Version == SnmpVersion.V1) throw new InvalidOperationException("SNMPv1 has no GetBulk");
         return AskAsync(new Question(PduType.GetBulk, [.. names.Select(VarBind.Asking)], null, once, rounds), patience, cancel);
     }
 
@@ -97,41 +101,42 @@ public sealed class SnmpManager : IAsyncDisposable
     /// Writes values, in one datagram that is not repeated. With <paramref name="at"/> the message carries that moment
     /// of the device's clock however late it is sent, so the device refuses it when more than
     /// <see cref="EngineMoment.WindowSeconds"/> seconds have passed since; the refusal is the answer. Without it the
-    /// device's time by now is used and learnt anew where it is wrong.
+    /// device's time by now is used and learnt again where it is wrong.
     /// </summary>
     /// <param name="binds">Names and values.</param>
     /// <param name="at">The moment that the message carries.</param>
-    /// <param name="patience">Its time, in the queue too.</param>
+    /// <param name="patience">The timeout, including the time in the queue.</param>
     /// <param name="whyNot">
-    /// Asked when the datagram lies ready, as the last thing before it is sent: who has slept in the queue can still hold
-    /// it back. Null: send it; a text: not sent, and why.
+    /// Called just before the datagram is sent, so that the caller can withdraw a request that has waited in the queue. It returns null to
+    /// send, or the reason not to.
     /// </param>
-    /// <param name="cancel">Ends it.</param>
+    /// <param name="cancel">Cancels the call.</param>
     /// <exception cref="ArgumentException">A moment, for a version that cannot carry one.</exception>
     public Task<SnmpAnswer> SetAsync(
-        IReadOnlyList<VarBind> binds, EngineMoment? at, TimeSpan patience, Func<string?>? whyNot = null, CancellationToken cancel = default) =>
-        at is not null && session.Version != SnmpVersion.V3
+        IReadOnlyList<VarBind> binds, EngineMoment? at, TimeSpan patience, Func<string?>? whyNot = null,
+        CancellationToken cancel = default) =>
+        at is not null && _session.Version != SnmpVersion.V3
             ? throw new ArgumentException("only SNMPv3 carries a moment of the device's clock", nameof(at))
             : AskAsync(new Question(PduType.Set, binds, at) { WhyNot = whyNot }, patience, cancel);
 
-    /// <summary>Ends the question that is being asked and all that wait; later ones get no answer.</summary>
+    /// <summary>Ends the request that is being asked and all that wait; later ones get no answer.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (closed.IsCancellationRequested) return;
-        await closed.CancelAsync();
-        // The turn is taken and never given back: nobody opens another socket.
-        await turn.WaitAsync();
-        Forget();
+        if (_closed.IsCancellationRequested) return;
+        await _closed.CancelAsync();
+        // The semaphore is never released, so no request can open another socket.
+        await _requestLock.WaitAsync();
+        CloseSocket();
     }
 
     private async Task<SnmpAnswer> AskAsync(Question question, TimeSpan patience, CancellationToken cancel)
     {
-        // What is left of a patience may be less than nothing; the framework's timers take one millisecond less for "for ever".
+        // A remaining timeout may be negative, and .NET's timers treat -1 ms as infinite.
         if (patience <= TimeSpan.Zero) return new SnmpAnswer.NoAnswer(false, "no time left");
-        if (Interlocked.Increment(ref asking) > MostAsking)
+        if (Interlocked.Increment(ref _pendingRequests) > MaxPendingRequests)
         {
-            Interlocked.Decrement(ref asking);
-            return new SnmpAnswer.NoAnswer(false, $"{MostAsking} questions to this device wait already");
+            Interlocked.Decrement(ref _pendingRequests);
+            return new SnmpAnswer.NoAnswer(false, $"{MaxPendingRequests} questions to this device wait already");
         }
         try
         {
@@ -139,19 +144,19 @@ public sealed class SnmpManager : IAsyncDisposable
         }
         finally
         {
-            Interlocked.Decrement(ref asking);
+            Interlocked.Decrement(ref _pendingRequests);
         }
     }
 
     private async Task<SnmpAnswer> QueueAsync(Question question, TimeSpan patience, CancellationToken cancel)
     {
-        using var over = new CancellationTokenSource(patience, time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancel, closed.Token);
+        using var over = new CancellationTokenSource(patience, _time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancel, _closed.Token);
         string Why(string otherwise) =>
-            closed.IsCancellationRequested ? "the manager is closed" : cancel.IsCancellationRequested ? "cancelled" : otherwise;
+            _closed.IsCancellationRequested ? "the manager is closed" : cancel.IsCancellationRequested ? "cancelled" : otherwise;
         try
         {
-            await turn.WaitAsync(end.Token);
+            await _requestLock.WaitAsync(end.Token);
         }
         catch (OperationCanceledException)
         {
@@ -164,18 +169,18 @@ public sealed class SnmpManager : IAsyncDisposable
         }
         finally
         {
-            turn.Release();
+            _requestLock.Release();
         }
     }
 
     private async Task<SnmpAnswer> InTurnAsync(Question question, TimeSpan patience, CancellationToken end)
     {
         var why = $"no answer within {patience.TotalSeconds:0.###} s";
-        var pause = pace.First;
-        var began = time.GetTimestamp();
+        var pause = _pace.First;
+        var began = _time.GetTimestamp();
         while (!end.IsCancellationRequested)
         {
-            // A SET goes out once. What is repeated here are questions, and the discovery before a SET.
+            // A SET goes out once. What is repeated here are requests, and the discovery before a SET.
             var silent = question is { Type: PduType.Set, Sent: true };
             var steps = question.Steps;
             try
@@ -183,9 +188,9 @@ public sealed class SnmpManager : IAsyncDisposable
                 if (!silent && await SendAsync(question, end) is { } held) return new SnmpAnswer.NoAnswer(false, held);
                 if (await ListenAsync(question, silent ? null : pause, end) is { } answer)
                 {
-                    // From the try that was answered: the time in which the network lost others says nothing of the device.
-                    pace.Answered(time.GetElapsedTime(question.AnsweredTryAt ?? began));
-                    unanswered = null;
+                    // Measure from the answered attempt, because lost datagrams say nothing about the device's speed.
+                    _pace.Answered(_time.GetElapsedTime(question.AnsweredTryAt ?? began));
+                    _unansweredSince = null;
                     return answer;
                 }
             }
@@ -195,7 +200,7 @@ public sealed class SnmpManager : IAsyncDisposable
                     ? "the device's port is closed"
                     : $"the network says: {e.SocketErrorCode}";
                 // The address we send from may be gone: the next try takes a new socket.
-                if (e.SocketErrorCode != SocketError.ConnectionRefused) Forget();
+                if (e.SocketErrorCode != SocketError.ConnectionRefused) CloseSocket();
                 if (question is { Type: PduType.Set, Sent: true }) return new SnmpAnswer.NoAnswer(true, why);
                 await PauseAsync(pause, end);
             }
@@ -203,35 +208,36 @@ public sealed class SnmpManager : IAsyncDisposable
             {
                 break;
             }
-            // Only silence makes us slower; who has just learnt the engine's name asks on at full speed.
-            pause = question.Steps > steps ? pace.First : pace.After(pause);
+            // Back off only after silence. After learning the engine or its time, start again with the first pause.
+            pause = question.Steps > steps ? _pace.First : _pace.After(pause);
         }
-        unanswered ??= began;
+        _unansweredSince ??= began;
         return new SnmpAnswer.NoAnswer(question.Sent, why);
     }
 
-    /// <summary>Listens until the question is answered, the pause is over (null), or the engine is known (null: send now).</summary>
+    /// <summary>Listens until the request is answered, the pause is over (null), or the engine is known (null: send now).</summary>
     private async Task<SnmpAnswer?> ListenAsync(Question question, TimeSpan? pause, CancellationToken end)
     {
-        using var over = pause is { } p ? new CancellationTokenSource(p, time) : new CancellationTokenSource();
+        using var over = pause is { } p ? new CancellationTokenSource(p, _time) : new CancellationTokenSource();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(over.Token, end);
         while (true)
         {
             int length;
             try
             {
-                length = await socket!.ReceiveAsync(buffer, SocketFlags.None, stop.Token);
+                length = await _socket!.ReceiveAsync(_buffer, SocketFlags.None, stop.Token);
             }
             catch (OperationCanceledException) when (!end.IsCancellationRequested)
             {
                 return null;
             }
-            switch (session.Hear(question, buffer.AsSpan(0, length)))
+            switch (_session.Hear(question, _buffer.AsSpan(0, length)))
             {
                 case Heard.Dropped dropped:
                     Dropped.Count(dropped.Reason);
-                    // It answers what was given up: it has fallen behind, and would never catch up with as many copies of each question.
-                    if (dropped.Reason == DropReason.NotAsked && unanswered is { } since) pace.Answered(time.GetElapsedTime(since));
+                    // A response to an abandoned request shows that the device has fallen behind. Retry less often, so that it can catch
+                    // up.
+                    if (dropped.Reason == DropReason.NotAsked && _unansweredSince is { } since) _pace.Answered(_time.GetElapsedTime(since));
                     break;
                 case Heard.AskAgain:
                     return null;
@@ -241,15 +247,15 @@ public sealed class SnmpManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends the next datagram of a question; null, or why it was held back.</summary>
+    /// <summary>Sends the next datagram of a request; null, or why it was held back.</summary>
     private async Task<string?> SendAsync(Question question, CancellationToken end)
     {
-        socket ??= Open();
-        var datagram = session.Build(question);
+        _socket ??= Open();
+        var datagram = _session.Build(question);
         if (question.WhyNot?.Invoke() is { } why) return why;
         try
         {
-            await socket.SendAsync(datagram, SocketFlags.None, end);
+            await _socket.SendAsync(datagram, SocketFlags.None, end);
             return null;
         }
         catch (SocketException)
@@ -263,10 +269,10 @@ public sealed class SnmpManager : IAsyncDisposable
     /// <summary>Connected: other addresses are not heard, and a closed port is told at once.</summary>
     private Socket Open()
     {
-        var fresh = new Socket(device.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        var fresh = new Socket(_device.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
         {
-            fresh.Connect(device);
+            fresh.Connect(_device);
             return fresh;
         }
         catch (SocketException)
@@ -276,21 +282,21 @@ public sealed class SnmpManager : IAsyncDisposable
         }
     }
 
-    private void Forget()
+    private void CloseSocket()
     {
-        socket?.Dispose();
-        socket = null;
+        _socket?.Dispose();
+        _socket = null;
     }
 
     private async Task PauseAsync(TimeSpan pause, CancellationToken end)
     {
         try
         {
-            await Task.Delay(pause, time, end);
+            await Task.Delay(pause, _time, end);
         }
         catch (OperationCanceledException)
         {
-            // The question's patience is over: the loop above ends and says so.
+            // The request has timed out: the loop above ends and says so.
         }
     }
 }

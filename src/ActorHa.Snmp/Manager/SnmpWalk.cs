@@ -1,6 +1,6 @@
 namespace ActorHa.Snmp;
 
-/// <summary>Walks: one question after the other through a subtree.</summary>
+/// <summary>Walks: one request after the other through a subtree.</summary>
 public static class SnmpWalk
 {
     /// <summary>
@@ -11,7 +11,7 @@ public static class SnmpWalk
         this SnmpManager manager, Oid root, int most, TimeSpan patience, CancellationToken cancel = default) =>
         RunAsync(manager, root, most, patience, (at, left) => manager.GetNextAsync([at], left, cancel));
 
-    /// <summary>The same with GetBulk, so many rows at once. Fewer questions; small devices do not always do it well.</summary>
+    /// <summary>Reads a subtree with GetBulk. This needs fewer requests, but some small devices implement it badly.</summary>
     /// <exception cref="InvalidOperationException">With an SNMPv1 community.</exception>
     public static Task<(IReadOnlyList<VarBind> Rows, SnmpAnswer? Fault)> BulkWalkAsync(
         this SnmpManager manager, Oid root, int most, int atOnce, TimeSpan patience, CancellationToken cancel = default) =>

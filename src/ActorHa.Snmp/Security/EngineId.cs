@@ -5,12 +5,12 @@ namespace ActorHa.Snmp.Security;
 /// </summary>
 public sealed class EngineId : IEquatable<EngineId>
 {
-    private readonly byte[] octets;
+    private readonly byte[] _octets;
 
-    private EngineId(byte[] octets) => this.octets = octets;
+    private EngineId(byte[] octets) => _octets = octets;
 
     /// <summary>The octets.</summary>
-    public ReadOnlySpan<byte> Octets => octets;
+    public ReadOnlySpan<byte> Octets => _octets;
 
     /// <summary>From octets.</summary>
     /// <exception cref="ArgumentException">Not 5 to 32 octets.</exception>
@@ -23,7 +23,7 @@ public sealed class EngineId : IEquatable<EngineId>
     public static EngineId Parse(string hex) => Of(Convert.FromHexString(hex));
 
     /// <inheritdoc/>
-    public bool Equals(EngineId? other) => other is not null && octets.AsSpan().SequenceEqual(other.octets);
+    public bool Equals(EngineId? other) => other is not null && _octets.AsSpan().SequenceEqual(other._octets);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as EngineId);
@@ -32,12 +32,12 @@ public sealed class EngineId : IEquatable<EngineId>
     public override int GetHashCode()
     {
         var hash = new HashCode();
-        hash.AddBytes(octets);
+        hash.AddBytes(_octets);
         return hash.ToHashCode();
     }
 
     /// <summary>Lower-case hexadecimal digits.</summary>
-    public override string ToString() => Convert.ToHexStringLower(octets);
+    public override string ToString() => Convert.ToHexStringLower(_octets);
 }
 
 /// <summary>A moment on one engine's own clock: which of its boots, and seconds since that boot (RFC 3414 section 2.2).</summary>

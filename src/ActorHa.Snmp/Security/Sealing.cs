@@ -6,7 +6,9 @@ namespace ActorHa.Snmp.Security;
 /// <summary>Signs and encrypts outgoing messages, checks and opens incoming ones (RFC 3414 section 3, RFC 3826).</summary>
 internal static class Sealing
 {
-    /// <summary>A datagram at the user's own level, or at the lower one of <paramref name="level"/> (reports are never encrypted).</summary>
+    /// <summary>
+    /// A datagram at the user's own level, or at the lower one of <paramref name="level"/> (reports are never encrypted).
+    /// </summary>
     public static byte[] Seal(
         UsmUser user, EngineMoment at, MessageFlags level, bool reportable, int messageId, int maxSize, ScopedPdu scoped)
     {

@@ -12,9 +12,9 @@ public sealed class UsmUser
     /// <summary>Most engines whose keys are kept; a user of more devices than this makes them again now and then.</summary>
     private const int EnginesRemembered = 256;
 
-    private readonly ConcurrentDictionary<EngineId, EngineKeys> keys = new();
-    private readonly Lazy<byte[]>? authKey;
-    private readonly Lazy<byte[]>? privKey;
+    private readonly ConcurrentDictionary<EngineId, EngineKeys> _keys = new();
+    private readonly Lazy<byte[]>? _authKey;
+    private readonly Lazy<byte[]>? _privKey;
 
     /// <param name="name">User name, 1 to 32 octets of UTF-8.</param>
     /// <param name="auth">How it signs.</param>
@@ -32,8 +32,8 @@ public sealed class UsmUser
         Name = name;
         Auth = auth;
         Priv = priv;
-        if (auth != AuthProtocol.None) authKey = Lazily(password, nameof(password));
-        if (priv != PrivProtocol.None) privKey = Lazily(privPassword, nameof(privPassword));
+        if (auth != AuthProtocol.None) _authKey = Lazily(password, nameof(password));
+        if (priv != PrivProtocol.None) _privKey = Lazily(privPassword, nameof(privPassword));
     }
 
     /// <summary>User name.</summary>
@@ -50,26 +50,25 @@ public sealed class UsmUser
         (Auth == AuthProtocol.None ? 0 : MessageFlags.Auth) | (Priv == PrivProtocol.None ? 0 : MessageFlags.Priv);
 
     /// <summary>
-    /// The keys at an engine. They are not kept by asking: engine ids come from datagrams that nobody has signed, and
-    /// such a one changes nothing here.
+    /// The user's keys for an engine. This method does not cache them, because the engine id may come from an unsigned datagram.
     /// </summary>
-    internal EngineKeys KeysFor(EngineId engine) => keys.TryGetValue(engine, out var known) ? known : new EngineKeys(
+    internal EngineKeys KeysFor(EngineId engine) => _keys.TryGetValue(engine, out var known) ? known : new EngineKeys(
         engine,
         Auth,
-        authKey is null ? [] : Passwords.Localize(Auth, authKey.Value, engine),
+        _authKey is null ? [] : Passwords.Localize(Auth, _authKey.Value, engine),
         Priv,
         // RFC 3826 section 1.2, RFC 3414 section 8.2.1: the first 16 octets of the key localized with the *signing* hash.
-        privKey is null ? [] : Passwords.Localize(Auth, privKey.Value, engine)[..16]);
+        _privKey is null ? [] : Passwords.Localize(Auth, _privKey.Value, engine)[..16]);
 
     /// <summary>Keeps keys whose engine has signed something with them.</summary>
     internal void Remember(EngineKeys proven)
     {
-        if (keys.Count >= EnginesRemembered && !keys.ContainsKey(proven.Engine)) keys.Clear();
-        keys[proven.Engine] = proven;
+        if (_keys.Count >= EnginesRemembered && !_keys.ContainsKey(proven.Engine)) _keys.Clear();
+        _keys[proven.Engine] = proven;
     }
 
     /// <summary>Engines whose keys are kept.</summary>
-    internal int Remembered => keys.Count;
+    internal int Remembered => _keys.Count;
 
     private Lazy<byte[]> Lazily(string? password, string what)
     {

@@ -6,19 +6,19 @@ namespace ActorHa.Snmp.Traps;
 
 /// <summary>A trap or an inform that a receiver understood.</summary>
 /// <param name="Version">How it came.</param>
-/// <param name="What">What it says.</param>
+/// <param name="What">The parsed content.</param>
 /// <param name="At">The sender's engine and time, of an SNMPv3 trap; null otherwise.</param>
 /// <param name="Authenticated">Whether it was signed. Even then it may be a copy of an earlier one: SNMP knows no duplicates.</param>
 public sealed record TrapHeard(SnmpVersion Version, Notification What, EngineMoment? At, bool Authenticated);
 
-/// <summary>Whom a trap receiver understands.</summary>
+/// <summary>The users and communities that a trap receiver accepts.</summary>
 /// <param name="Engine">The receiver's own engine: informs are signed with keys made for it.</param>
 /// <param name="Boots">Its boots, 1 or more; see <see cref="Agent.EngineBoots"/>.</param>
 /// <param name="Users">Users of SNMPv3, each at its own level and no other.</param>
 /// <param name="Communities">Communities of v1 and v2c.</param>
 public sealed record TrapUsers(EngineId Engine, int Boots, IReadOnlyList<UsmUser> Users, IReadOnlyList<Community> Communities)
 {
-    /// <summary>Nobody: every message is told as not believed. Enough for whom a trap is only a reason to look.</summary>
+    /// <summary>Accepts no sender, so every message is reported as untrusted. This is enough if a trap only triggers a poll.</summary>
     public static TrapUsers Nobody { get; } = new(EngineId.Parse("8000000004"), 1, [], []);
 }
 
@@ -28,10 +28,10 @@ public sealed record TrapUsers(EngineId Engine, int Boots, IReadOnlyList<UsmUser
 /// </summary>
 public sealed class TrapReceiver : IAsyncDisposable
 {
-    private readonly Socket socket;
-    private readonly TrapSession session;
-    private readonly Action<IPEndPoint, TrapHeard> heard;
-    private readonly Action<IPEndPoint, DropReason>? notBelieved;
+    private readonly Socket _socket;
+    private readonly TrapSession _session;
+    private readonly Action<IPEndPoint, TrapHeard> _heard;
+    private readonly Action<IPEndPoint, DropReason>? _dropped;
 
     /// <summary>Binds the socket at once: a port that is taken throws <see cref="SocketException"/> here.</summary>
     /// <param name="listen">Address and port (162 by custom); port 0 takes a free one, see <see cref="LocalEndPoint"/>.</param>
@@ -43,39 +43,39 @@ public sealed class TrapReceiver : IAsyncDisposable
         IPEndPoint listen, TrapUsers users, Action<IPEndPoint, TrapHeard> heard, Action<IPEndPoint, DropReason>? notBelieved = null,
         TimeProvider? time = null)
     {
-        (this.heard, this.notBelieved) = (heard, notBelieved);
-        session = new TrapSession(users.Engine, users.Boots, users.Users, users.Communities, time ?? TimeProvider.System);
-        socket = new Socket(listen.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        (_heard, _dropped) = (heard, notBelieved);
+        _session = new TrapSession(users.Engine, users.Boots, users.Users, users.Communities, time ?? TimeProvider.System);
+        _socket = new Socket(listen.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
         {
-            socket.Bind(listen);
+            _socket.Bind(listen);
         }
         catch (SocketException)
         {
-            socket.Dispose();
+            _socket.Dispose();
             throw;
         }
-        LocalEndPoint = (IPEndPoint)socket.LocalEndPoint!;
+        LocalEndPoint = (IPEndPoint)_socket.LocalEndPoint!;
     }
 
     /// <summary>Where it listens.</summary>
     public IPEndPoint LocalEndPoint { get; }
 
-    /// <summary>Datagrams that were not believed. The discovery before an inform counts as <see cref="DropReason.WrongContent"/>.</summary>
+    /// <summary>Datagrams that were not trusted. The discovery before an inform counts as <see cref="DropReason.WrongContent"/>.</summary>
     public DropCounters Dropped { get; } = new();
 
     /// <summary>Receives until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
         var buffer = new byte[V3Message.LargestSize + 1];
-        var anywhere = new IPEndPoint(socket.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
+        var anywhere = new IPEndPoint(_socket.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
         while (!cancel.IsCancellationRequested)
         {
             try
             {
-                var got = await socket.ReceiveFromAsync(buffer, SocketFlags.None, anywhere, cancel);
+                var got = await _socket.ReceiveFromAsync(buffer, SocketFlags.None, anywhere, cancel);
                 if (Take((IPEndPoint)got.RemoteEndPoint, buffer.AsSpan(0, got.ReceivedBytes)) is { } answer)
-                    await socket.SendToAsync(answer, SocketFlags.None, got.RemoteEndPoint, cancel);
+                    await _socket.SendToAsync(answer, SocketFlags.None, got.RemoteEndPoint, cancel);
             }
             catch (SocketException)
             {
@@ -91,18 +91,18 @@ public sealed class TrapReceiver : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
-        socket.Dispose();
+        _socket.Dispose();
         return ValueTask.CompletedTask;
     }
 
     private byte[]? Take(IPEndPoint from, ReadOnlySpan<byte> datagram)
     {
-        var (what, answer, dropped) = session.Hear(datagram);
-        if (what is not null) heard(from, what);
+        var (what, answer, dropped) = _session.Hear(datagram);
+        if (what is not null) _heard(from, what);
         if (dropped is { } why)
         {
             Dropped.Count(why);
-            notBelieved?.Invoke(from, why);
+            _dropped?.Invoke(from, why);
         }
         return answer;
     }

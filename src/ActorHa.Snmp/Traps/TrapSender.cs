@@ -9,8 +9,8 @@ namespace ActorHa.Snmp.Traps;
 /// <summary>Sends traps to one receiver. Nobody answers a trap: whether it arrived is not known.</summary>
 public sealed class TrapSender : IDisposable
 {
-    private readonly Socket socket;
-    private readonly Func<Notification, byte[]> encode;
+    private readonly Socket _socket;
+    private readonly Func<Notification, byte[]> _encode;
 
     /// <summary>SNMPv1 or v2c.</summary>
     public TrapSender(IPEndPoint to, Community community) : this(to, trap => Encode(community, trap))
@@ -27,15 +27,15 @@ public sealed class TrapSender : IDisposable
 
     private TrapSender(IPEndPoint to, Func<Notification, byte[]> encode)
     {
-        this.encode = encode;
-        socket = new Socket(to.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        _encode = encode;
+        _socket = new Socket(to.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         try
         {
-            socket.Connect(to);
+            _socket.Connect(to);
         }
         catch (SocketException)
         {
-            socket.Dispose();
+            _socket.Dispose();
             throw;
         }
     }
@@ -43,8 +43,8 @@ public sealed class TrapSender : IDisposable
     /// <summary>Sends one. False: the network would not take it.</summary>
     public bool Send(Notification trap)
     {
-        var datagram = encode(trap);
-        // That nobody listened to an earlier one is told at this one, which was not sent then: once more.
+        var datagram = _encode(trap);
+        // A send can fail with the "port unreachable" error of an earlier trap, so try twice.
         return Try(datagram) || Try(datagram);
     }
 
@@ -52,7 +52,7 @@ public sealed class TrapSender : IDisposable
     {
         try
         {
-            socket.Send(datagram);
+            _socket.Send(datagram);
             return true;
         }
         catch (SocketException)
@@ -62,7 +62,7 @@ public sealed class TrapSender : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => socket.Dispose();
+    public void Dispose() => _socket.Dispose();
 
     internal static byte[] Encode(Community community, Notification trap) => community.Version == SnmpVersion.V1
         ? new CommunityMessage(SnmpVersion.V1, community.Octets, null, trap).Encode()

@@ -4,10 +4,10 @@ using ActorHa.Snmp.Wire;
 
 namespace ActorHa.Snmp.Traps;
 
-/// <summary>What a datagram to a trap receiver was.</summary>
-/// <param name="What">The notification, believed as far as its version and user allow; null when it was dropped or is no news.</param>
+/// <summary>The result of processing one datagram in a trap receiver.</summary>
+/// <param name="What">The notification, trusted as far as its version and user allow; null when it was dropped or is no news.</param>
 /// <param name="Answer">To be sent back: the answer to an inform, or a report; null where none is due.</param>
-/// <param name="Dropped">Why it was not believed.</param>
+/// <param name="Dropped">Why it was not trusted.</param>
 internal readonly record struct TrapTurn(TrapHeard? What, byte[]? Answer, DropReason? Dropped)
 {
     public static TrapTurn Drop(DropReason why) => new(null, null, why);
@@ -19,26 +19,26 @@ internal readonly record struct TrapTurn(TrapHeard? What, byte[]? Answer, DropRe
 /// </summary>
 internal sealed class TrapSession
 {
-    /// <summary>Most senders whose clocks are kept. Only who has signed gets one.</summary>
-    private const int MostEngines = 256;
+    /// <summary>Limits the senders whose clocks are kept. Only authenticated senders get a clock.</summary>
+    private const int MaxEngines = 256;
 
-    private readonly EngineId self;
-    private readonly IReadOnlyList<Community> communities;
-    private readonly Dictionary<string, UsmUser> users;
-    private readonly Dictionary<EngineId, EngineClock> clocks = [];
-    private readonly AgentSession informs;
-    private readonly TimeProvider time;
-    private TrapHeard? informed;
+    private readonly EngineId _self;
+    private readonly IReadOnlyList<Community> _communities;
+    private readonly Dictionary<string, UsmUser> _users;
+    private readonly Dictionary<EngineId, EngineClock> _clocks = [];
+    private readonly AgentSession _informs;
+    private readonly TimeProvider _time;
+    private TrapHeard? _informed;
 
     public TrapSession(EngineId self, int boots, IReadOnlyList<UsmUser> users, IReadOnlyList<Community> communities, TimeProvider time)
     {
-        (this.self, this.communities, this.time) = (self, communities, time);
-        this.users = users.ToDictionary(user => user.Name);
-        informs = new AgentSession(self, boots, [.. users.Select(user => new AgentUser(user, MayWrite: false))], Inform, time);
+        (_self, _communities, _time) = (self, communities, time);
+        _users = users.ToDictionary(user => user.Name);
+        _informs = new AgentSession(self, boots, [.. users.Select(user => new AgentUser(user, MayWrite: false))], Inform, time);
     }
 
     /// <summary>Engines whose clock is kept.</summary>
-    public IReadOnlyCollection<EngineClock> Clocks => clocks.Values;
+    public IReadOnlyCollection<EngineClock> Clocks => _clocks.Values;
 
     public TrapTurn Hear(ReadOnlySpan<byte> datagram) => CommunityMessage.VersionOf(datagram) switch
     {
@@ -50,7 +50,7 @@ internal sealed class TrapSession
     private TrapTurn Open(ReadOnlySpan<byte> datagram)
     {
         if (!CommunityMessage.TryDecode(datagram, out var message, out _)) return TrapTurn.Drop(DropReason.Malformed);
-        if (!communities.Any(c => c.Version == message.Version && c.Octets.AsSpan().SequenceEqual(message.Community)))
+        if (!_communities.Any(c => c.Version == message.Version && c.Octets.AsSpan().SequenceEqual(message.Community)))
             return TrapTurn.Drop(DropReason.UnknownUser);
         if ((message.V1Trap ?? Notification.Of(message.Pdu!)) is not { } what) return TrapTurn.Drop(DropReason.WrongContent);
         var answer = message.Pdu is { Type: PduType.Inform } inform ? message with { Pdu = inform with { Type = PduType.Response } } : null;
@@ -60,23 +60,23 @@ internal sealed class TrapSession
     private TrapTurn V3(ReadOnlySpan<byte> datagram)
     {
         if (!V3Message.TryDecode(datagram, out var message, out _)) return TrapTurn.Drop(DropReason.Malformed);
-        // Whoever wants reports asks: an inform, or the discovery before one.
-        return message.Has(MessageFlags.Reportable) || self.Octets.SequenceEqual(message.Security.Engine)
+        // A reportable message is a request: an inform, or the discovery before one.
+        return message.Has(MessageFlags.Reportable) || _self.Octets.SequenceEqual(message.Security.Engine)
             ? Informed(datagram)
             : Trap(message, datagram);
     }
 
     private TrapTurn Informed(ReadOnlySpan<byte> datagram)
     {
-        informed = null;
-        var answer = informs.Answer(datagram);
-        return new TrapTurn(informed, answer, informed is null ? DropReason.WrongContent : null);
+        _informed = null;
+        var answer = _informs.Answer(datagram);
+        return new TrapTurn(_informed, answer, _informed is null ? DropReason.WrongContent : null);
     }
 
     private Pdu? Inform(Pdu pdu, AgentUser who)
     {
         if (pdu.Type != PduType.Inform || Notification.Of(pdu) is not { } what) return null;
-        informed = new TrapHeard(SnmpVersion.V3, what, null, who.User.Auth != AuthProtocol.None);
+        _informed = new TrapHeard(SnmpVersion.V3, what, null, who.User.Auth != AuthProtocol.None);
         return pdu with { Type = PduType.Response };
     }
 
@@ -85,7 +85,7 @@ internal sealed class TrapSession
     {
         var security = message.Security;
         if (security.Engine.Length == 0) return TrapTurn.Drop(DropReason.WrongSource);
-        if (!users.TryGetValue(security.User, out var user)) return TrapTurn.Drop(DropReason.UnknownUser);
+        if (!_users.TryGetValue(security.User, out var user)) return TrapTurn.Drop(DropReason.UnknownUser);
         if ((message.Flags & (MessageFlags.Auth | MessageFlags.Priv)) != user.Level) return TrapTurn.Drop(DropReason.WrongLevel);
         var (engine, signs) = (EngineId.Of(security.Engine), user.Auth != AuthProtocol.None);
         var keys = user.KeysFor(engine);
@@ -93,17 +93,18 @@ internal sealed class TrapSession
         {
             if (!Sealing.IsGenuine(datagram, message, keys)) return TrapTurn.Drop(DropReason.WrongDigest);
             user.Remember(keys);
-            if (!clocks.TryGetValue(engine, out var clock))
+            if (!_clocks.TryGetValue(engine, out var clock))
             {
-                if (clocks.Count == MostEngines) clocks.Clear();
-                clocks[engine] = clock = new EngineClock(engine, time);
+                if (_clocks.Count == MaxEngines) _clocks.Clear();
+                _clocks[engine] = clock = new EngineClock(engine, _time);
             }
             if (clock.IsLate(security.Boots, security.Seconds)) return TrapTurn.Drop(DropReason.OutsideTimeWindow);
             clock.Hear(security.Boots, security.Seconds);
         }
         if (!Sealing.TryOpen(message, keys, out var scoped, out _)) return TrapTurn.Drop(DropReason.DecryptionError);
         return scoped.Pdu.Type == PduType.Trap && Notification.Of(scoped.Pdu) is { } what
-            ? new TrapTurn(new TrapHeard(SnmpVersion.V3, what, new EngineMoment(engine, security.Boots, security.Seconds), signs), null, null)
+            ? new TrapTurn(new TrapHeard(SnmpVersion.V3, what, new EngineMoment(engine, security.Boots, security.Seconds), signs), null,
+                null)
             : TrapTurn.Drop(DropReason.WrongContent);
     }
 }

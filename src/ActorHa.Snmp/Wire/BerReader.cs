@@ -11,26 +11,26 @@ internal sealed class MalformedException(string why) : Exception(why);
 /// </summary>
 internal ref struct BerReader
 {
-    private ReadOnlySpan<byte> rest;
+    private ReadOnlySpan<byte> _rest;
 
-    public BerReader(ReadOnlySpan<byte> source) => rest = source;
+    public BerReader(ReadOnlySpan<byte> source) => _rest = source;
 
-    public readonly bool AtEnd => rest.IsEmpty;
+    public readonly bool AtEnd => _rest.IsEmpty;
 
     /// <summary>Octets not yet read.</summary>
-    public readonly int Left => rest.Length;
+    public readonly int Left => _rest.Length;
 
-    public readonly byte NextTag => rest.IsEmpty ? throw new MalformedException("ends too early") : rest[0];
+    public readonly byte NextTag => _rest.IsEmpty ? throw new MalformedException("ends too early") : _rest[0];
 
     /// <summary>The content of the next value, which must have this tag (identifier octet).</summary>
     public ReadOnlySpan<byte> Content(byte tag)
     {
-        if (NextTag != tag) throw new MalformedException($"tag {rest[0]:x2} where {tag:x2} is expected");
+        if (NextTag != tag) throw new MalformedException($"tag {_rest[0]:x2} where {tag:x2} is expected");
         // 0x80 is the indefinite form, which SNMP forbids; the framework would read on to its end marker.
-        if (rest.Length < 2 || rest[1] == 0x80) throw new MalformedException("no definite length");
-        AsnDecoder.ReadEncodedValue(rest, AsnEncodingRules.BER, out var offset, out var length, out var consumed);
-        var content = rest.Slice(offset, length);
-        rest = rest[consumed..];
+        if (_rest.Length < 2 || _rest[1] == 0x80) throw new MalformedException("no definite length");
+        AsnDecoder.ReadEncodedValue(_rest, AsnEncodingRules.BER, out var offset, out var length, out var consumed);
+        var content = _rest.Slice(offset, length);
+        _rest = _rest[consumed..];
         return content;
     }
 
@@ -98,7 +98,7 @@ internal ref struct BerReader
     /// <summary>Nothing may follow.</summary>
     public readonly void End(string where)
     {
-        if (!rest.IsEmpty) throw new MalformedException($"{rest.Length} octets after {where}");
+        if (!_rest.IsEmpty) throw new MalformedException($"{_rest.Length} octets after {where}");
     }
 
     private static ulong Arc(ReadOnlySpan<byte> content, ref int at)

@@ -19,7 +19,7 @@ internal enum MessageFlags
     Reportable = 4,
 }
 
-/// <summary>What USM writes into a message (RFC 3414 section 2.4). Octets as they came: nothing here is believed yet.</summary>
+/// <summary>The USM fields of a message, as received and not yet verified (RFC 3414 section 2.4).</summary>
 /// <param name="Engine">Id of the engine whose keys and clock count; empty in a discovery.</param>
 /// <param name="Boots">Its boots.</param>
 /// <param name="Seconds">Its time since boot.</param>
@@ -156,7 +156,7 @@ internal sealed record V3Message(
     /// <summary>The whole message with the signature that it holds (zeros, before it is signed).</summary>
     public byte[] Encode() => Encode(out _);
 
-    /// <summary>The same, and where the signature stands in it: only the salt and the data follow.</summary>
+    /// <summary>Encodes the message, and gives the offset of the signature, which only the salt and the data follow.</summary>
     public byte[] Encode(out int macOffset)
     {
         var data = Scoped is { } scoped ? Encode(scoped) : Wrapped(Encrypted!);
