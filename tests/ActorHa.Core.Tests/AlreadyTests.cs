@@ -6,7 +6,7 @@ namespace ActorHa.Core.Tests;
 public sealed class AlreadyTests
 {
     [Fact]
-    public void It_is_accepted_and_nothing_is_recorded()
+    public void A_redundant_command_is_accepted_and_nothing_is_recorded()
     {
         foreach (var done in new Command[]
         {

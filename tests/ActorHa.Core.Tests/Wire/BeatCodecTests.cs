@@ -137,7 +137,7 @@ public class BeatCodecTests
     }
 
     [Theory, InlineData(""), InlineData("a b"), InlineData("käse"), InlineData("\u0161"), InlineData("123456789012345678901234567890123"), InlineData("tab\t")]
-    public void A_name_that_cannot_travel_is_refused_at_the_door(string name) =>
+    public void A_name_that_cannot_be_encoded_is_refused_at_once(string name) =>
         Assert.Throws<ArgumentException>(() => Name(name));
 
     [Fact]
