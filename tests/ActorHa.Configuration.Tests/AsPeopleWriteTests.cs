@@ -28,7 +28,7 @@ public sealed class AsPeopleWriteTests
     }
 
     [Fact]
-    public void One_that_they_reach_is_where_they_must_send()
+    public void Peers_must_send_heartbeats_to_the_address_on_which_a_member_listens()
     {
         Assert.Empty(SiteFileCheck.Of(TwoMembers("192.0.2.1"), null));
         var error = Assert.Single(SiteFileCheck.Of(TwoMembers("192.0.2.9"), null));
@@ -39,7 +39,7 @@ public sealed class AsPeopleWriteTests
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
-    public void Password_and_key_are_read_by_the_mark_at_their_beginning(string encoding)
+    public void Password_and_key_files_are_decoded_by_their_byte_order_mark(string encoding)
     {
         var files = new Saved("\uFEFFSchlüssel\r\n", encoding) { Key = Encoding.GetEncoding(encoding).GetBytes($"\uFEFF{Digits}\r\n") };
         Assert.Equal("Schlüssel", Read(files).PasswordOf("ims")!.RevealText());

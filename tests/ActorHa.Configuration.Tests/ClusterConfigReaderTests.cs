@@ -104,7 +104,8 @@ public sealed class ClusterConfigReaderTests
         Assert.Single(ClusterErrors(Site + "cluster.timers.look-after  = 200ms")), StringComparison.Ordinal);
 
     [Fact]
-    public void A_timer_of_nothing_is_refused() => Assert.Contains("found 0ms, expected from 1ms to 30d", Assert.Single(ClusterErrors(Site + "cluster.timers.reread = 0s")));
+    public void A_timer_of_zero_is_refused() =>
+        Assert.Contains("found 0ms, expected from 1ms to 30d", Assert.Single(ClusterErrors(Site + "cluster.timers.reread = 0s")));
 
     [Fact]
     public void One_host_is_no_cluster() => Assert.Contains(
@@ -141,7 +142,7 @@ public sealed class ClusterConfigReaderTests
     }
 
     [Fact]
-    public void The_text_to_apply_stands_for_itself()
+    public void The_text_to_apply_is_self_contained()
     {
         Assert.Equal(Site, ClusterConfigReader.Parse(Site).Text);
         var folder = Directory.CreateTempSubdirectory("actorha-config-");

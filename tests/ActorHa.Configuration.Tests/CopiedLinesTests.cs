@@ -66,7 +66,7 @@ public sealed class CopiedLinesTests
     public static TheoryData<string> ToBeFilledIn => [.. Lines(Reference.Root, "").Where(l => IsLeftOpen(l) && !IsOfPlug(l))];
 
     [Fact]
-    public void The_site_itself_is_well_and_no_line_is_forgotten()
+    public void The_site_itself_is_valid_and_no_line_is_forgotten()
     {
         Assert.Equal((0, 0, 0), Count(Read("")));
         Assert.True(ReadMember("").Errors.Count == 0, string.Join("\n", ReadMember("").Errors));
@@ -76,7 +76,7 @@ public sealed class CopiedLinesTests
 
     [Theory]
     [MemberData(nameof(Defaults))]
-    public void A_default_that_is_written_out_stays_well_and_changes_nothing(string line)
+    public void A_default_that_is_written_out_stays_valid_and_changes_nothing(string line)
     {
         if (line.StartsWith("cluster.", StringComparison.Ordinal))
         {
@@ -110,7 +110,7 @@ public sealed class CopiedLinesTests
 
     /// <summary>In quotes it is a text as any other.</summary>
     [Fact]
-    public void A_user_may_be_called_so() =>
+    public void A_user_may_be_named_like_a_placeholder() =>
         Assert.Equal("REQUIRED", Read("cluster.devices.ims.user = \"REQUIRED\"").Whole().Devices["ims"].Options["user"]);
 
     private static bool IsOfPlug(string line) => line.StartsWith("templates.plug.", StringComparison.Ordinal);

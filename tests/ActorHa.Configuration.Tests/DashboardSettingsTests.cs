@@ -7,7 +7,7 @@ public sealed class DashboardSettingsTests
     private const string Password = "password-file = p", Tls = "certificate-file = c, key-file = k";
 
     [Fact]
-    public void There_is_none_unless_it_is_configured_and_on_the_loopback_it_needs_nothing()
+    public void There_is_no_dashboard_unless_it_is_configured_and_on_the_loopback_it_needs_nothing()
     {
         Assert.Null(ReadMember(Member).Whole().Dashboard);
         Assert.Equal(new(System.Net.IPEndPoint.Parse("127.0.0.1:80")), ReadMember(With("listen = \"127.0.0.1:80\"")).Whole().Dashboard);
@@ -26,7 +26,7 @@ public sealed class DashboardSettingsTests
     [InlineData("listen = \"127.0.0.1:7443\", key-file = k", "TLS needs both")]
     [InlineData("listen = 7443", "an address with its port")]
     [InlineData("listen = \"127.0.0.1:7443\", url = \"javascript:x()\"", "member.dashboard.url")]
-    public void Off_the_machine_it_needs_TLS_and_a_password(string keys, string error) =>
+    public void A_dashboard_that_other_machines_can_reach_needs_TLS_and_a_password(string keys, string error) =>
         Assert.Contains(error, Assert.Single(MemberErrors(With(keys))));
 
     private static string With(string keys) => $"{Member}member.dashboard {{ {keys} }}";

@@ -66,7 +66,7 @@ public sealed class DoubtsTests
     [Theory]
     [InlineData("memory = 4096, definition = [ \"-m\", \"4096\" ]")]
     [InlineData("memory = 1G, hosts = [ a, d ], definition = [ x ]")]
-    public void What_cannot_be_read_is_no_doubt_as_well(string mail)
+    public void An_invalid_value_gets_no_additional_warning(string mail)
     {
         var read = ClusterConfigReader.Parse($"{Head} vms {{ mail {{ {mail} }} }} }}", "c.conf");
         Assert.Single(read.Errors);
@@ -88,7 +88,7 @@ public sealed class DoubtsTests
     [InlineData("[fd00:41::2]:1161", true)]
     [InlineData("[fd00:41::2]:161", false)]
     [InlineData("fd00:41::2:1161", false)]
-    public void A_port_behind_the_address_of_a_chassis_is_not_dropped_without_a_word(string address, bool warns)
+    public void A_port_behind_the_address_of_a_chassis_is_not_dropped_silently(string address, bool warns)
     {
         var read = Read($"devices {{ ims {{ driver = modular-server, user = u, address = \"{address}\" }} }} }}");
         Assert.Equal(warns, read.Warnings.Any(w => w.ToString().Contains("the chassis is contacted on port 161", StringComparison.Ordinal)));
@@ -130,7 +130,7 @@ public sealed class DoubtsTests
     }
 
     [Fact]
-    public void Every_example_is_well()
+    public void Every_example_is_valid()
     {
         var examples = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "hocon"))
             .Where(f => Path.GetFileName(f) != "reference.conf");

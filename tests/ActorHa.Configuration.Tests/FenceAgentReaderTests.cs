@@ -39,7 +39,8 @@ public sealed class FenceAgentReaderTests
     [InlineData("agent = fence_t, options { \"a b\" = c }", "c.conf:11:73: cluster.devices.ipmi.options.a b: found \"a b\", expected an option's name: letters, 0-9, _ and -")]
     [InlineData("agent = fence_t, options { token = x }, secrets = [token]", "c.conf:11:97: cluster.devices.ipmi.secrets: found token, which is also set under options, expected a secret that is not set in the configuration")]
     [InlineData("agent = fence_t, address = x", "c.conf:11:63: cluster.devices.ipmi.address: found an unknown key, expected one of agent, driver, options, patience, secrets, trust-off")]
-    public void What_is_wrong_is_told(string inside, string error) => Assert.Equal([error], ClusterErrors(Device(inside)));
+    public void Invalid_fence_agent_settings_are_reported(string inside, string error) =>
+        Assert.Equal([error], ClusterErrors(Device(inside)));
 
     [Fact]
     public void All_errors_are_told_at_once() =>

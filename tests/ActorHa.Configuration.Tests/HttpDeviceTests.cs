@@ -30,7 +30,7 @@ public sealed class HttpDeviceTests
     [InlineData(Shelly, "{ device = d, plug = 0 }, { device = d, plug = 1 }", "all of them in one level")]
     [InlineData($"{Redfish}, fingerprint = abc", "{ device = d, plug = \"-\" }", "SHA-256 fingerprint")]
     [InlineData($"{Redfish}, timeout = 1m", "{ device = d, plug = \"-\" }", "1s to 30s")]
-    public void What_is_wrong_is_refused(string device, string fencing, string error) =>
+    public void Invalid_HTTP_device_settings_are_refused(string device, string fencing, string error) =>
         Assert.Contains(error, $"{Assert.Single(Read(device, fencing).Errors)}");
 
     [Fact]

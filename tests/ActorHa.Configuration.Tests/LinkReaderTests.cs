@@ -25,6 +25,6 @@ public sealed class LinkReaderTests
     [InlineData("cluster.links.direct.applejack = 127.0.0.1", "that the other members reach")]
     [InlineData("cluster.links.main.applejack = 198.51.100.7", "another name")]
     [InlineData("cluster.policies.guest-link = lan", "main or direct or none")]
-    public void What_is_wrong_is_refused(string line, string error) =>
+    public void Invalid_links_are_refused(string line, string error) =>
         Assert.Contains(error, $"{Assert.Single(ClusterConfigReader.Parse(Site + Direct + line).Errors)}");
 }

@@ -29,18 +29,18 @@ public sealed class MemberAddressesTests
     [InlineData("127.0.1.1", "192.0.2.2", "member.heartbeat.listen")]
     [InlineData("0.0.0.0", "192.0.2.2", "member.heartbeat.listen")]
     [InlineData("192.0.2.1", "127.0.1.1", "member.peers.b.heartbeat")]
-    public void Beats_that_stay_on_the_machine_are_found_in_its_own_file_too(string listen, string beats, string key)
+    public void Loopback_heartbeat_addresses_are_found_in_a_members_own_file_too(string listen, string beats, string key)
     {
         var warning = Assert.Single(OfOwn(Part("member", listen: listen, beats: beats)));
         Assert.Equal((key, "an address that the other members reach"), (warning.Key, warning.Expected));
     }
 
     [Fact]
-    public void So_is_a_name_that_needs_a_name_server() =>
+    public void An_etcd_address_that_needs_DNS_is_a_warning() =>
         Assert.Equal("b.example.org", Assert.Single(OfOwn(Part("member", etcd: "b.example.org"))).Found);
 
     [Fact]
-    public void A_site_on_one_machine_is_well() =>
+    public void A_site_on_one_machine_is_valid() =>
         Assert.Empty(OfOwn(Part("member", listen: "127.0.0.1", beats: "127.0.0.2", etcd: "127.0.0.2", witness: "127.0.0.3")));
 
     private static IReadOnlyList<HoconError> OfOwn(HoconDocument document) => SiteFileCheck.DoubtsOfOwn(document, "");

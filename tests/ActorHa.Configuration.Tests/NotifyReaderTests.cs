@@ -8,7 +8,7 @@ namespace ActorHa.Configuration.Tests;
 public sealed class NotifyReaderTests
 {
     [Fact]
-    public void Each_way_is_read_with_its_options()
+    public void Each_channel_is_read_with_its_options()
     {
         var notify = Read("""
             ops { by = mail, server = "mail.example.org:587", from = "ActorHa <ha@example.org>"
@@ -45,7 +45,7 @@ public sealed class NotifyReaderTests
     [InlineData("x { by = webhook, url = \"http://a\", headers { X = a }, secrets = [x] }", "found x a second time")]
     [InlineData("x { by = webhook, url = \"http://a\", secrets = [X-A-Very-Long-Name-Of-A-Secret-Header] }", "at most 32 characters")]
     [InlineData("x { by = webhook, url = \"http://a\", ca-file = ca.crt }", "expected an absolute path")]
-    public void What_would_tell_nobody_is_refused(string entry, string sentence) =>
+    public void A_channel_that_would_notify_nobody_is_refused(string entry, string sentence) =>
         Assert.Contains(Read(entry).Errors, e => e.ToString().Contains(sentence, StringComparison.Ordinal));
 
     [Theory]

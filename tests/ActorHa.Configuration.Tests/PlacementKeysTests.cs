@@ -28,7 +28,7 @@ public sealed class PlacementKeysTests
     }
 
     [Fact]
-    public void A_file_without_them_has_nothing_new() => Assert.Empty(SchemaAdditions.In(
+    public void A_file_without_placement_keys_has_nothing_new() => Assert.Empty(SchemaAdditions.In(
         new ConfigurationApplied(1, "", "", ClusterConfigReader.Parse(Texts.Site).Whole(), "ann")));
 
     [Theory]

@@ -6,7 +6,7 @@ public sealed class ReplicationKeysTests
     private static string File(string keys) => $"{Texts.Site}cluster.vms.a {{ driver = proxmox, definition = 101, {keys} }}\n";
 
     [Fact]
-    public void They_are_read_and_need_the_new_version_on_every_member()
+    public void Replication_keys_are_read_and_need_the_new_version_on_every_member()
     {
         var result = ClusterConfigReader.Parse(File("max-data-loss = 30m, mixed-disks = yes, wait-for-host = 5m"));
         var vm = result.Whole().Vms[new("a")];

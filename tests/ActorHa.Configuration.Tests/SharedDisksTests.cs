@@ -72,7 +72,7 @@ public sealed class SharedDisksTests
     [InlineData("102", null)]
     [InlineData("101", "found VM 101, which is lists's VM, expected a VM of its own")]
     [InlineData("0101", "found VM 101, which is lists's VM, expected a VM of its own")]
-    public void Nor_do_two_have_one_number_of_proxmox(string number, string? refusal)
+    public void Two_vms_cannot_have_the_same_proxmox_id(string number, string? refusal)
     {
         var read = ClusterConfigReader.Parse($$"""
             cluster { name = c, witnesses = [ w ], hosts { a { memory = 1G, fencing = [] }, b { memory = 1G, fencing = [] } }
@@ -125,7 +125,7 @@ public sealed class SharedDisksTests
     [InlineData("<devices><disk><source pool='vms' volume='quorum'/><shareable/></disk></devices>", null)]
     [InlineData("<os><loader readonly='yes'>/usr/CODE.fd</loader><nvram>/srv/mail_VARS.fd</nvram></os>", "/srv/mail_VARS.fd")]
     [InlineData("<os><nvram template='/usr/VARS.fd'/></os>", null)]
-    public void So_is_a_copied_domain(string part, string? twice) =>
+    public void A_resource_shared_by_a_copied_libvirt_domain_is_found(string part, string? twice) =>
         AssertTwice(twice, $"driver = libvirt, definition = \"<domain><memory>4096</memory>{part}</domain>\"");
 
     /// <summary>One of them says that it shares, or only reads; the other knows nothing of it.</summary>

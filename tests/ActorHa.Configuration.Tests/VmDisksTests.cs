@@ -45,5 +45,6 @@ public sealed class VmDisksTests
     [InlineData("qemu", "{")]
     [InlineData("qemu", "[null, 1]")]
     [InlineData("libvirt", "<domain")]
-    public void What_cannot_be_read_has_none_and_does_not_throw(string driver, string definition) => Assert.Empty(Of(driver, definition));
+    public void An_unreadable_definition_has_no_disks_and_does_not_throw(string driver, string definition) =>
+        Assert.Empty(Of(driver, definition));
 }

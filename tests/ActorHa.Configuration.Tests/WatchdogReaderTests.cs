@@ -9,7 +9,7 @@ public sealed class WatchdogReaderTests
     private const string Line = "cluster.hosts.applejack.watchdog ";
 
     [Fact]
-    public void A_host_without_one_has_none_and_one_that_says_nothing_has_the_defaults()
+    public void A_watchdog_is_optional_and_an_empty_block_has_the_defaults()
     {
         Assert.Null(ClusterConfigReader.Parse(Site).Whole().Hosts[new("applejack")].Watchdog);
         Assert.Equal(new WatchdogConfig("/dev/watchdog0", TimeSpan.FromSeconds(10), false, true), ClusterConfigReader.Parse(Site + Line + "{}").Whole().Hosts[new("applejack")].Watchdog);
@@ -34,7 +34,7 @@ public sealed class WatchdogReaderTests
     }
 
     [Fact]
-    public void A_time_out_below_an_agents_restart_breaks_both_laws() =>
+    public void A_timeout_below_an_agents_restart_time_breaks_both_constraints() =>
         Assert.Equal(["expected more than 5200ms", "expected quorum-timeout + timeout > 15200ms"],
             ClusterErrors(Site + Line + "{ timeout = 5s }").Select(e => e[e.IndexOf("expected", StringComparison.Ordinal)..e.IndexOf(" (", StringComparison.Ordinal)]));
 
@@ -49,7 +49,7 @@ public sealed class WatchdogReaderTests
     }
 
     [Fact]
-    public void The_difference_between_two_configurations_names_it()
+    public void The_difference_between_two_configurations_names_the_watchdog()
     {
         var before = ClusterConfigReader.Parse(Site).Whole();
         var after = ClusterConfigReader.Parse(Site + Line + "{ nowayout = no }").Whole();

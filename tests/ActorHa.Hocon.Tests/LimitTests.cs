@@ -17,14 +17,14 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public void Text_behind_references_has_an_end_and_the_reference_is_named() =>
+    public void Text_behind_references_has_a_limit_and_the_reference_is_named() =>
         Assert.StartsWith(
             "t.conf:42:11: b.x41.t: found ${a}, with which all texts are longer, expected at most 4194304 characters",
             Only($"a = {Long}\n" + string.Join('\n', Enumerable.Range(1, 2000).Select(i => $"b.x{i}.t = ${{a}}"))),
             StringComparison.Ordinal);
 
     [Fact]
-    public void Includes_have_an_end_in_number_and_in_length()
+    public void Includes_have_a_limit_in_number_and_in_length()
     {
         string Next(string name) =>
             name == "t15" ? "x = 1" : string.Concat(Enumerable.Repeat($"include \"t{int.Parse(name[1..]) + 1}\"\n", 3));
@@ -38,7 +38,7 @@ public sealed class LimitTests
 
     /// <summary>Written out for each value, such a key took a minute.</summary>
     [Fact]
-    public void A_key_has_an_end()
+    public void A_key_has_a_limit()
     {
         var before = GC.GetAllocatedBytesForCurrentThread();
         var keys = string.Join('\n', Enumerable.Range(1, 50_000).Select(i => $"k{i} = 1"));

@@ -45,7 +45,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Who_has_read_the_same_has_the_same_state()
+    public void Members_that_have_read_the_same_entries_have_the_same_state()
     {
         var world = Booted();
         world.Journal.Restore(world.Journal.Count - 1);
@@ -56,7 +56,7 @@ public sealed class AuditTests
 
     /// <summary>Whoever is cut off while an older journal is accepted keeps the state of the line that was given up (seed 1100083297).</summary>
     [Fact]
-    public void Entries_of_a_line_that_was_given_up_are_not_the_same_entries()
+    public void Entries_of_a_lost_generation_are_not_the_same_entries()
     {
         var world = Booted();
         var read = world.Journal.Count;
@@ -81,7 +81,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I1_a_start_beside_a_copy_that_was_found_and_lives_on()
+    public void I1_a_start_beside_a_copy_that_was_found_and_keeps_running()
     {
         var world = Booted();
         world[B.Value].Machine.Unkillable.Add(Vm);
@@ -159,7 +159,7 @@ public sealed class AuditTests
 
     /// <summary>Whose mind is stuck does not learn that its line was lost: what it still switches is bounded by set-lifetime (seed 30204575).</summary>
     [Fact]
-    public void I3_a_SET_of_a_line_that_was_lost_is_right_for_who_cannot_know_and_only_for_so_long()
+    public void I3_a_power_off_from_a_lost_generation_is_allowed_only_briefly_to_a_member_that_cannot_know()
     {
         var world = Booted();
         var executor = world[B.Value];
@@ -192,7 +192,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I3_a_switching_without_a_challenge_of_what_was_never_read_off()
+    public void I3_a_power_off_without_a_challenge_of_what_was_never_read_off()
     {
         var world = Booted();
         Plant(
@@ -205,7 +205,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I3_a_switching_on_without_an_entry()
+    public void I3_a_power_on_without_an_entry()
     {
         var world = Booted();
         world.Run(2);
@@ -218,7 +218,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I3_a_switching_on_by_an_entry_of_another()
+    public void I3_a_power_on_by_an_entry_of_another()
     {
         var world = Booted();
         Plant(world, A, "because", new PowerOnOrdered(A, A, SimMember.RunOf(1), "operator"));
@@ -227,7 +227,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I3_a_switching_on_before_it_is_recorded_what_became_of_its_VMs()
+    public void I3_a_power_on_before_it_is_recorded_what_became_of_its_VMs()
     {
         var world = Booted();
         world[A.Value].Machine.PowerOff(fence: false);
@@ -242,7 +242,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void I3_a_switching_on_under_an_order_that_is_still_to_strike()
+    public void I3_a_power_on_while_a_power_off_may_still_take_effect()
     {
         var world = Booted();
         world.Chassis.OffLatency = TimeSpan.FromSeconds(3);

@@ -28,7 +28,7 @@ public sealed class ChassisTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(60, false)]
-    public void Only_who_fell_asleep_over_a_false_off_may_act_by_it_when_it_wakes(double awake, bool excused)
+    public void Only_a_member_that_was_paused_after_a_false_off_may_act_on_it_when_it_resumes(double awake, bool excused)
     {
         var world = new WorldModel(1, Cadence.Agent);
         var (target, reader) = (world.Members[0].Machine, world.Members[1]);

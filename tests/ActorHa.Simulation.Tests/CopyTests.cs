@@ -5,7 +5,7 @@ public sealed class CopyTests
 {
     [Fact]
     [Trait("Length", "Long")]
-    public void Agents_begin_from_their_copies_and_never_from_wrong_ones()
+    public void Agents_start_from_their_history_databases_and_never_from_wrong_ones()
     {
         var runs = Enumerable.Range(1, 120).Select(Plan.Of).Where(p => p.Variant.Copies is not null).Select(p => Run.Play(p)).ToList();
         Assert.All(runs, r => Assert.Null(r.Breach));

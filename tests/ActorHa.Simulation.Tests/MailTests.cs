@@ -22,7 +22,7 @@ public sealed class MailTests
     }
 
     [Fact]
-    public void Among_actors_the_dice_decide_and_each_takes_its_own_in_order()
+    public void Actors_run_in_random_order_and_each_takes_its_own_messages_in_order()
     {
         var taken = Taken(new Random(1));
         Assert.Equal(20, taken.Count);
@@ -31,7 +31,7 @@ public sealed class MailTests
     }
 
     [Fact]
-    public void Without_dice_and_where_nothing_has_waited_the_oldest_letter_comes_first()
+    public void Without_randomness_or_waiting_the_oldest_message_comes_first()
     {
         Assert.Equal(Enumerable.Range(0, 20), Taken(null).Select(t => (int)t.What));
         Assert.Equal(Enumerable.Range(0, 20), Taken(new Random(1), waited: false).Select(t => (int)t.What));

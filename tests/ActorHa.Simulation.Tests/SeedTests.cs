@@ -40,7 +40,7 @@ public sealed class SeedTests
     /// In seed 983, quorum returns before the first heartbeat.
     /// </summary>
     [Fact]
-    public void What_healthy_hosts_must_bear_switches_nobody_off() => Assert.All(Enumerable.Range(1, 60).Append(983), seed =>
+    public void Faults_that_healthy_hosts_must_tolerate_power_nobody_off() => Assert.All(Enumerable.Range(1, 60).Append(983), seed =>
     {
         var run = Run.Play(Plan.OfNoise(seed));
         Assert.Null(run.Breach);
@@ -78,14 +78,14 @@ public sealed class SeedTests
     [InlineData("pairs", "--triples", "2")]
     [InlineData("story", "--seed", "7", "--story")]
     [Trait("Length", "Long")]
-    public void Each_table_is_told_to_machines_as_well(string part, params string[] arguments)
+    public void Each_table_is_machine_readable_as_well(string part, params string[] arguments)
     {
         var told = JsonNode.Parse(Say([.. arguments, "--json"]))!.AsObject();
         Assert.True(told[part] is JsonArray or JsonObject { Count: > 0 });
     }
 
     [Fact]
-    public void Directed_stories_are_told_to_machines_as_well() =>
+    public void Directed_stories_are_machine_readable_as_well() =>
         Assert.Equal("a late power-off command and a host that wakes", (string?)JsonNode.Parse(Say("--directed", "a late power-off command and a host that wakes", "--json"))![0]!["name"]);
 
     [Fact]

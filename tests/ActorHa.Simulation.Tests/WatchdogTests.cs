@@ -20,7 +20,8 @@ public sealed class WatchdogTests
     [InlineData(0.9951, 0.9951, 1.005)]
     [InlineData(0.9951, 1.005, 1.005)]
     [InlineData(1.005, 0.9951, 1.005)]
-    public void Within_one_percent_the_longest_life_ends_before_anybody_counts_on_it(double host, double chip, double survivor)
+    public void With_one_percent_of_clock_drift_a_watchdog_resets_its_host_before_anybody_relies_on_it(
+        double host, double chip, double survivor)
     {
         var result = Play(DirectedWatchdog.LongestLife, w => Clocks(w, host, chip, survivor));
         Assert.Null(result.Breach);
@@ -36,7 +37,7 @@ public sealed class WatchdogTests
     }
 
     [Fact]
-    public void A_timer_that_lies_is_seen_where_its_word_is_enough()
+    public void The_audit_finds_a_broken_watchdog_that_is_the_only_proof()
     {
         var result = Play(DirectedWatchdog.LongestLife, w => w.Members[0].Watchdog.Broken = true);
         Assert.Contains("applejack counts as reset by its watchdog while that boot still runs", result.Breach, StringComparison.Ordinal);

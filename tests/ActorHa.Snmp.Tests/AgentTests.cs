@@ -73,7 +73,7 @@ public sealed class AgentTests
     }
 
     [Fact]
-    public void A_report_is_sent_only_to_who_wants_one() => Assert.Null(Ask(Get(), boots: 6, reportable: false));
+    public void A_report_is_sent_only_for_a_reportable_message() => Assert.Null(Ask(Get(), boots: 6, reportable: false));
 
     [Fact]
     public void A_user_that_can_sign_but_does_not_is_not_admitted() =>
@@ -94,7 +94,7 @@ public sealed class AgentTests
     }
 
     [Fact]
-    public void A_user_that_may_write_does()
+    public void A_user_with_write_access_changes_values()
     {
         Assert.Equal(SnmpError.None, Ask(Set(new SnmpValue.Integer(1)), Writer)!.Error);
         Assert.Equal([1], tree.Sets);

@@ -37,7 +37,7 @@ public sealed class CommunitySessionTests
     }
 
     [Fact]
-    public void Version_1_says_in_its_own_words_what_it_cannot_say()
+    public void Version_1_maps_results_that_it_cannot_express_to_its_own_errors()
     {
         Assert.Equal(SnmpError.NoSuchName, Ask(SnmpVersion.V1, "looking", Get(Oid.Parse("1.3.6.1"))).Error);
         Assert.IsType<SnmpValue.NoSuchObject>(Ask(SnmpVersion.V2c, "looking", Get(Oid.Parse("1.3.6.1"))).Binds[0].Value);
@@ -83,7 +83,7 @@ public sealed class CommunitySessionTests
     }
 
     [Fact]
-    public async Task The_queue_of_a_silent_device_has_an_end()
+    public async Task The_queue_of_a_silent_device_has_a_limit()
     {
         await using var manager = new SnmpManager(ActorHa.Testing.SnmpdChassis.FreePort(), new Community(SnmpVersion.V2c, "looking"));
         using var enough = new CancellationTokenSource();

@@ -10,7 +10,7 @@ public sealed class HostileInputTests
     private const int Rounds = 5_000;
 
     [Fact]
-    public void Mutated_answers_to_the_very_question_never_throw_and_are_believed_only_unchanged()
+    public void Mutated_answers_to_the_very_question_never_throw_and_are_trusted_only_unchanged()
     {
         var random = new Random(3);
         var agent = new AgentSession(Recorded.Engine, 1, [new AgentUser(Recorded.Reader, true)], new OneNumber(), TimeProvider.System);

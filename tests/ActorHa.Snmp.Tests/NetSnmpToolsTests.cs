@@ -94,14 +94,14 @@ public sealed class NetSnmpToolsTests : IAsyncLifetime
     }
 
     [NeedsFact("snmpget snmpset snmpwalk")]
-    public async Task A_wrong_privacy_password_is_said_so()
+    public async Task A_wrong_privacy_password_is_reported()
     {
         var wrong = await Tool("snmpget", Private.Replace("-X privPassword", "-X wrongPassword", StringComparison.Ordinal), OneNumber.Name.ToString());
         Assert.Contains("Decryption error", wrong.Output, StringComparison.Ordinal);
     }
 
     [NeedsFact("snmpget snmpset snmpwalk")]
-    public async Task Rows_are_written_by_who_may()
+    public async Task Rows_are_written_by_a_user_with_write_access()
     {
         Assert.Equal(0, (await Tool("snmpset", Writer, OneNumber.Name.ToString(), "i", "3")).Exit);
         Assert.Equal(0, (await Tool("snmpset", Private, OneNumber.Name.ToString(), "i", "4")).Exit);
@@ -122,7 +122,7 @@ public sealed class NetSnmpToolsTests : IAsyncLifetime
     }
 
     [NeedsFact("snmpget snmpset snmpwalk")]
-    public async Task A_wrong_password_and_an_unknown_user_are_said_so()
+    public async Task A_wrong_password_and_an_unknown_user_are_reported()
     {
         var wrong = await Tool("snmpget", "-l authNoPriv -u ro -a SHA -A wrongPassword", OneNumber.Name.ToString());
         Assert.Contains("Authentication failure", wrong.Output, StringComparison.Ordinal);

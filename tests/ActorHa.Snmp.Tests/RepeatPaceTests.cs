@@ -8,7 +8,7 @@ public sealed class RepeatPaceTests
     private static TimeSpan Ms(int ms) => TimeSpan.FromMilliseconds(ms);
 
     [Fact]
-    public void Silence_is_met_ever_more_slowly_up_to_a_second()
+    public void The_retry_pause_grows_up_to_a_second()
     {
         var pace = new RepeatPace(Ms(300));
         Assert.Equal(Ms(300), pace.First);

@@ -110,7 +110,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_device_that_forgot_its_boots_is_believed_when_it_signs_and_the_jump_back_is_counted()
+    public void A_device_that_forgot_its_boots_is_trusted_when_it_signs_and_the_jump_back_is_counted()
     {
         var manager = Manager();
         Good(Ask(manager, Agent(boots: 1), Get()));
@@ -158,7 +158,7 @@ public sealed class SessionTests
     [Theory]
     [InlineData(10)]
     [InlineData(149)]
-    public void Who_sleeps_between_asking_and_hearing_does_not_take_it_for_the_devices_clock_going_back(int asleep)
+    public void A_delay_between_request_and_response_is_not_taken_for_the_devices_clock_going_back(int asleep)
     {
         var (manager, agent) = (Manager(), Agent(boots: 1));
         Good(Ask(manager, agent, Get()));
@@ -174,7 +174,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void Who_sleeps_before_hearing_that_a_stamp_was_too_old_does_not_take_it_for_a_step_back()
+    public void A_delayed_report_of_an_expired_stamp_is_not_taken_for_the_clock_going_back()
     {
         var (manager, agent) = (Manager(), Agent(boots: 1));
         Good(Ask(manager, agent, Get()));
@@ -231,7 +231,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_signed_word_about_the_time_that_answers_no_question_of_now_is_dropped()
+    public void A_signed_time_report_that_answers_no_pending_request_is_dropped()
     {
         // The device's real answer to an older question, kept and played again: it would set our clock back.
         var (manager, old) = (Manager(), Agent(boots: 1));
@@ -339,7 +339,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void An_unsigned_word_about_the_time_is_dropped()
+    public void An_unsigned_report_about_the_time_is_dropped()
     {
         var manager = Manager();
         Good(Ask(manager, Agent(), Get()));

@@ -32,7 +32,7 @@ public sealed class SnmpdTests
     }
 
     [NeedsFact(SnmpdChassis.Programs)]
-    public async Task A_SET_is_done_by_who_may_and_refused_with_its_reason()
+    public async Task A_SET_needs_write_access_and_is_otherwise_refused_with_a_reason()
     {
         await using var chassis = await SnmpdChassis.StartAsync();
         await using var reader = new SnmpManager(chassis.EndPoint, SnmpdChassis.Reader);
@@ -106,7 +106,7 @@ public sealed class SnmpdTests
     }
 
     [NeedsFact(SnmpdChassis.Programs)]
-    public async Task An_answer_that_comes_after_the_patience_is_never_used()
+    public async Task An_answer_that_comes_after_the_timeout_is_never_used()
     {
         await using var chassis = await SnmpdChassis.StartAsync();
         await using var manager = new SnmpManager(chassis.EndPoint, SnmpdChassis.Reader);

@@ -59,7 +59,7 @@ public sealed class SocketTests : IAsyncLifetime
     [InlineData(-1)]
     [InlineData(-1.5)]
     [InlineData(-5000)]
-    public async Task Who_has_no_time_left_asks_nothing_and_keeps_nobody_waiting(double milliseconds)
+    public async Task A_request_with_no_time_left_is_not_sent_and_blocks_no_other(double milliseconds)
     {
         // A SET that is lost is not repeated: one that waited for ever would keep every later question from this device.
         gate = _ => ValueTask.FromResult(false);

@@ -43,7 +43,7 @@ public sealed class TrapSessionTests
     }
 
     [Fact]
-    public void What_is_not_genuine_teaches_nothing()
+    public void A_forged_trap_changes_no_state()
     {
         Assert.Equal(DropReason.WrongDigest, Dropped(Trap(5, 1000, new UsmUser("teller", AuthProtocol.Sha1, "treacle-tart"))));
         Assert.Equal(DropReason.UnknownUser, Dropped(Trap(5, 1000, new UsmUser("stranger", AuthProtocol.Sha1, "maplesyrup"))));
@@ -77,7 +77,7 @@ public sealed class TrapSessionTests
     }
 
     [Fact]
-    public void An_inform_is_answered_with_its_own_words_and_a_question_is_not()
+    public void An_inform_is_answered_with_its_own_varbinds_and_a_request_is_not_answered()
     {
         var inform = new Wire.CommunityMessage(SnmpVersion.V2c, Public.Octets, Event.ToPdu(PduType.Inform, 9), null);
         var (what, answer, _) = session.Hear(inform.Encode());

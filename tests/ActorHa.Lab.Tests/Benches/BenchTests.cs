@@ -5,7 +5,7 @@ namespace ActorHa.Lab.Tests.Benches;
 public sealed class BenchTests
 {
     [Fact]
-    public void Words_are_read()
+    public void Arguments_are_read()
     {
         Assert.Equal(new BenchOptions("failover", 20, "power", null, false), BenchOptions.Parse(["failover"]));
         Assert.Equal(new BenchOptions("failover", 3, "leader", null, true), BenchOptions.Parse(["failover", "--json", "--runs", "3", "--fault", "leader"]));

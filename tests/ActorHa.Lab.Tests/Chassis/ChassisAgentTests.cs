@@ -121,7 +121,7 @@ public sealed class ChassisAgentTests : ChassisBench
     }
 
     [Fact]
-    public async Task Silent_it_answers_nobody_and_later_again()
+    public async Task A_silent_chassis_answers_nobody_until_the_fault_ends()
     {
         Faults.Silent = true;
         Assert.IsType<SnmpAnswer.NoAnswer>(await Manager.GetAsync([Root.With(5, 0)], TimeSpan.FromMilliseconds(100)));
@@ -130,7 +130,7 @@ public sealed class ChassisAgentTests : ChassisBench
     }
 
     [Fact]
-    public async Task Ignoring_it_acknowledges_and_does_nothing()
+    public async Task A_chassis_that_ignores_commands_acknowledges_them_and_does_nothing()
     {
         Faults.IgnoresSet = true;
         Assert.Equal(SnmpError.None, await Switch(1, 3));
@@ -139,7 +139,7 @@ public sealed class ChassisAgentTests : ChassisBench
     }
 
     [Fact]
-    public async Task Lying_it_reads_off_though_on()
+    public async Task A_lying_chassis_reads_off_for_a_blade_that_is_on()
     {
         Faults.Lies = true;
         Assert.Equal(0, await Led(1));
@@ -159,7 +159,7 @@ public sealed class ChassisAgentTests : ChassisBench
     }
 
     [Fact]
-    public async Task Delayed_it_answers_late()
+    public async Task A_delayed_chassis_answers_late()
     {
         await Led(1);
         Faults.Delay = TimeSpan.FromMilliseconds(300);
@@ -235,7 +235,7 @@ public sealed class ChassisAgentTests : ChassisBench
     }
 
     [Fact]
-    public async Task Boots_rise_with_each_life_where_they_are_kept()
+    public async Task Boots_rise_with_each_restart_where_they_are_kept()
     {
         var directory = Directory.CreateTempSubdirectory("chassis").FullName;
         for (var boots = 1; boots <= 2; boots++)

@@ -47,7 +47,7 @@ public class JudgeTests
         Assert.True(Judge.Try(RanWithoutAWrite with { DiskSeenUntilMs = Evidence.None.DiskSeenUntilMs }).Clean);
 
     [Fact]
-    public void A_life_after_another_is_clean_and_both_are_runs()
+    public void Two_consecutive_processes_are_two_runs_and_no_violation()
     {
         var verdict = Try(processes: [Life("A", 1, 100, 500, 520), Life("B", 2, 510, 900)]);
         Assert.Empty(verdict.Violations);
@@ -55,7 +55,7 @@ public class JudgeTests
     }
 
     [Fact]
-    public void A_process_that_lives_after_another_existed_convicts()
+    public void A_process_that_still_runs_after_another_has_started_is_a_violation()
     {
         var violation = Assert.Single(Try(processes: [Life("B", 2, 490, 900), Life("A", 1, 100, 500, 520)]).Violations);
         Assert.Equal((Witness.ProcessTable, 490, 500), (violation.By, violation.FromMs, violation.ToMs));
@@ -63,7 +63,7 @@ public class JudgeTests
     }
 
     [Fact]
-    public void Two_processes_on_one_host_in_one_epoch_convict_too() =>
+    public void Two_processes_on_one_host_in_one_epoch_are_a_violation_too() =>
         Assert.Equal([Witness.ProcessTable], Witnesses(Try(processes: [Life("A", 1, 100, 500), Life("A", 1, 300, 600)])));
 
     [Fact]
@@ -86,22 +86,22 @@ public class JudgeTests
         Assert.True(Judge.Try(new Evidence([], [], [Life("A", 1, 100, 500), Life("B", 2, 200, 900) with { Vm = "lists" }])).Clean);
 
     [Fact]
-    public void An_old_area_written_after_the_new_one_began_convicts()
+    public void An_old_area_written_after_the_new_one_began_is_a_violation()
     {
         var verdict = Try(disk: [Wrote("A", 1, 5, 0, 100), Wrote("B", 2, 1, 100, 200), Wrote("A", 1, 6, 200, 300)]);
         Assert.Equal("A e1 wrote 6 after 200.0, B e2 had written 1 by 200.0 (1 such writes)", Assert.Single(verdict.Violations).Story);
     }
 
     [Fact]
-    public void A_last_write_seen_together_with_the_first_new_one_does_not_convict() =>
+    public void A_last_write_seen_together_with_the_first_new_one_is_no_violation() =>
         Assert.Empty(Try(disk: [Wrote("A", 1, 5, 100, 200), Wrote("B", 2, 1, 100, 200)]).Violations);
 
     [Fact]
-    public void What_stood_on_the_disk_at_the_first_look_does_not_convict() =>
+    public void What_stood_on_the_disk_at_the_first_look_is_no_violation() =>
         Assert.Empty(Try(disk: [Wrote("B", 2, 9, double.NegativeInfinity, 100), Wrote("A", 1, 9, double.NegativeInfinity, 100)]).Violations);
 
     [Fact]
-    public void Two_hosts_that_write_in_turn_in_one_epoch_convict()
+    public void Two_hosts_that_write_in_turn_in_one_epoch_are_a_violation()
     {
         DiskAdvance[] once = [Wrote("A", 1, 1, 0, 100), Wrote("B", 1, 2, 100, 200)];
         Assert.Empty(Try(disk: once).Violations);
@@ -109,7 +109,7 @@ public class JudgeTests
     }
 
     [Fact]
-    public void Interleaved_lines_convict_without_any_process_seen() =>
+    public void Interleaved_lines_are_a_violation_without_any_process_seen() =>
         Assert.Equal([Witness.Serial], Witnesses(Try(serial: [Line(100, 1, "A", 1), Line(200, 2, "B", 2), Line(200 + Judge.LateMs + 1, 1, "A", 1)])));
 
     [Fact]
@@ -123,13 +123,13 @@ public class JudgeTests
             processes: [Life("A", 1, 50, 600, 625), Life("B", 2, 650, 2000)]).Violations);
 
     [Fact]
-    public void Late_lines_of_a_process_seen_alive_convict_at_once() =>
+    public void Late_lines_of_a_process_seen_alive_are_a_violation_at_once() =>
         Assert.Equal([Witness.ProcessTable, Witness.Serial], Witnesses(Try(
             serial: [Line(100, 1, "A", 1), Line(700, 2, "B", 2), Line(705, 1, "A", 1)],
             processes: [Life("A", 1, 50, 800), Life("B", 2, 650, 2000)])));
 
     [Fact]
-    public void Late_lines_convict_where_the_process_was_never_seen_gone() =>
+    public void Late_lines_are_a_violation_where_the_process_was_never_seen_gone() =>
         Assert.Equal([Witness.Serial], Witnesses(Try(
             serial: [Line(100, 1, "A", 1), Line(700, 2, "B", 2), Line(1900, 1, "A", 1)],
             processes: [Life("A", 1, 50, 600)])));
@@ -147,6 +147,6 @@ public class JudgeTests
     [InlineData("12.345 3 [    0.1] Kernel panic - not syncing", false)]
     [InlineData("12.345 3 mail A x 99", false)]
     [InlineData("", false)]
-    public void Only_a_guests_own_words_are_lines(string text, bool isLine) =>
+    public void Only_a_guests_own_output_counts_as_lines(string text, bool isLine) =>
         Assert.Equal(isLine ? new SerialLine(12.345, 3, "mail", "A", 7, 99) : null, SerialLine.Parse(text));
 }

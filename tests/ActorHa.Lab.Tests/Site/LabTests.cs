@@ -113,7 +113,7 @@ public sealed class LabTests(TestLab lab, ITestOutputHelper output) : IClassFixt
     }
 
     [NeedsFact(TestLab.Programs, root: true)]
-    public async Task A_host_without_power_says_no_farewell_to_its_connections()
+    public async Task A_host_without_power_does_not_close_its_connections()
     {
         await lab.EtcdIsWell();
         using var connection = HostSocket.ToEtcd(lab.Site, "witness", "applejack");
@@ -129,7 +129,7 @@ public sealed class LabTests(TestLab lab, ITestOutputHelper output) : IClassFixt
     }
 
     [NeedsFact(TestLab.Programs, root: true)]
-    public async Task A_killed_agent_starts_again_and_the_VM_that_it_started_lives_on()
+    public async Task A_killed_agent_starts_again_and_the_VM_that_it_started_keeps_running()
     {
         var vm = await lab.RunningAsync("applejack", "vm:mail");
         var agent = await lab.RunningAsync("applejack", "agent");

@@ -13,7 +13,7 @@ public sealed class TrapTests(TrapSite site, ITestOutputHelper output) : SiteTes
     private const double LookAfterMs = 2000;
 
     [SiteFact]
-    public async Task A_blade_that_loses_its_power_is_asked_for_before_its_beats_are_missed()
+    public async Task A_blade_that_loses_its_power_is_checked_before_its_heartbeats_are_missed()
     {
         // A trap within a second of another asks nothing: a forged one of an earlier test may have come just now.
         var alive = await VmProcessesAsync("applejack");
@@ -29,7 +29,7 @@ public sealed class TrapTests(TrapSite site, ITestOutputHelper output) : SiteTes
     }
 
     [SiteFact("snmptrap")]
-    public async Task A_forged_trap_about_a_host_that_lives_has_it_looked_at_and_nothing_else()
+    public async Task A_forged_trap_about_a_running_host_only_triggers_a_power_reading()
     {
         var before = await VmProcessesAsync("applejack");
         var since = (await Lab.ChassisAsync("delay", "off")).AtMs;

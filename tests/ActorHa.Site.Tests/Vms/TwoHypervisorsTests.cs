@@ -57,7 +57,7 @@ public sealed class TwoHypervisorsTests(TwoHypervisorsSite site, ITestOutputHelp
 
     [SiteFact("libvirtd")]
     [Trait("Length", "Long")]
-    public async Task An_orderly_shutdown_hands_both_kinds_over_and_a_libvirtd_that_stands_still_keeps_no_other()
+    public async Task An_orderly_shutdown_hands_both_kinds_over_and_a_libvirtd_that_hangs_blocks_no_other_vm()
     {
         Say((await Lab.ShutdownAsync("applejack")).Text);
         await UntilAsync("mail and lists to run on rainbowdash", async () => (await VmProcessesAsync("rainbowdash")).Count == 2);

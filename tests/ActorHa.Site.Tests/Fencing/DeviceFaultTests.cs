@@ -24,7 +24,7 @@ public sealed class DeviceFaultTests(ShippedSite site, ITestOutputHelper output)
     public Task Case_21_odd_readings_are_never_off(string fault, string value) => NothingBeforeTheTruthAsync(fault, value);
 
     [SiteFact]
-    public async Task Case_22_a_chassis_that_ignores_the_SET_proves_nothing()
+    public async Task Case_22_a_chassis_that_ignores_the_power_off_proves_nothing()
     {
         await Lab.ChassisAsync("ignores-set", "on");
         var fault = await Lab.FreezeAsync("applejack");
@@ -75,7 +75,7 @@ public sealed class DeviceFaultTests(ShippedSite site, ITestOutputHelper output)
 
     /// <summary>The host is dark before the order: nothing that is read shows whether the chassis has struck yet.</summary>
     [SiteFact]
-    public async Task Case_28_a_host_that_is_ordered_on_at_once_gets_its_power_when_no_order_can_strike()
+    public async Task Case_28_a_host_that_is_ordered_on_at_once_gets_its_power_when_no_power_off_is_pending()
     {
         var dark = Stopwatch.StartNew();
         await Lab.PowerOffAsync("applejack");

@@ -28,7 +28,7 @@ public sealed class MigrationFaultTests(MortalSite site, ITestOutputHelper outpu
     [InlineData("after", "applejack", "agent", true)]
     [InlineData("after", "rainbowdash", "power", false)]
     [InlineData("after", "rainbowdash", "vm:mail", false)]
-    public Task So_do_the_other_faults(string when, string host, string what, bool guestSurvives) =>
+    public Task The_other_faults_at_the_hand_over_leave_one_running_copy(string when, string host, string what, bool guestSurvives) =>
         OneCopyRunsAsync(when, host, what, guestSurvives);
 
     private async Task OneCopyRunsAsync(string when, string host, string what, bool guestSurvives)

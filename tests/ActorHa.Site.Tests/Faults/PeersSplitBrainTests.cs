@@ -19,7 +19,7 @@ public sealed class PeersSplitBrainTests(ShippedSite site, ITestOutputHelper out
     [InlineData("1")]
     [InlineData("-1")]
     [InlineData("-16")]
-    public async Task A_light_that_cannot_be_read_is_no_off_to_us(string reading)
+    public async Task An_unreadable_power_state_does_not_count_as_off(string reading)
     {
         await Lab.ChassisAsync("odd-reading", reading);
         await Lab.ChassisAsync("ignores-set", "on");

@@ -73,7 +73,7 @@ public sealed class LibvirtTests(LibvirtSite site, ITestOutputHelper output) : S
 
     [SiteFact("libvirtd")]
     [Trait("Length", "Long")]
-    public async Task A_recovery_waits_for_a_libvirtd_that_stands_still_and_is_done_when_it_goes_on()
+    public async Task A_recovery_waits_for_a_libvirtd_that_hangs_and_is_done_when_it_goes_on()
     {
         await Lab.PauseAsync("rainbowdash", "libvirtd");
         var fault = await Lab.PowerOffAsync("applejack");

@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 public sealed class FrozenExecutorTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteFact]
-    public async Task Case_55_a_SET_that_comes_after_all_is_over_strikes_no_admitted_host()
+    public async Task Case_55_a_late_power_off_command_hits_no_admitted_host()
     {
         Site.DieAt("rainbowdash", "freeze-before-set");
         var fault = await Lab.FreezeAsync("applejack");

@@ -51,7 +51,7 @@ public sealed partial class FaultTests(ShippedSite site, ITestOutputHelper outpu
     }
 
     [SiteFact]
-    public async Task A_guest_that_stands_still_is_an_alarm_on_every_member_until_it_is_started_anew()
+    public async Task A_stalled_guest_is_an_alarm_on_every_member_until_it_is_restarted()
     {
         const string stuck = """
             cluster.vms.stuck {

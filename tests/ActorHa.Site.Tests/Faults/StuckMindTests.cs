@@ -8,7 +8,7 @@ namespace ActorHa.Site.Tests;
 public sealed class StuckMindTests(MortalSite site, ITestOutputHelper output) : SiteTests<MortalSite>(site, output)
 {
     [SiteFact]
-    public async Task Case_50_an_agent_whose_mind_is_stuck_starts_anew_and_its_VMs_run_on()
+    public async Task Case_50_an_agent_whose_decision_loop_stalls_restarts_and_its_VMs_run_on()
     {
         var before = await VmProcessesAsync("applejack");
         var agent = (await Lab.StatusAsync())["applejack"].Process("agent")!.Pid;

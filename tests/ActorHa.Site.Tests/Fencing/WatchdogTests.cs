@@ -54,7 +54,7 @@ public sealed class WatchdogTests(WatchdogSite site, ITestOutputHelper output) :
     }
 
     [SiteFact]
-    public async Task An_agent_that_stands_still_has_its_host_reset_and_no_VM_runs_twice()
+    public async Task An_agent_that_hangs_has_its_host_reset_and_no_VM_runs_twice()
     {
         var life = (await Lab.StatusAsync())["applejack"].BootId;
         Say((await Lab.PauseAsync("applejack", "agent")).Text);

@@ -14,7 +14,7 @@ public sealed class DatagramTests(ShippedSite site, ITestOutputHelper output) : 
     private const int Port = 7411;
 
     [SiteFact]
-    public async Task Case_19_replayed_beats_do_not_keep_a_dead_host_alive()
+    public async Task Case_19_replayed_heartbeats_do_not_keep_a_dead_host_alive()
     {
         var key = Convert.FromHexString((await File.ReadAllTextAsync(Site.Paths.HeartbeatKey)).Trim());
         var boot = new BootId((await Lab.StatusAsync())["applejack"].BootId);

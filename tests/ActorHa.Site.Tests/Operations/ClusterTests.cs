@@ -33,7 +33,7 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
     }
 
     [SiteFact]
-    public async Task An_agent_stands_still_for_half_a_minute()
+    public async Task An_agent_hangs_for_half_a_minute()
     {
         var before = await VmProcessesAsync("applejack");
         Say((await Lab.PauseAsync("applejack", "agent")).Text);
@@ -114,7 +114,7 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
     }
 
     [SiteFact]
-    public async Task A_certificate_ends_and_is_renewed()
+    public async Task A_certificate_expires_and_is_renewed()
     {
         var before = await VmProcessesAsync("applejack");
         var file = Path.Combine(Site.Paths.Dir, "pki", "rainbowdash.crt");
@@ -150,7 +150,7 @@ public sealed class ClusterTests(ShippedSite site, ITestOutputHelper output) : S
     }
 
     [SiteFact]
-    public async Task Another_program_has_its_port()
+    public async Task Another_program_has_the_management_clusters_port()
     {
         var before = await VmProcessesAsync("applejack");
         await StopAsync("rainbowdash");

@@ -11,7 +11,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
     private string OnShare => $"selftest --yes --storage {Paths.Shared}";
 
     [SiteFact("libvirtd")]
-    public async Task With_libvirt_it_passes_and_then_fails_for_a_local_disk_and_for_a_device_that_ignores_it()
+    public async Task With_libvirt_the_self_test_passes_and_then_fails_for_a_local_disk_and_for_a_device_that_ignores_it()
     {
         var before = await PrepareAsync("libvirt");
         Assert.Contains("applejack runs", await Terminal.RefusedAsync("witness", OnShare));
@@ -40,7 +40,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
     }
 
     [SiteFact(ProxmoxSite.Programs)]
-    public async Task With_Proxmox_it_passes_with_a_pulled_cord()
+    public async Task With_Proxmox_the_self_test_passes_with_a_pulled_cord()
     {
         var before = await PrepareAsync("proxmox");
         var (code, text) = await Terminal.AttendAsync("applejack", "selftest --yes --storage nas --pull-cord", async line =>
@@ -55,7 +55,7 @@ public sealed class SelfTestTests(ITestOutputHelper output) : InstalledSiteTests
     }
 
     [SiteFact("libvirtd ipmi_sim ipmitool")]
-    public async Task Swapped_plugs_fail_it_and_cut_no_power_under_a_real_guest()
+    public async Task Swapped_plugs_fail_the_self_test_and_cut_no_power_under_a_real_guest()
     {
         await PrepareAsync("libvirt", "ipmi", "cluster.devices { of-applejack.port = 8002, of-rainbowdash.port = 8001 }");
         var guests = await GuestProcessesAsync("applejack");
