@@ -2,13 +2,13 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>Sources that cannot be read are refused as every file is: place, what was found, what was expected.</summary>
+/// <summary>Creates the exception for an unusable source file, in the format of configuration errors: position, found, expected.</summary>
 internal static class Refusal
 {
-    /// <summary>One thing that is wrong.</summary>
+    /// <summary>An error at a position.</summary>
     public static HoconException Of(Origin at, string found, string expected, string why = "") => new([new(at, "", found, expected, why)]);
 
-    /// <summary>The same about a file as a whole.</summary>
+    /// <summary>An error about a whole file.</summary>
     public static HoconException Of(string file, string found, string expected, string why = "") =>
         Of(new Origin(file, 1, 1), found, expected, why);
 }

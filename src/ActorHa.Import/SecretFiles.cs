@@ -4,44 +4,40 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>
-/// The secrets of the sources. Each goes into a file of its own that only its owner can read, and nowhere else; where no folder is named
-/// for them they are forgotten.
-/// </summary>
-/// <param name="folder">Where to; null = they are left out.</param>
+/// <summary>Collects the secrets found in source files, and writes each to a file that only its owner can read.</summary>
+/// <param name="folder">The folder for the files. If null, the secrets are discarded.</param>
 internal sealed class SecretFiles(string? folder)
 {
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnersFolder = OwnersFile | UnixFileMode.UserExecute;
 
-    private readonly OrderedDictionary<string, Secret> secrets = [];
-    private readonly Dictionary<string, int> next = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, Secret> _secrets = [];
+    private readonly Dictionary<string, int> _next = new(StringComparer.Ordinal);
 
-    /// <summary>How many were taken.</summary>
-    public int Count => secrets.Count;
+    public int Count => _secrets.Count;
 
-    /// <summary>Takes one, and says in words for the report where it goes.</summary>
-    /// <param name="name">Name of its file: of names that fit here, so it leads nowhere else.</param>
+    /// <summary>Adds a secret, and returns a phrase for the report that says where it goes.</summary>
+    /// <param name="name">The file's name. The caller builds it from valid names, so it cannot lead out of the folder.</param>
     /// <param name="value">The secret.</param>
     public string Keep(string name, string value)
     {
         var secret = new Secret(value);
-        if (!secrets.TryAdd(name, secret) && !secrets[name].Equals(secret))
+        if (!_secrets.TryAdd(name, secret) && !_secrets[name].Equals(secret))
         {
-            var number = next[name] = next.GetValueOrDefault(name, 1) + 1;
+            var number = _next[name] = _next.GetValueOrDefault(name, 1) + 1;
             return Keep($"{name}-{number}", value);
         }
         return folder is null ? "left out: --secrets DIR would keep it in a file of its own" : $"in {Path.Combine(folder, name)}";
     }
 
-    /// <summary>Writes them all, or none where one of them would replace another secret.</summary>
-    /// <exception cref="HoconException">A file is there already and says something else.</exception>
+    /// <summary>Writes all secrets, or none if one of them would replace a different secret.</summary>
+    /// <exception cref="HoconException">A file exists with different content.</exception>
     /// <exception cref="IOException">They cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">They may not be written.</exception>
     public void Write()
     {
-        if (folder is null || secrets.Count == 0) return;
-        var missing = secrets.Where(s => !IsThere(Path.Combine(folder, s.Key), s.Value)).ToList();
+        if (folder is null || _secrets.Count == 0) return;
+        var missing = _secrets.Where(s => !IsThere(Path.Combine(folder, s.Key), s.Value)).ToList();
         if (OperatingSystem.IsWindows()) Directory.CreateDirectory(folder);
         else Directory.CreateDirectory(folder, OwnersFolder);
         foreach (var (name, secret) in missing) Write(Path.Combine(folder, name), secret);
@@ -57,7 +53,7 @@ internal sealed class SecretFiles(string? folder)
 
     private static void Write(string path, Secret secret)
     {
-        // New, so that it is no link of somebody else's, and private from its first byte on.
+        // CreateNew does not follow a link that somebody else has placed there, and the file is private from the start.
         var how = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) how.UnixCreateMode = OwnersFile;
         using var file = new StreamWriter(path, new UTF8Encoding(false), how) { NewLine = "\n" };

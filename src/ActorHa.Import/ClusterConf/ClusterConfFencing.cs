@@ -4,15 +4,14 @@ using ActorHa.Configuration;
 namespace ActorHa.Import;
 
 /// <summary>
-/// Fence devices of a <c>cluster.conf</c>, and what each host's methods say of them. A method is a level; devices in one method must all be
-/// off.
+/// Imports the fence devices of a <c>cluster.conf</c>. Each fence method of a host becomes a level, whose devices must all be off.
 /// </summary>
 internal sealed class ClusterConfFencing
 {
-    /// <summary>Attributes of a device in a method that are not told to the agent as options.</summary>
+    /// <summary>The attributes that name a plug. They are not passed to the fence agent as options.</summary>
     private static readonly string[] Plugs = ["port", "plug", "nodename", "module_name", "modulename", "blade", "fm"];
 
-    /// <summary>Agents that are gone today, and cut no power.</summary>
+    /// <summary>Obsolete fence agents that do not cut the power, each with the reason for the report.</summary>
     private static readonly Dictionary<string, string> Powerless = new(StringComparer.Ordinal)
     {
         ["fence_manual"] = "it is a manual confirmation; use actorha fence confirm HOST",
@@ -21,27 +20,27 @@ internal sealed class ClusterConfFencing
         ["fence_mcdata"] = "it only cuts off storage access; the host keeps running",
     };
 
-    private readonly SourceFile file;
-    private readonly ImportReport report;
-    private readonly Draft draft;
-    private readonly FenceDeviceImport drivers;
-    private readonly Dictionary<string, XElement> devices = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string> made = new(StringComparer.Ordinal);
-    private readonly NewNames names = new("device");
+    private readonly SourceFile _file;
+    private readonly ImportReport _report;
+    private readonly Draft _draft;
+    private readonly FenceDeviceImport _drivers;
+    private readonly Dictionary<string, XElement> _devices = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _made = new(StringComparer.Ordinal);
+    private readonly NewNames _names = new("device");
 
     /// <summary>Devices that more than one host names.</summary>
-    private readonly HashSet<string> shared;
+    private readonly HashSet<string> _shared;
 
     public ClusterConfFencing(SourceFile file, XElement cluster, ImportReport report, SecretFiles secrets, Draft draft)
     {
-        (this.file, this.report, this.draft) = (file, report, draft);
-        drivers = new FenceDeviceImport(report, secrets);
+        (_file, _report, _draft) = (file, report, draft);
+        _drivers = new FenceDeviceImport(report, secrets);
         foreach (var device in cluster.One("fencedevices").All("fencedevice"))
             if (device.Said("name") is not { } name)
                 report.LeftOut(device.At(file), "a fence device without a name: no host can refer to it");
-            else if (!devices.TryAdd(name, device))
+            else if (!_devices.TryAdd(name, device))
                 report.LeftOut(device.At(file), $"a second fence device {name}: the first one was used");
-        shared = cluster.One("clusternodes").All("clusternode")
+        _shared = cluster.One("clusternodes").All("clusternode")
             .SelectMany(n => n.One("fence").All("method").SelectMany(m => m.All("device")).Select(d => d.Said("name")).Distinct())
             .CountBy(n => n ?? "").Where(n => n.Value > 1).Select(n => n.Key).ToHashSet(StringComparer.Ordinal);
     }
@@ -51,50 +50,50 @@ internal sealed class ClusterConfFencing
     {
         foreach (var method in node.One("fence").All("method"))
         {
-            // Two power supplies are switched off one after the other, and on again: off is what counts, once for each.
+            // With two power supplies, a method lists each device twice, for off and for on. Only the off action is imported.
             var level = method.All("device").Select(d => Plug(d, host)).OfType<PlugDraft>().Distinct().ToList();
             if (level.Count > 0) host.Fencing.Add(level);
         }
         if (host.Fencing.Count == 0)
-            report.Unsafe(node.At(file),
+            _report.Unsafe(node.At(_file),
                 $"{host.Name} has no power fence device: if it fails, its VMs wait for a manual confirmation");
     }
 
     private PlugDraft? Plug(XElement device, HostDraft host)
     {
-        var at = device.At(file);
+        var at = device.At(_file);
         if ((device.Said("action") ?? device.Said("option")) == "on") return null;
-        if (device.Said("name") is not { } name || !devices.TryGetValue(name, out var declared))
+        if (device.Said("name") is not { } name || !_devices.TryGetValue(name, out var declared))
         {
-            // It may be the other power supply: without it the host would be called off while it runs.
+            // The missing device may feed a second power supply. If it were left out, a running host could be taken to be off.
             var called = device.Said("name") ?? "a device without a name";
-            report.Unsafe(at, $"{host.Name} is fenced by {called}, which <fencedevices> does not have: name it, or take that level out");
+            _report.Unsafe(at, $"{host.Name} is fenced by {called}, which <fencedevices> does not have: name it, or take that level out");
             return new(null, PlugOf(device));
         }
         var agent = Path.GetFileName(declared.Said("agent") ?? "");
         if ((Powerless.GetValueOrDefault(agent) ?? PowerlessAgents.WhyNot(agent)) is { } why)
         {
-            report.Unsafe(at, $"{name} ({agent}) is left out of the fencing of {host.Name}: {why}");
+            _report.Unsafe(at, $"{name} ({agent}) is left out of the fencing of {host.Name}: {why}");
             return null;
         }
-        var told = OptionsOf(declared);
-        var own = OptionsOf(device).Where(o => o.Value.Length > 0 && told.GetValueOrDefault(o.Key) != o.Value).ToList();
-        foreach (var (key, value) in own) told[key] = value;
-        // Options stand with the device here: one that is told something else for this host is another device.
+        var options = OptionsOf(declared);
+        var own = OptionsOf(device).Where(o => o.Value.Length > 0 && options.GetValueOrDefault(o.Key) != o.Value).ToList();
+        foreach (var (key, value) in own) options[key] = value;
+        // ActorHa stores options per device, so a device with other options for this host becomes a separate device.
         var identity = own.Count == 0 ? name : $"{name}\n{string.Join('\n', own.Select(o => $"{o.Key}={o.Value}"))}";
-        if (!made.TryGetValue(identity, out var known))
+        if (!_made.TryGetValue(identity, out var known))
         {
-            known = names.For(own.Count == 0 || !shared.Contains(name) ? name : $"{name}-{host.Name}");
-            if (known != name) report.Changed(at, $"the fence device {name} of {host.Name} is called {known}");
-            made[identity] = known;
-            draft.Devices.Add(drivers.Read(known, agent, told, declared.At(file)));
+            known = _names.For(own.Count == 0 || !_shared.Contains(name) ? name : $"{name}-{host.Name}");
+            if (known != name) _report.Changed(at, $"the fence device {name} of {host.Name} is called {known}");
+            _made[identity] = known;
+            _draft.Devices.Add(_drivers.Read(known, agent, options, declared.At(_file)));
         }
         return new(known, PlugOf(device) ?? PlugOf(declared) ?? FenceDeviceImport.OnlyPlug(agent));
     }
 
     private static string? PlugOf(XElement device) => Plugs.Select(device.Said).FirstOrDefault(p => p is not null);
 
-    /// <summary>All that the agent is told, by today's names.</summary>
+    /// <summary>The fence agent's options, under the names that current fence agents use.</summary>
     private static Dictionary<string, string> OptionsOf(XElement device) => device.Attributes()
         .Where(a => !a.IsNamespaceDeclaration && a.Name.LocalName is not ("name" or "agent"))
         .Where(a => !Plugs.Contains(a.Name.LocalName) && a.Name.LocalName is not ("action" or "option"))

@@ -4,12 +4,11 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// A <c>cluster.conf</c> of the cman and rgmanager time (Red Hat Cluster 5 and 6, Proxmox VE 2 and 3): hosts, how they are fenced, where
-/// the virtual machines may run.
+/// Imports hosts, fencing and VM placement from a <c>cluster.conf</c> of cman and rgmanager (Red Hat Cluster 5 and 6, Proxmox VE 2 and 3).
 /// </summary>
 internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets)
 {
-    /// <summary>What stands under <c>cluster</c> and has no like here, and why nobody misses it.</summary>
+    /// <summary>The children of <c>cluster</c> that ActorHa has no equivalent for, each with the reason for the report.</summary>
     private static readonly Dictionary<string, string> LeftOut = new(StringComparer.Ordinal)
     {
         ["totem"] = "ActorHa has its own timeouts in cluster.timers",
@@ -25,8 +24,7 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
         ["cman"] = "heartbeats, keys and votes are set in the member settings",
     };
 
-    /// <summary>Reads one.</summary>
-    /// <exception cref="HoconException">It is none.</exception>
+    /// <exception cref="HoconException">The file is not a cluster.conf.</exception>
     public Draft Read(SourceFile file)
     {
         if (Path.GetFileName(file.Name) == "corosync.conf")
@@ -73,12 +71,12 @@ internal sealed class ClusterConfImport(ImportReport report, SecretFiles secrets
                 report.LeftOut(at, $"votes = {votes} of {host.Name}: each member has one vote");
             host.Address = MemberDraft.AddressIn(name) ?? MemberDraft.AddressIn(node.One("altname").Said("name"));
             fencing.Read(node, host);
-            var plugs = string.Join(", then ", host.Fencing.Select(l => string.Join(" with ", l.Select(Say))));
+            var plugs = string.Join(", then ", host.Fencing.Select(l => string.Join(" with ", l.Select(Describe))));
             report.TakenOver(at, $"the host {host.Name}{(plugs.Length > 0 ? $", fenced by {plugs}" : "")}");
         }
     }
 
-    private static string Say(PlugDraft plug) => plug.Plug is null or "-" ? $"{plug.Device}" : $"{plug.Device} {plug.Plug}";
+    private static string Describe(PlugDraft plug) => plug.Plug is null or "-" ? $"{plug.Device}" : $"{plug.Device} {plug.Plug}";
 
     private void ReadOther(SourceFile file, XElement element)
     {

@@ -4,11 +4,11 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// What rgmanager runs: virtual machines of Proxmox VE (<c>pvevm</c>) and of libvirt (<c>vm</c>). All else is left out by name.
+/// Imports rgmanager's VMs of Proxmox VE (<c>pvevm</c>) and libvirt (<c>vm</c>). Other resources are reported as left out.
 /// </summary>
 internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft draft)
 {
-    /// <summary>What a resource may say, and why nothing here has its meaning.</summary>
+    /// <summary>The attributes of a resource that are not imported, each with the reason for the report.</summary>
     private static readonly Dictionary<string, string> NotHere = new(StringComparer.Ordinal)
     {
         ["depend"] = "virtual machines do not wait for each other; give the one that goes first a higher priority",
@@ -17,7 +17,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
         ["migrate"] = "a move is a stop and a start",
     };
 
-    private readonly HashSet<string> known = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _known = new(StringComparer.Ordinal);
 
     public void Read(XElement cluster)
     {
@@ -33,7 +33,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
         }
     }
 
-    /// <summary>One of them, with what the service around it and the shared resource behind it say where it is silent.</summary>
+    /// <summary>Imports a VM. An attribute that it lacks is taken from the resource that it refers to, or else from its service.</summary>
     private void ReadVm(XElement vm, XElement service, Dictionary<string, XElement> shared, FailoverDomains domains)
     {
         var at = vm.At(file);
@@ -46,7 +46,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
             report.LeftOut(at, $"<{vm.Name.LocalName}> without {(isProxmox ? "vmid" : "name")}");
             return;
         }
-        if (!known.Add($"{vm.Name.LocalName} {id}"))
+        if (!_known.Add($"{vm.Name.LocalName} {id}"))
         {
             report.LeftOut(at, $"a second <{vm.Name.LocalName}> {id}");
             return;
@@ -69,7 +69,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
         if (Of("exclusive") is "1" or "yes") report.LeftOut(at, $"exclusive of {draftVm.Name}: it may run beside others");
     }
 
-    /// <summary>The file of Proxmox VE has its name and memory, which its driver can read there.</summary>
+    /// <summary>Only the ID is imported, because the driver reads the name and the memory from Proxmox VE's own file.</summary>
     private VmDraft ProxmoxVm(string vmid, Origin at)
     {
         var vm = new VmDraft(draft.VmNames.For($"vm-{vmid}"), "proxmox") { Source = vmid, Definition = vmid };
@@ -95,7 +95,7 @@ internal sealed class ClusterConfVms(SourceFile file, ImportReport report, Draft
 
     private void Restarts(VmDraft vm, Origin at, Func<string, string?> said)
     {
-        // There 0 stands for as many as it takes, which nothing here does.
+        // In rgmanager, 0 means unlimited restarts. ActorHa has no such setting, and uses its default.
         vm.MaxRestarts = Numbers.Whole(said("max_restarts"), 1, 1000);
         if (Numbers.Whole(said("restart_expire_time"), 1, 30 * 24 * 3600) is { } seconds) vm.SteadyAfter = TimeSpan.FromSeconds(seconds);
         switch (said("recovery"))

@@ -3,14 +3,14 @@ using System.Xml.Linq;
 namespace ActorHa.Import;
 
 /// <summary>
-/// Failover domains of rgmanager: which hosts, in which order, and whether others too. Here the list <c>hosts</c> says all of it.
+/// Converts rgmanager's failover domains (hosts, their order, and whether other hosts are allowed) to a VM's <c>hosts</c> list.
 /// </summary>
 internal sealed class FailoverDomains
 {
     /// <summary>Members without a number come last.</summary>
     private const int NoPriority = int.MaxValue;
 
-    private readonly Dictionary<string, Placement> domains = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Placement> _domains = new(StringComparer.Ordinal);
 
     public FailoverDomains(SourceFile file, XElement manager, Draft draft, ImportReport report)
     {
@@ -18,19 +18,19 @@ internal sealed class FailoverDomains
         {
             if (domain.Said("name") is not { } name) continue;
             var at = domain.At(file);
-            if (!domains.TryAdd(name, Read(file, domain, draft, report)))
+            if (!_domains.TryAdd(name, Read(file, domain, draft, report)))
             {
                 report.LeftOut(at, $"a second failover domain {name}");
                 continue;
             }
-            report.TakenOver(at, $"the failover domain {name}: {Say(domains[name])}");
+            report.TakenOver(at, $"the failover domain {name}: {Describe(_domains[name])}");
             if (!Is(domain, "nofailback"))
                 report.Changed(at, $"{name}: VMs do not fail back automatically; use actorha vm move VM");
         }
     }
 
     /// <summary>The placement that a domain means; null where there is no such domain.</summary>
-    public Placement? Find(string name) => domains.GetValueOrDefault(name);
+    public Placement? Find(string name) => _domains.GetValueOrDefault(name);
 
     private static Placement Read(SourceFile file, XElement domain, Draft draft, ImportReport report)
     {
@@ -40,14 +40,14 @@ internal sealed class FailoverDomains
                 report.LeftOut(node.At(file), $"{node.Said("name") ?? "a host without a name"}, which is not a host of this cluster");
             else if (members.TrueForAll(m => m.Host != host.Name))
                 members.Add((host.Name, Numbers.Whole(node.Said("priority")) ?? NoPriority));
-        // The lowest number goes first. Without "ordered" the numbers mean nothing there, and the order is as good as any.
+        // The lowest number is preferred. Without "ordered", rgmanager ignores the numbers, so the file's order is kept.
         IEnumerable<string> hosts = Is(domain,
             "ordered") ? members.OrderBy(m => m.Priority).Select(m => m.Host) : members.Select(m => m.Host);
         var preferred = hosts.ToList();
         return Is(domain, "restricted") ? Placement.Only(preferred) : Placement.Rather(preferred, draft);
     }
 
-    private static string Say(Placement placement)
+    private static string Describe(Placement placement)
     {
         if (placement.Hosts is not { Count: > 0 } hosts) return placement.Hosts is null ? "no remaining host" : "any host";
         return placement.Failover ? string.Join(", then ", hosts) : $"only {hosts[0]}";

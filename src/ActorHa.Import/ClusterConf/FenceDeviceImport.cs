@@ -6,13 +6,13 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// What a fence agent was told → a device here: the driver of our own for the Intel Modular Server, else the agent itself.
+/// Converts a fence agent and its options to a device. The Intel Modular Server gets ActorHa's own driver; others keep their agent.
 /// </summary>
 internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles secrets)
 {
     private const string Chassis = "fence_intelmodular";
 
-    /// <summary>Options by the names that today's agents have for them.</summary>
+    /// <summary>Maps old option names to those of current fence agents.</summary>
     private static readonly Dictionary<string, string> Renamed = new(StringComparer.Ordinal)
     {
         ["ipaddr"] = "ip",
@@ -28,60 +28,60 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
 
     public static string TodaysName(string option) => Renamed.GetValueOrDefault(option, option);
 
-    /// <summary>The plug where none is named; null where a person must name it.</summary>
+    /// <summary>The default plug for a fence agent; null if the operator must name one.</summary>
     public static string? OnlyPlug(string agent) => agent == Chassis ? null : "-";
 
-    /// <summary>One device.</summary>
-    /// <param name="name">Its name here.</param>
-    /// <param name="agent">Its agent there.</param>
-    /// <param name="told">Options by today's names.</param>
-    /// <param name="at">Where it stands.</param>
-    public DeviceDraft Read(string name, string agent, Dictionary<string, string> told, Origin at)
+    /// <summary>Converts one device.</summary>
+    /// <param name="name">The device's name in ActorHa.</param>
+    /// <param name="agent">The fence agent that the source names.</param>
+    /// <param name="options">The options, under their current names.</param>
+    /// <param name="at">The position in the source file.</param>
+    public DeviceDraft Read(string name, string agent, Dictionary<string, string> options, Origin at)
     {
         var device = new DeviceDraft(name);
-        if (agent == Chassis) ReadChassis(device, told.Where(o => o.Value.Length > 0).ToDictionary(), at);
-        else ReadAgent(device, agent, told, at);
+        if (agent == Chassis) ReadChassis(device, options.Where(o => o.Value.Length > 0).ToDictionary(), at);
+        else ReadAgent(device, agent, options, at);
         return device;
     }
 
-    private void ReadChassis(DeviceDraft device, Dictionary<string, string> told, Origin at)
+    private void ReadChassis(DeviceDraft device, Dictionary<string, string> options, Origin at)
     {
         device.Keys.Add(("driver", "modular-server"));
-        var address = told.GetValueOrDefault("ip");
+        var address = options.GetValueOrDefault("ip");
         var isAddress = IPAddress.TryParse(address, out var ip) && ip.ToString() == address;
         if (!isAddress)
             device.Notes.Add($"address: an IP address; the input had {address ?? "nothing"}, but DNS may fail together with a host.");
         device.Keys.Add(("address", isAddress ? address : null));
-        if (told.TryGetValue("ipport", out var port) && port != "161") device.Keys.Add(("port", port));
-        var signed = told.GetValueOrDefault("snmp_version", "3") == "3" && told.ContainsKey("username");
+        if (options.TryGetValue("ipport", out var port) && port != "161") device.Keys.Add(("port", port));
+        var signed = options.GetValueOrDefault("snmp_version", "3") == "3" && options.ContainsKey("username");
         if (!signed)
         {
             report.Unsafe(at,
                 $"{device.Name} used SNMP version 1 or 2c, whose answers are not authenticated: it needs an SNMPv3 user");
             device.Notes.Add("user: an SNMPv3 user of the chassis that may power blades on and off.");
         }
-        device.Keys.Add(("user", signed ? told["username"] : null));
-        // What is not said is as Net-SNMP has it, by which the agent asks.
-        device.Keys.Add(("auth", told.GetValueOrDefault("snmp_auth_prot", "MD5").ToUpperInvariant()));
-        var level = told.GetValueOrDefault("snmp_sec_level") ?? (told.ContainsKey("snmp_priv_passwd") ? "authPriv" : "noAuthNoPriv");
+        device.Keys.Add(("user", signed ? options["username"] : null));
+        // Missing options get the defaults of Net-SNMP, which the fence agent uses.
+        device.Keys.Add(("auth", options.GetValueOrDefault("snmp_auth_prot", "MD5").ToUpperInvariant()));
+        var level = options.GetValueOrDefault("snmp_sec_level") ?? (options.ContainsKey("snmp_priv_passwd") ? "authPriv" : "noAuthNoPriv");
         var isPrivate = level == "authPriv";
         if (level == "noAuthNoPriv")
             report.Changed(at, $"{device.Name}: level authNoPriv in place of {level}; unsigned answers cannot be trusted");
         device.Keys.Add(("level", isPrivate ? level : "authNoPriv"));
-        if (isPrivate) device.Keys.Add(("privacy", told.GetValueOrDefault("snmp_priv_prot", "DES").ToUpperInvariant()));
-        Keep(device, "password", signed ? told.GetValueOrDefault("password") : null, at);
-        if (isPrivate) Keep(device, "snmp_priv_passwd", told.GetValueOrDefault("snmp_priv_passwd"), at);
+        if (isPrivate) device.Keys.Add(("privacy", options.GetValueOrDefault("snmp_priv_prot", "DES").ToUpperInvariant()));
+        Keep(device, "password", signed ? options.GetValueOrDefault("password") : null, at);
+        if (isPrivate) Keep(device, "snmp_priv_passwd", options.GetValueOrDefault("snmp_priv_passwd"), at);
         report.TakenOver(at, $"the chassis {device.Name}, by the driver modular-server");
     }
 
-    private void ReadAgent(DeviceDraft device, string agent, Dictionary<string, string> told, Origin at)
+    private void ReadAgent(DeviceDraft device, string agent, Dictionary<string, string> options, Origin at)
     {
         device.Keys.Add(("driver", "fence-agent"));
         device.Keys.Add(("agent", AgentName().IsMatch(agent) ? agent : null));
         device.Options = [];
         device.Secrets = [];
         var left = new List<string>();
-        foreach (var (option, value) in told.OrderBy(o => o.Key, StringComparer.Ordinal))
+        foreach (var (option, value) in options.OrderBy(o => o.Key, StringComparer.Ordinal))
         {
             if (option.EndsWith("_script", StringComparison.Ordinal)) left.Add($"{option} (ActorHa reads passwords from files)");
             else if (ReservedOptions.WhyNot(option) is { } why) left.Add($"{option} ({why})");
@@ -90,7 +90,7 @@ internal sealed partial class FenceDeviceImport(ImportReport report, SecretFiles
             else if (IsSecret(option)) Keep(device, option, value, at);
             else device.Options.Add((option, value));
         }
-        // A script has said it, or a person forgot it: nearly every device asks for one.
+        // Nearly every device needs a password. If the source has none, it came from a script or was forgotten.
         if (device.Secrets.Count == 0) Keep(device, "password", null, at);
         if (left.Count > 0) report.LeftOut(at, $"of {device.Name}: {string.Join(", ", left)}");
         var judgement = BelievedAgents.Of(agent);

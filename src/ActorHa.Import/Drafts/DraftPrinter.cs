@@ -6,20 +6,18 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>
-/// A draft as a configuration. What a person must fill in says <see cref="FillIn"/>, which <c>config check</c> refuses by name.
-/// </summary>
-/// <param name="source">Where it comes from, for the first line.</param>
+/// <summary>Prints a draft as HOCON. A missing value is printed as <see cref="FillIn"/>, which <c>config check</c> reports.</summary>
+/// <param name="source">The origin of the draft, for the comment in the first line.</param>
 internal sealed class DraftPrinter(string source)
 {
-    /// <summary>No name, no size, no list: nothing takes it for a value.</summary>
+    /// <summary>The placeholder for a missing value. It is not valid as a name, a size or a list.</summary>
     public const string FillIn = "FILL_IN";
 
-    private const int MostNote = 1000;
+    private const int MaxNote = 1000;
     private const int Width = 120;
 
-    private readonly StringBuilder text = new();
-    private int level;
+    private readonly StringBuilder _text = new();
+    private int _level;
 
     /// <summary>How many values a person must fill in.</summary>
     public int Gaps { get; private set; }
@@ -34,7 +32,7 @@ internal sealed class DraftPrinter(string source)
         PrintVms(draft);
         Close();
         if (!vmsOnly) PrintMembers(draft);
-        return text.ToString();
+        return _text.ToString();
     }
 
     /// <summary>The cluster section of a new cluster, in which nothing is left to fill in.</summary>
@@ -49,7 +47,7 @@ internal sealed class DraftPrinter(string source)
         Note("Whom to tell of alarms and failovers. Try it with actorha notify test.");
         Note("notify.ops { by = mail, server = \"mail.example.org:587\", from = \"ha@example.org\", to = [ \"ops@example.org\" ] }");
         if (witness is not null) Line($"witnesses = [ {Value(witness)} ]");
-        text.Append('\n');
+        _text.Append('\n');
         PrintDevices(draft);
         Open("hosts");
         Note("memory: the total available to VMs. fencing: how the host is powered off; without it, its VMs do not fail over.");
@@ -61,17 +59,17 @@ internal sealed class DraftPrinter(string source)
         foreach (var host in draft.Hosts.Where(host => host.HasWatchdog))
             Line($"{host.Name}.watchdog {{ device = \"/dev/watchdog0\", timeout = 10s, takeover-within = 70s }}");
         Close();
-        text.Append('\n');
+        _text.Append('\n');
         PrintVms(draft);
         Close();
-        return text.ToString();
+        return _text.ToString();
     }
 
     /// <summary>The keys of <c>cluster.vms</c> alone.</summary>
     public string PrintVmKeys(Draft draft)
     {
         draft.Vms.ForEach(PrintVm);
-        return text.ToString();
+        return _text.ToString();
     }
 
     private void PrintVms(Draft draft)
@@ -79,7 +77,7 @@ internal sealed class DraftPrinter(string source)
         Open("vms");
         foreach (var vm in draft.Vms)
         {
-            if (vm != draft.Vms[0]) text.Append('\n');
+            if (vm != draft.Vms[0]) _text.Append('\n');
             PrintVm(vm);
         }
         Close();
@@ -91,24 +89,24 @@ internal sealed class DraftPrinter(string source)
         if (draft.Devices.Count == 0) Note("Devices that power a host off and report its power state: docs/fencing.md.");
         foreach (var device in draft.Devices) PrintDevice(device);
         Close();
-        text.Append('\n');
+        _text.Append('\n');
     }
 
     private void PrintSite(Draft draft)
     {
         if (draft.Name is null) Note("Cluster name: a-z, 0-9 and -.");
         Set("name", draft.Name);
-        text.Append('\n');
+        _text.Append('\n');
         PrintDevices(draft);
         PrintHosts(draft.Hosts);
         if (draft.Links.Count > 0) Note(CorosyncLinks.Comment);
         foreach (var link in draft.Links) Line(link);
-        text.Append('\n');
+        _text.Append('\n');
         if (draft.Hosts.Count <= 2)
         {
             Note("A small separate machine that provides quorum when one of two hosts fails.");
             Line($"witnesses = [ {draft.WitnessName} ]");
-            text.Append('\n');
+            _text.Append('\n');
         }
     }
 
@@ -121,7 +119,7 @@ internal sealed class DraftPrinter(string source)
         Close();
     }
 
-    /// <summary>Stand for the hosts that no source names: there are two at least.</summary>
+    /// <summary>Placeholders for hosts that no source file names, because a cluster has at least two.</summary>
     private static IEnumerable<string> Missing(IReadOnlyList<HostDraft> hosts)
     {
         for (var missing = hosts.Count + 1; missing <= 2; missing++) yield return $"{FillIn}_HOST_{missing}";
@@ -135,14 +133,14 @@ internal sealed class DraftPrinter(string source)
             .. Missing(draft.Hosts).Select(h => new MemberDraft(h, null)),
         ];
         if (draft.Hosts.Count <= 2) members.Add(new(draft.WitnessName, null, IsWitness: true));
-        text.Append('\n');
+        _text.Append('\n');
         Note("Settings of each member: addresses, certificates and passwords (docs/install-by-hand.md).");
         if (members.Find(m => m.Address is null) is { } unknown)
             Note($"Each address has one placeholder: sed -i s/{unknown.AddressToFillIn}/192.0.2.1/g FILE fills it in.");
         Open("members");
         foreach (var member in members)
         {
-            if (member != members[0]) text.Append('\n');
+            if (member != members[0]) _text.Append('\n');
             PrintMember(member, members, draft);
         }
         Close();
@@ -153,7 +151,7 @@ internal sealed class DraftPrinter(string source)
         if (member.Address is null) Gaps++;
         Open(member.Name);
         Line($"name = {member.Name}");
-        // Filled in once, it is filled in here.
+        // With a substitution, the operator has to fill in the cluster's name only once.
         Line($"cluster = {draft.Name ?? "${cluster.name}"}");
         if (member.IsWitness) Line("role = witness");
         Line($"heartbeat {{ listen = \"{member.Listen}\" }}");
@@ -225,7 +223,7 @@ internal sealed class DraftPrinter(string source)
         if (vm.SteadyAfter is { } steady) Line($"steady-after = {Units.Print(steady)}");
         if (vm.StopGrace is { } grace) Line($"stop-grace = {Units.Print(grace)}");
         foreach (var (key, value) in vm.Proposals) Note($"{key} = {value}");
-        // The lines of a text stand as they are: one more blank would be one more in the text.
+        // The definition's lines are not indented, because the indentation would become part of the value.
         if (vm.Definition is { } definition) Line($"definition = {HoconPrinter.Quoted(definition)}");
         Close();
     }
@@ -239,7 +237,7 @@ internal sealed class DraftPrinter(string source)
             Gaps++;
             return FillIn;
         }
-        // A word or a number as people write it; all that HOCON could take for something else in quotes.
+        // Plain words and numbers stay unquoted. Anything that HOCON could misread is quoted.
         return IsPlain(value) ? value : HoconPrinter.Quoted(value);
     }
 
@@ -252,12 +250,12 @@ internal sealed class DraftPrinter(string source)
     private void Open(string key)
     {
         Line($"{key} {{");
-        level++;
+        _level++;
     }
 
     private void Close()
     {
-        level--;
+        _level--;
         Line("}");
     }
 
@@ -265,7 +263,7 @@ internal sealed class DraftPrinter(string source)
     private void Note(string note)
     {
         var line = new StringBuilder("#");
-        foreach (var word in PlainText.Short(note, MostNote).Split(' '))
+        foreach (var word in PlainText.Short(note, MaxNote).Split(' '))
         {
             if (line.Length > 1 && line.Length + word.Length >= Width)
             {
@@ -277,5 +275,5 @@ internal sealed class DraftPrinter(string source)
         Line(line.ToString());
     }
 
-    private void Line(string line) => text.Append(' ', 2 * level).Append(line).Append('\n');
+    private void Line(string line) => _text.Append(' ', 2 * _level).Append(line).Append('\n');
 }

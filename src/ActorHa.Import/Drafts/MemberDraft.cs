@@ -2,29 +2,30 @@ using System.Net;
 
 namespace ActorHa.Import;
 
-/// <summary>Who is a member, and where its heartbeats and its etcd are reached.</summary>
-/// <param name="Name">Its name here.</param>
-/// <param name="Address">Null = no source says it.</param>
+/// <summary>A member of an imported cluster, with the addresses of its heartbeats and its etcd.</summary>
+/// <param name="Name">The member's name in ActorHa.</param>
+/// <param name="Address">Null if no source file has the address.</param>
 /// <param name="IsWitness">It runs no virtual machines.</param>
 internal sealed record MemberDraft(string Name, IPAddress? Address, bool IsWitness = false)
 {
     private const int Heartbeat = 7411;
     private const int Journal = 2379;
 
-    /// <summary>Where its heartbeats are heard.</summary>
+    /// <summary>The endpoint on which the member receives heartbeats.</summary>
     public string Listen => At(Heartbeat);
 
-    /// <summary>Its etcd.</summary>
+    /// <summary>The client URL of the member's etcd.</summary>
     public string Etcd => $"https://{At(Journal)}";
 
     /// <summary>
-    /// Stands for its address: the same word in each place, so that one replacement fills in all; and no word is a part of another one.
+    /// The placeholder for the member's address. It is the same everywhere and is part of no other placeholder, so that one search and
+    /// replace fills it in.
     /// </summary>
     public string AddressToFillIn => Name.StartsWith(DraftPrinter.FillIn, StringComparison.Ordinal)
         ? Name.Replace("HOST", "ADDRESS", StringComparison.Ordinal)
         : $"{DraftPrinter.FillIn}_{Name.Replace('-', '_').ToUpperInvariant()}_ADDRESS";
 
-    /// <summary>An address as it is written here; null for a name, and for numbers that are read in two ways, as 010.0.0.1.</summary>
+    /// <summary>Parses an IP address. Returns null for a host name, and for an ambiguous form such as 010.0.0.1.</summary>
     public static IPAddress? AddressIn(string? text)
     {
         if (!IPAddress.TryParse(text, out var address)) return null;

@@ -3,13 +3,13 @@ using ActorHa.Configuration;
 
 namespace ActorHa.Import;
 
-/// <summary>Names of others as names here: the same where it fits, else the nearest that does; never two the same.</summary>
+/// <summary>Turns names from other programs into valid, unique ActorHa names. A name that is valid and free stays unchanged.</summary>
 /// <param name="otherwise">What a name without a usable letter becomes.</param>
 internal sealed partial class NewNames(string otherwise)
 {
-    private const int Most = 32;
+    private const int MaxLength = 32;
 
-    /// <summary>Letters with marks, and how they are written without them.</summary>
+    /// <summary>Letters with diacritics, and their ASCII spellings.</summary>
     private static readonly Dictionary<char, string> Plain = new (string Letters, string As)[]
     {
         ("äæ", "ae"), ("öœ", "oe"), ("ü", "ue"), ("ß", "ss"), ("àáâãåāăą", "a"), ("çćčĉ", "c"), ("ďđð", "d"), ("èéêëēėęě", "e"),
@@ -19,19 +19,19 @@ internal sealed partial class NewNames(string otherwise)
         ("ùúûūůűų", "u"), ("ýÿ", "y"), ("źżž", "z"),
     }.SelectMany(p => p.Letters.Select(l => (l, p.As))).ToDictionary();
 
-    private readonly HashSet<string> taken = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, int> next = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _taken = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _next = new(StringComparer.Ordinal);
 
-    /// <summary>A name for one more thing.</summary>
+    /// <summary>Reserves and returns the nearest valid name that is still free.</summary>
     public string For(string name)
     {
         var fitting = Fitting(name);
-        // The number goes on where it was: a thousand times the same name is read as quickly as a thousand names.
-        for (var number = next.GetValueOrDefault(fitting, 1); ; number++)
+        // The suffix continues from its last value, so that many equal names do not take quadratic time.
+        for (var number = _next.GetValueOrDefault(fitting, 1); ; number++)
         {
             var candidate = number == 1 ? fitting : WithNumber(fitting, number);
-            if (!taken.Add(candidate)) continue;
-            next[fitting] = number + 1;
+            if (!_taken.Add(candidate)) continue;
+            _next[fitting] = number + 1;
             return candidate;
         }
     }
@@ -41,17 +41,17 @@ internal sealed partial class NewNames(string otherwise)
         if (Names.IsName(name)) return name;
         var lower = Marks().Replace(Umlauts().Replace(name.ToLowerInvariant(), "$1e"), "");
         var plain = NoLetters().Replace(string.Concat(lower.Select(c => Plain.GetValueOrDefault(c, $"{c}"))), "-").Trim('-');
-        if (plain.Length > Most) plain = plain[..Most].TrimEnd('-');
+        if (plain.Length > MaxLength) plain = plain[..MaxLength].TrimEnd('-');
         return Names.IsName(plain) ? plain : otherwise;
     }
 
     private static string WithNumber(string name, int number)
     {
         var end = $"-{number}";
-        return name[..Math.Min(name.Length, Most - end.Length)] + end;
+        return name[..Math.Min(name.Length, MaxLength - end.Length)] + end;
     }
 
-    /// <summary>Other systems write a letter and its mark one after the other.</summary>
+    /// <summary>Matches an umlaut in decomposed form: a vowel followed by a combining diaeresis.</summary>
     [GeneratedRegex("([aou])\u0308")]
     private static partial Regex Umlauts();
 

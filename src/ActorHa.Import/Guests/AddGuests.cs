@@ -5,15 +5,18 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Import;
 
-/// <summary><c>actorha vm add</c>. A guest that cannot be added is named with the reason, and does not hold up the others.</summary>
+/// <summary>
+/// Implements <c>actorha vm add</c>, for the command and for the agent. A guest that cannot be added is reported with the reason, and does
+/// not hold up the others.
+/// </summary>
 internal sealed class AddGuests(IOperatorSession session)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), AdoptedWithin = TimeSpan.FromSeconds(20);
 
-    private readonly Dictionary<ListedGuestDto, List<string>> warnings = [];
-    private bool hasRefused;
+    private readonly Dictionary<ListedGuestDto, List<string>> _warnings = [];
+    private bool _hasRefused;
 
-    /// <summary>Whether it asks also about guests without warnings.</summary>
+    /// <summary>Whether to ask for confirmation even if there are no warnings.</summary>
     public bool AlwaysAsks { get; init; }
 
     /// <summary>Adds the guests that these words name; without words, all that are not ignored.</summary>
@@ -45,7 +48,7 @@ internal sealed class AddGuests(IOperatorSession session)
         var outcome = Plan(current, import) is var (text, names)
             ? await ApplyAsync(current, import, text, names)
             : ConfigChangeOutcome.Done;
-        return outcome == ConfigChangeOutcome.Done && hasRefused ? ConfigChangeOutcome.Refused : outcome;
+        return outcome == ConfigChangeOutcome.Done && _hasRefused ? ConfigChangeOutcome.Refused : outcome;
     }
 
     private bool Check(GuestImport import, ListedGuestDto guest, GuestFilesDto files)
@@ -53,21 +56,21 @@ internal sealed class AddGuests(IOperatorSession session)
         try
         {
             if (files.Obstacle is { } obstacle) Refuse(guest, obstacle);
-            else warnings[guest] = [.. import.Check(guest, files), .. files.Warnings ?? []];
+            else _warnings[guest] = [.. import.Check(guest, files), .. files.Warnings ?? []];
         }
         catch (HoconException e)
         {
             Refuse(guest, e.Errors[0]);
         }
-        return warnings.ContainsKey(guest);
+        return _warnings.ContainsKey(guest);
     }
 
     /// <summary>The new text, without the guests for which the configuration would be refused; null if none is left.</summary>
     private (string Text, Dictionary<ListedGuestDto, string> Names)? Plan(CurrentConfig current, GuestImport import)
     {
-        while (warnings.Count > 0)
+        while (_warnings.Count > 0)
         {
-            var (entries, names) = import.Entries([.. warnings.Keys]);
+            var (entries, names) = import.Entries([.. _warnings.Keys]);
             var text = ConfigEdits.AddVms(current.Text, entries);
             var ignored = current.Config.Ignored.Except(names.Keys.SelectMany(guest => new[] { guest.Key, $"{guest.Driver}/{guest.Id}" }));
             if (ignored.Count < current.Config.Ignored.Count) text = ConfigEdits.SetIgnored(text, ignored);
@@ -76,7 +79,7 @@ internal sealed class AddGuests(IOperatorSession session)
             if (!names.Values.Any(errors.Contains))
             {
                 var doubts = read.Doubts.Warnings.ToLookup(VmOf);
-                foreach (var (guest, name) in names) warnings[guest].AddRange(doubts[name].Select(doubt => $"{name}: {Explain(doubt)}"));
+                foreach (var (guest, name) in names) _warnings[guest].AddRange(doubts[name].Select(doubt => $"{name}: {Explain(doubt)}"));
                 return (text, names);
             }
             foreach (var (guest, name) in names.Where(each => errors.Contains(each.Value))) Refuse(guest, errors[name].First());
@@ -89,7 +92,7 @@ internal sealed class AddGuests(IOperatorSession session)
     private async Task<ConfigChangeOutcome> ApplyAsync(
         CurrentConfig current, GuestImport import, string text, Dictionary<ListedGuestDto, string> names)
     {
-        var all = warnings.Values.SelectMany(each => each).ToList();
+        var all = _warnings.Values.SelectMany(each => each).ToList();
         foreach (var warning in all) session.Print($"warning: {PlainText.Of(warning)}");
         var question = $"Add {UnprotectedGuests.List([.. names.Values])} to the cluster?";
         if ((all.Count > 0 || AlwaysAsks) && !session.Confirm(question)) return ConfigChangeOutcome.NotConfirmed;
@@ -101,7 +104,7 @@ internal sealed class AddGuests(IOperatorSession session)
         return outcome;
     }
 
-    /// <summary>Says what has become of each, once all hosts have looked for it, and its memory is known.</summary>
+    /// <summary>Prints the outcome for each added guest, once the hosts have looked for it and its memory is known.</summary>
     private async Task ReportAsync(Dictionary<string, ListedGuestDto> added)
     {
         for (var waited = TimeSpan.Zero; waited < AdoptedWithin; waited += Pause)
@@ -124,7 +127,7 @@ internal sealed class AddGuests(IOperatorSession session)
         }
     }
 
-    /// <summary>Without its place, which is in a text that nobody has seen.</summary>
+    /// <summary>Describes an error without its position, which refers to a generated text that the operator has not seen.</summary>
     private static string Explain(HoconError error) =>
         $"found {error.Found}, expected {error.Expected}{(error.Why.Length > 0 ? $" ({error.Why})" : "")}";
 
@@ -132,8 +135,8 @@ internal sealed class AddGuests(IOperatorSession session)
 
     private void Refuse(ListedGuestDto guest, string why)
     {
-        hasRefused = true;
-        warnings.Remove(guest);
+        _hasRefused = true;
+        _warnings.Remove(guest);
         session.PrintError(PlainText.Of($"{UnprotectedGuests.NameOf(guest.Name, guest.Id)} is not added: {why}"));
     }
 }

@@ -7,7 +7,7 @@ namespace ActorHa.Import;
 /// <summary>The configuration in force, for a command that changes a part of it.</summary>
 internal sealed record CurrentConfig(IOperatorSession Session, long Number, string Text, ClusterConfig Config)
 {
-    /// <exception cref="InvalidChangeException">There is none, or this version cannot read it.</exception>
+    /// <exception cref="InvalidChangeException">There is no configuration, or this version cannot read it.</exception>
     public static async Task<CurrentConfig> GetAsync(IOperatorSession session)
     {
         var current = await session.GetConfigAsync();

@@ -9,24 +9,24 @@ namespace ActorHa.Import;
 /// <param name="config">The configuration in force.</param>
 internal sealed class GuestImport(ClusterConfig config) : IDisposable
 {
-    /// <summary>Only its owner can read it: a domain's definition may hold passwords.</summary>
-    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("actorha-");
-    private readonly Dictionary<ListedGuestDto, List<string>> files = [];
+    /// <summary>Only its owner can read this folder, because a domain's definition may hold passwords.</summary>
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorha-");
+    private readonly Dictionary<ListedGuestDto, List<string>> _files = [];
 
     /// <summary>Takes a guest's files, and returns what a person should know before it is added.</summary>
-    /// <exception cref="HoconException">It cannot be added.</exception>
+    /// <exception cref="HoconException">The guest cannot be added.</exception>
     public List<string> Check(ListedGuestDto guest, GuestFilesDto source)
     {
         var kind = ProxmoxKind.Of(guest.Driver);
-        var home = Path.Combine(folder.FullName, kind is not null ? "pve" : $"{files.Count}") + Path.DirectorySeparatorChar;
-        files[guest] = [];
+        var home = Path.Combine(_folder.FullName, kind is not null ? "pve" : $"{_files.Count}") + Path.DirectorySeparatorChar;
+        _files[guest] = [];
         foreach (var (name, text) in source.Files)
         {
             var path = Path.GetFullPath(name, home);
             if (!path.StartsWith(home, StringComparison.Ordinal)) throw Refusal.Of(name, "a path outside its folder", "a file's name");
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, text);
-            files[guest].Add(path);
+            _files[guest].Add(path);
         }
 
         if (kind is not null) CheckProxmox(guest, kind.ResourceOf(guest.Id));
@@ -51,7 +51,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
     public bool HasClearableMmp(IReadOnlyList<ListedGuestDto> guests) =>
         Read(guests, new ImportReport(), new SecretFiles(null)).HasClearableMmp;
 
-    public void Dispose() => folder.Delete(recursive: true);
+    public void Dispose() => _folder.Delete(recursive: true);
 
     /// <summary>The configuration does not hold the size of a Proxmox VM, so its reader cannot check this.</summary>
     private void CheckSize(ListedGuestDto guest, VmDraft vm)
@@ -63,7 +63,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
 
     private void CheckProxmox(ListedGuestDto guest, string resource)
     {
-        var own = new ProxmoxFiles(files[guest]);
+        var own = new ProxmoxFiles(_files[guest]);
         if (new ProxmoxConfig(SourceFile.Read(own.Vms[0].Path), new ImportReport())["lock"] is { } held)
             throw Refusal.Of(guest.Id, $"the lock {held}", "none", "wait until its task has ended");
         if (own.Ha.SelectMany(path => SectionConfig.Read(SourceFile.Read(path))).Any(entry => $"{entry.Kind}:{entry.Id}" == resource))
@@ -75,7 +75,7 @@ internal sealed class GuestImport(ClusterConfig config) : IDisposable
         var (draft, reader) = (new Draft(), new SourceReader());
         foreach (var host in config.Hosts.Keys) draft.AddHost(host.Value, new("", 1, 1));
         foreach (var vm in config.Vms.Keys) draft.VmNames.For(vm.Value);
-        var paths = guests.SelectMany(guest => files[guest].Select(path => (guest.Driver, path))).Distinct()
+        var paths = guests.SelectMany(guest => _files[guest].Select(path => (guest.Driver, path))).Distinct()
             .ToLookup(p => p.Driver, p => p.path);
         if (ProxmoxKind.All.SelectMany(kind => paths[kind.Driver]).Distinct().ToList() is [_, ..] ofProxmox)
             new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(ofProxmox));

@@ -5,13 +5,13 @@ using System.Xml.Linq;
 
 namespace ActorHa.Import;
 
-/// <summary>A domain's XML as it may stand in a configuration that everybody reads: without its secrets.</summary>
+/// <summary>Removes the secrets from a libvirt domain's XML, because the cluster's configuration is not secret.</summary>
 internal sealed partial class DomainText(SourceFile file, string vm, ImportReport report, SecretFiles secrets)
 {
-    /// <summary>The text.</summary>
+    /// <summary>Removes the secrets from the element, and returns its XML.</summary>
     public string Of(XElement domain)
     {
-        domain.SetAttributeValue("id", null); // the number of one run
+        domain.SetAttributeValue("id", null); // The ID changes with every start.
         foreach (var screen in domain.One("devices").All("graphics").ToList()) Close(screen);
         foreach (var cookie in domain.Descendants().Where(e => e.Name.LocalName == "cookie" && e.Text() is not null).ToList())
         {
@@ -26,21 +26,23 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
         return Write(domain);
     }
 
-    /// <summary>As libvirt itself writes it: who compares the two finds what was changed, and nothing else.</summary>
+    /// <summary>Formats the XML as libvirt does, so that a diff with the original shows only the real changes.</summary>
     private static string Write(XElement domain)
     {
         using var text = new StringWriter { NewLine = "\n" };
         using var writer = new XmlTextWriter(text) { QuoteChar = '\'' };
-        // One line would be a text that nobody can read.
+        // XML that came on a single line is indented to make it readable.
         var hasLines = domain.Nodes().Any(n => n is XText between && between.Value.Contains('\n'));
         writer.Formatting = hasLines ? Formatting.None : Formatting.Indented;
         domain.WriteTo(writer);
-        // Inside of texts and values the writer has &gt; for it; a block of characters stands as it is.
+        // The writer escapes ">" in text and attributes, so the replacement touches only tags. CDATA is not escaped.
         var hasBlocks = domain.DescendantNodes().OfType<XCData>().Any();
         return hasBlocks ? text.ToString() : text.ToString().Replace(" />", "/>", StringComparison.Ordinal);
     }
 
-    /// <summary>An empty password closes a screen: without the attribute it would be open to everybody.</summary>
+    /// <summary>
+    /// Replaces a console's password with an empty one, which locks the console. Removing the attribute would open it to everybody.
+    /// </summary>
     private void Close(XElement screen)
     {
         var kind = screen.Said("type") ?? "";
@@ -62,7 +64,7 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
         password.Value = "";
     }
 
-    /// <summary>Who else than the host itself reaches a screen; null = nobody, which is libvirt's default.</summary>
+    /// <summary>The address or network on which other machines reach a console; null if it is local, which is libvirt's default.</summary>
     private static string? ListensTo(XElement screen)
     {
         var listen = screen.One("listen");
@@ -72,7 +74,9 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
         return IPAddress.TryParse(address, out var ip) && IPAddress.IsLoopback(ip) ? null : address;
     }
 
-    /// <summary>Without it the guest or QEMU gets something else: a person decides what.</summary>
+    /// <summary>
+    /// Replaces a secret argument with a placeholder. The guest or QEMU needs a value there, which the operator must choose.
+    /// </summary>
     private string Replace(XElement element, string value)
     {
         Take(element, "argument", value, $"{DraftPrinter.FillIn} replaces it in the definition");
@@ -88,7 +92,7 @@ internal sealed partial class DomainText(SourceFile file, string vm, ImportRepor
 
     private static bool HasSecret(string text) => SecretWord().IsMatch(text);
 
-    /// <summary>A password written out; not the name of a secret that stands elsewhere, nor the word that asks for one.</summary>
+    /// <summary>Matches a literal password, but not a reference to a secret or a switch such as password=on.</summary>
     [GeneratedRegex(
         """(^|[^-a-z0-9])(data|pass|passwd|password|passwordhash|password_hash|token|secret|(hashed|plaintext)-password(\.[a-z0-9_-]+)?)"""
         + """["']?\s*[=:]\s*["']?(?!on\b|off\b)[^,\s"']""",

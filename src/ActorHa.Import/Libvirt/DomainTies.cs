@@ -5,21 +5,21 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>What ties a domain of libvirt to the host that it is defined on.</summary>
+/// <summary>Finds the resources of its host that a libvirt domain depends on.</summary>
 internal sealed class DomainTies
 {
     /// <summary>Where libvirt itself puts images: on the host's own disk, unless somebody has mounted shared storage there.</summary>
     private const string OwnImages = "/var/lib/libvirt/images/";
 
-    /// <summary>How a source says where it is: each kind of device has another word.</summary>
+    /// <summary>The attributes that can hold a source's location, depending on the kind of device.</summary>
     private static readonly string[] Places = ["file", "dev", "dir", "path", "name", "socket"];
 
-    private readonly SourceFile file;
-    private readonly HashSet<string> said = new(StringComparer.Ordinal);
+    private readonly SourceFile _file;
+    private readonly HashSet<string> _said = new(StringComparer.Ordinal);
 
     public DomainTies(SourceFile file, XElement domain)
     {
-        this.file = file;
+        _file = file;
         var devices = domain.One("devices");
         foreach (var disk in devices.All("disk")) Disk(disk);
         foreach (var device in devices.All("hostdev")) HostDevice(device);
@@ -38,13 +38,13 @@ internal sealed class DomainTies
         Processor(domain);
     }
 
-    /// <summary>What each of its hosts must have, in few words.</summary>
+    /// <summary>The resources that every host of the domain must have.</summary>
     public List<string> Needs { get; } = [];
 
-    /// <summary>What keeps it from starting on another host.</summary>
+    /// <summary>The reasons why the domain cannot start on another host.</summary>
     public List<string> Bonds { get; } = [];
 
-    /// <summary>What a person must look at, with its place.</summary>
+    /// <summary>Warnings for the operator, each with its position in the source file.</summary>
     public List<(Origin At, string Text)> Dangers { get; } = [];
 
     private void Disk(XElement disk)
@@ -138,7 +138,7 @@ internal sealed class DomainTies
     {
         if (address is null or "" or "localhost") return;
         if (IPAddress.TryParse(address, out var ip) && IsOnEveryHost(ip)) return;
-        if (said.Add($"listens on {address}"))
+        if (_said.Add($"listens on {address}"))
             Danger(element, $"it listens on {address}, which only one host has: it cannot start on another. Use 127.0.0.1");
     }
 
@@ -177,16 +177,16 @@ internal sealed class DomainTies
 
     private void Need(string what)
     {
-        if (said.Add(what)) Needs.Add(what);
+        if (_said.Add(what)) Needs.Add(what);
     }
 
     private void Bind(XElement element, string why)
     {
-        if (said.Add(why)) Bonds.Add(why);
+        if (_said.Add(why)) Bonds.Add(why);
         Danger(element, $"{why}: it cannot start on another host");
     }
 
-    private void Danger(XElement element, string text) => Dangers.Add((element.At(file), text));
+    private void Danger(XElement element, string text) => Dangers.Add((element.At(_file), text));
 
     /// <summary>The path or name that an element's source says.</summary>
     private static string? SourceOf(XElement element)

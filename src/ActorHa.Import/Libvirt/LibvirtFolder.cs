@@ -4,14 +4,14 @@ using ActorHa.Hooks;
 namespace ActorHa.Import;
 
 /// <summary>
-/// libvirt's own folders beside a definition: /etc/libvirt/qemu knows what is started at boot, /var/lib/libvirt/qemu/save what was put to
-/// sleep. A definition that was dumped elsewhere says neither.
+/// Reads libvirt's state beside a definition: autostart links in /etc/libvirt/qemu, and saved memory in /var/lib/libvirt/qemu/save. Neither
+/// is known for a definition that was dumped elsewhere.
 /// </summary>
 internal static class LibvirtFolder
 {
     private static readonly string Own = Path.Combine("etc", "libvirt", "qemu");
 
-    /// <summary>The definitions that a path means: a file itself, of a folder those that lie in it.</summary>
+    /// <summary>The XML files in a folder, or the path itself if it is a file.</summary>
     public static IEnumerable<string> Definitions(string path) => Directory.Exists(path) ? SourceFolder.Files(path, "*.xml") : [path];
 
     /// <summary>Whether the domain of one of a host's own definitions runs there.</summary>
@@ -21,10 +21,10 @@ internal static class LibvirtFolder
     /// <summary>Whether a file lies where libvirt keeps its definitions.</summary>
     public static bool Has(SourceFile file) => FolderOf(file) is not null;
 
-    /// <summary>Says what libvirt would do with a domain by itself.</summary>
+    /// <summary>Reports a domain's autostart and its saved memory.</summary>
     public static void Look(SourceFile file, string name, string vm, Origin at, ImportReport report)
     {
-        // A name with a slash in it leads elsewhere.
+        // A name with a slash would lead out of the folder.
         if (FolderOf(file) is not { } folder || Path.GetFileName(name) != name) return;
         if (Path.Exists(Path.Combine(folder, "autostart", $"{name}.xml")))
             report.Changed(at, $"{vm}: ActorHa starts it, not libvirt at boot: its autostart will be disabled");

@@ -4,15 +4,15 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>Domains of libvirt as <c>virsh dumpxml --inactive</c> writes them, and as they lie in /etc/libvirt/qemu.</summary>
+/// <summary>Imports libvirt domains from the output of <c>virsh dumpxml --inactive</c>, or from /etc/libvirt/qemu.</summary>
 internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Draft draft)
 {
     private const string Expected = "<domain>, as virsh dumpxml --inactive NAME writes it";
-    private readonly Dictionary<string, (Origin At, string? Uuid)> met = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, VmDraft> named = draft.VmsOf("libvirt");
+    private readonly Dictionary<string, (Origin At, string? Uuid)> _met = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, VmDraft> _named = draft.VmsOf("libvirt");
 
     /// <summary>Reads all domains of one file.</summary>
-    /// <exception cref="HoconException">It holds something else.</exception>
+    /// <exception cref="HoconException">The file holds something other than domains.</exception>
     public void Read(SourceFile file)
     {
         var elements = XmlSource.Elements(file);
@@ -34,28 +34,28 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
             return;
         }
         var uuid = domain.One("uuid").Text();
-        if (!met.TryAdd(name, (at, uuid)))
+        if (!_met.TryAdd(name, (at, uuid)))
         {
-            if (met[name].Uuid == uuid) report.LeftOut(at, $"{name}: this domain was read before, from {met[name].At}");
+            if (_met[name].Uuid == uuid) report.LeftOut(at, $"{name}: this domain was read before, from {_met[name].At}");
             else
                 report.Unsafe(at,
-                    $"{name}: left out; it differs from the domain in {met[name].At}. Names must be unique across hosts: "
-                    + $"before you apply, shut one of them down, virsh domrename {Typed(name)} NEW-NAME, and import both again");
+                    $"{name}: left out; it differs from the domain in {_met[name].At}. Names must be unique across hosts: "
+                    + $"before you apply, shut one of them down, virsh domrename {ShellQuoted(name)} NEW-NAME, and import both again");
             return;
         }
-        // A cluster.conf may have named it: what that says of hosts stays.
-        if (!named.TryGetValue(name, out var vm))
+        // If a cluster.conf has named this VM already, its placement is kept.
+        if (!_named.TryGetValue(name, out var vm))
         {
             vm = new VmDraft(draft.VmNames.For(name), "libvirt") { Source = name };
             draft.Vms.Add(vm);
         }
-        // Domains that run are found by their identities, or by their names.
+        // The agent finds a running domain by its UUID, or else by its name.
         if (vm.Name != name && uuid is not null)
             report.Changed(at, $"the domain {name} is called {vm.Name} here; where it runs it is found by its <uuid>");
         else if (vm.Name != name)
             report.Unsafe(at,
                 $"the domain {name} is called {vm.Name} here. If it runs as {name} when you apply, it is started a second time: "
-                + $"shut it down first, run virsh domrename {Typed(name)} {vm.Name}, and import it again");
+                + $"shut it down first, run virsh domrename {ShellQuoted(name)} {vm.Name}, and import it again");
         vm.Notes.Clear();
         var ties = new DomainTies(file, domain);
         if (ties.Needs.Count > 0) vm.Notes.Add($"Each of its hosts needs {string.Join(", ", ties.Needs)}.");
@@ -72,10 +72,10 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         Define(file, domain, vm);
     }
 
-    /// <summary>A name as a shell takes it.</summary>
-    private static string Typed(string name) => $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    /// <summary>Quotes a name for a shell.</summary>
+    private static string ShellQuoted(string name) => $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    /// <summary>What is tied to the host that it is on waits for that host.</summary>
+    /// <summary>Turns failover off for a domain that depends on its host's hardware.</summary>
     private static void Bind(VmDraft vm, DomainTies ties)
     {
         if (ties.Bonds.Count == 0) return;
@@ -84,7 +84,7 @@ internal sealed class LibvirtImport(ImportReport report, SecretFiles secrets, Dr
         vm.Placement = new(home, false);
     }
 
-    /// <summary>The text, and the memory that the configuration's own reader finds in it.</summary>
+    /// <summary>Sets the VM's definition, and the memory that the configuration's parser finds in it.</summary>
     private void Define(SourceFile file, XElement domain, VmDraft vm)
     {
         var memory = domain.One("memory") ?? domain;

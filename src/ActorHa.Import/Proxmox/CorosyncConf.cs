@@ -5,12 +5,12 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// What corosync.conf says of a cluster of Proxmox VE: its name, which nodes are members, and where they hear each other. A node that was
-/// removed leaves its folder.
+/// The name, the members and the addresses of a Proxmox VE cluster, from corosync.conf. The folders in /etc/pve do not show the members,
+/// because a removed node keeps its folder.
 /// </summary>
 internal sealed class CorosyncConf
 {
-    private readonly Dictionary<string, CorosyncNode> members = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CorosyncNode> _members = new(StringComparer.Ordinal);
 
     public CorosyncConf(SourceFile file)
     {
@@ -19,16 +19,16 @@ internal sealed class CorosyncConf
         Nodes = read.Nodes;
         foreach (var node in read.Nodes.Where(n => n.Name.Length > 0))
         {
-            // Of several links the first one; a name would need a name server, which may be lost with a host.
+            // The first link with an IP address is used. A name would need a DNS server, which may fail together with a host.
             var address = node.Links.Select(MemberDraft.AddressIn).FirstOrDefault(a => a is not null);
-            members[node.Name] = new(new(file.Name, node.Line, 1), address);
+            _members[node.Name] = new(new(file.Name, node.Line, 1), address);
         }
     }
 
     /// <summary>The cluster's name; null where it says none.</summary>
     public string? Name { get; }
 
-    /// <summary>Where that stands.</summary>
+    /// <summary>The position of the cluster's name in the file.</summary>
     public Origin NameAt { get; }
 
     /// <summary>Two nodes and no QDevice.</summary>
@@ -38,13 +38,13 @@ internal sealed class CorosyncConf
     public IReadOnlyList<CorosyncMember> Nodes { get; }
 
     /// <summary>The names of all members.</summary>
-    public IEnumerable<string> Members => members.Keys;
+    public IEnumerable<string> Members => _members.Keys;
 
     /// <summary>A member by its name; null where it is none.</summary>
-    public CorosyncNode? Find(string name) => members.GetValueOrDefault(name);
+    public CorosyncNode? Find(string name) => _members.GetValueOrDefault(name);
 }
 
 /// <summary>One node.</summary>
 /// <param name="At">Where its block begins.</param>
-/// <param name="Address">Where the others hear it; null where a name stands there.</param>
+/// <param name="Address">The node's IP address; null if the file has only host names.</param>
 internal sealed record CorosyncNode(Origin At, IPAddress? Address);

@@ -10,7 +10,7 @@ internal static class CorosyncLinks
 
     public const string Advice = "corosync's other links are used too; if the guests are on one of them, set policies.guest-link";
 
-    /// <summary>corosync has no more.</summary>
+    /// <summary>Corosync's own limit.</summary>
     private const int MaxLinks = 8;
 
     /// <summary>A line of the cluster section for each link, with the members that do not have it as their main one.</summary>

@@ -11,21 +11,21 @@ namespace ActorHa.Import;
 internal sealed class ProxmoxAffinity(ImportReport report)
 {
     /// <summary>Leaving rules out may bring further conflicts to light. After so many rounds all are left out.</summary>
-    private const int MostRounds = 8;
+    private const int MaxRounds = 8;
 
-    private readonly List<SectionEntry> entries = [];
+    private readonly List<SectionEntry> _entries = [];
 
     /// <summary>Notes a rule, until all VMs are known.</summary>
-    public void Add(SectionEntry rule) => entries.Add(rule);
+    public void Add(SectionEntry rule) => _entries.Add(rule);
 
     /// <summary>Writes the rules into the VMs.</summary>
     public void Apply(Draft draft)
     {
         var vms = ProxmoxKind.All.SelectMany(kind => draft.VmsOf(kind.Driver).Select(vm => (kind.ResourceOf(vm.Key), vm.Value)))
             .ToDictionary();
-        var rules = entries.Select(entry => Read(entry, vms, draft)).OfType<Rule>().ToList();
+        var rules = _entries.Select(entry => Read(entry, vms, draft)).OfType<Rule>().ToList();
         for (var round = 1; Conflicts(rules, draft) is { Count: > 0 } conflicts; round++)
-            rules.RemoveAll(rule => IsLeftOut(rule, conflicts, isLast: round == MostRounds));
+            rules.RemoveAll(rule => IsLeftOut(rule, conflicts, isLast: round == MaxRounds));
         Write(rules, draft);
         foreach (var rule in rules)
         {
@@ -72,7 +72,7 @@ internal sealed class ProxmoxAffinity(ImportReport report)
         if (rules.Count == 0) return [];
         Write(rules, draft);
         var vms = draft.Vms.ToImmutableSortedDictionary(vm => new VmName(vm.Name), Config);
-        // With fewer, the file has to be completed by hand.
+        // A cluster has at least two hosts, so placeholders stand in for those that the operator still has to add.
         var names = draft.Hosts.Select(host => host.Name).Concat(Enumerable.Range(1, 2).Skip(draft.Hosts.Count).Select(n => $"host {n}"));
         var hosts = names.ToImmutableSortedDictionary(host => new MemberName(host), _ => new HostConfig(0, []));
         return RuleConflicts.Find(vms, hosts).DistinctBy(conflict => conflict.Vm).ToDictionary(conflict => conflict.Vm.Value);

@@ -5,46 +5,46 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// A virtual machine's configuration in Proxmox VE: lines <c>key: value</c> up to the first section. What stands in sections is not in
-/// force: snapshots, and changes that wait for the next start. Those changes count, too: that start may be a failover.
+/// A Proxmox VE guest's settings, with their positions for the import's report. Pending changes are checked too, because the next start may
+/// be a failover.
 /// </summary>
 internal sealed partial class ProxmoxConfig
 {
-    private readonly SourceFile file;
-    private readonly ProxmoxVmSettings settings;
+    private readonly SourceFile _file;
+    private readonly ProxmoxVmSettings _settings;
 
-    /// <exception cref="HoconException">It is no such file.</exception>
+    /// <exception cref="HoconException">The file has no settings.</exception>
     public ProxmoxConfig(SourceFile file, ImportReport report)
     {
-        this.file = file;
+        _file = file;
         var lines = ProxmoxVmLine.Read(file.Text).TakeWhile(line => line.Section != ProxmoxVmSection.Other);
-        settings = new(lines.Select(line => SettingKey().IsMatch(line.Key ?? "") ? line : line with { Key = null }));
+        _settings = new(lines.Select(line => SettingKey().IsMatch(line.Key ?? "") ? line : line with { Key = null }));
         // Proxmox VE also skips a malformed line. The report does not quote the line, because it may hold a password.
-        foreach (var line in settings.Lines.Where(line => line is { Key: null, Section: ProxmoxVmSection.Current }))
+        foreach (var line in _settings.Lines.Where(line => line is { Key: null, Section: ProxmoxVmSection.Current }))
             report.LeftOut(At(line.Number), "a line that is not a setting");
-        if (settings.Current.Count == 0)
+        if (_settings.Current.Count == 0)
             throw Refusal.Of(file.Start, "no settings", "the configuration of a virtual machine: lines such as \"memory: 4096\"");
     }
 
     /// <summary>A copy of a container's file may lie in any folder.</summary>
     public ProxmoxKind Kind =>
-        this["rootfs"] is not null || Path.GetFileName(Path.GetDirectoryName(file.Name)) == ProxmoxKind.Container.Folder
+        this["rootfs"] is not null || Path.GetFileName(Path.GetDirectoryName(_file.Name)) == ProxmoxKind.Container.Folder
             ? ProxmoxKind.Container
             : ProxmoxKind.Vm;
 
     /// <summary>See <see cref="ContainerTies"/>.</summary>
     public IEnumerable<(string Why, Origin At)> Ties(ProxmoxStorages storages) =>
-        from line in ProxmoxVmLine.Read(file.Text)
+        from line in ProxmoxVmLine.Read(_file.Text)
         let why = ContainerTies.Of(line, storages.All)
         where why is not null
         select (why, At(line.Number));
 
-    /// <summary>Where changes stand that wait for the next start; null = there are none.</summary>
-    public Origin? Pending => settings.FirstPendingLine is { } line ? At(line) : null;
+    /// <summary>The position of the pending changes; null if there are none.</summary>
+    public Origin? Pending => _settings.FirstPendingLine is { } line ? At(line) : null;
 
-    /// <summary>The memory from the next start on; null = as it is.</summary>
+    /// <summary>The pending change of the memory; null if there is none.</summary>
     public (string Value, Origin At)? PendingMemory =>
-        settings.Pending.TryGetValue("memory", out var memory) ? (memory.Value, At(memory.Number)) : null;
+        _settings.Pending.TryGetValue("memory", out var memory) ? (memory.Value, At(memory.Number)) : null;
 
     /// <summary>
     /// All settings whose key is this word with a number: scsi0, scsi1, …. Those of the next start follow, as "pending scsi0".
@@ -57,19 +57,17 @@ internal sealed partial class ProxmoxConfig
 
     private IEnumerable<(string Key, string Value, Origin At)> Where(Func<string, bool> isWanted) =>
     [
-        .. settings.Current.Where(s => isWanted(s.Key)).Select(s => (s.Key, s.Value.Value, At(s.Value.Number))),
-        .. settings.Pending.Where(s => isWanted(s.Key)).Select(s => ($"pending {s.Key}", s.Value.Value, At(s.Value.Number))),
+        .. _settings.Current.Where(s => isWanted(s.Key)).Select(s => (s.Key, s.Value.Value, At(s.Value.Number))),
+        .. _settings.Pending.Where(s => isWanted(s.Key)).Select(s => ($"pending {s.Key}", s.Value.Value, At(s.Value.Number))),
     ];
 
     /// <summary>A setting; null where it is not there.</summary>
-    public string? this[string key] => settings.Value(key);
+    public string? this[string key] => _settings.Value(key);
 
-    /// <summary>Where a setting stands, else the file's beginning.</summary>
-    public Origin AtOf(string key) => settings.Current.TryGetValue(key, out var setting) ? At(setting.Number) : file.Start;
+    /// <summary>The position of a setting, or the file's beginning if it is not set.</summary>
+    public Origin AtOf(string key) => _settings.Current.TryGetValue(key, out var setting) ? At(setting.Number) : _file.Start;
 
-    /// <summary>
-    /// The first part of a value, which may stand without its name, and the others by their names: "local:vm-1-disk-0,size=32G".
-    /// </summary>
+    /// <summary>Splits a value such as "local:vm-1-disk-0,size=32G" into its unnamed first part and its named options.</summary>
     public static (string First, Dictionary<string, string> Others) Parts(string value)
     {
         var parts = value.Split(',');
@@ -79,7 +77,7 @@ internal sealed partial class ProxmoxConfig
         return (parts[0].Contains('=') ? "" : parts[0].Trim(), others);
     }
 
-    private Origin At(int line) => new(file.Name, line, 1);
+    private Origin At(int line) => new(_file.Name, line, 1);
 
     [GeneratedRegex(@"^([a-z][a-z0-9_-]*|lxc\.[a-z0-9_.-]+)$")]
     private static partial Regex SettingKey();

@@ -5,15 +5,12 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>One virtual machine's file.</summary>
-/// <param name="Path">Where it lies.</param>
-/// <param name="Vmid">Its number, which only the file's name says.</param>
+/// <param name="Path">The file's path.</param>
+/// <param name="Vmid">The guest's ID, from the file's name.</param>
 /// <param name="Node">The node whose folder it lies in; null where it lies elsewhere.</param>
 internal sealed record ProxmoxVmFile(string Path, string Vmid, string? Node);
 
-/// <summary>
-/// Which files of Proxmox VE are meant: /etc/pve or a copy of it, one node's folder, or files by their names. What a folder holds besides
-/// is looked at where it helps.
-/// </summary>
+/// <summary>Finds the Proxmox VE files to import. A path may be /etc/pve or a copy of it, one node's folder, or a single file.</summary>
 internal sealed partial class ProxmoxFiles
 {
     /// <exception cref="HoconException">A path leads to nothing that is understood.</exception>
@@ -33,13 +30,13 @@ internal sealed partial class ProxmoxFiles
     /// <summary>Virtual machines and containers.</summary>
     public List<ProxmoxVmFile> Vms { get; } = [];
 
-    /// <summary>Files storage.cfg.</summary>
+    /// <summary>The paths of storage.cfg.</summary>
     public List<string> Storages { get; } = [];
 
-    /// <summary>Files replication.cfg.</summary>
+    /// <summary>The paths of replication.cfg.</summary>
     public List<string> Replications { get; } = [];
 
-    /// <summary>Files of the high availability.</summary>
+    /// <summary>The paths of the files of Proxmox VE's HA.</summary>
     public List<string> Ha { get; } = [];
 
     /// <summary>The newest corosync.conf; null where there is none.</summary>
@@ -115,7 +112,7 @@ internal sealed partial class ProxmoxFiles
         return Path.GetFileName(Path.GetDirectoryName(node)) == "nodes" ? Path.GetFileName(node) : null;
     }
 
-    /// <summary>/etc/pve/local and /etc/pve/qemu-server are links to the node that this is.</summary>
+    /// <summary>Resolves a link. /etc/pve/local and /etc/pve/qemu-server point into the local node's folder.</summary>
     private static string Real(string folder)
     {
         if (!Directory.Exists(folder)) return folder;

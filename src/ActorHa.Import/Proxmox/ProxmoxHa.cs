@@ -3,12 +3,12 @@ using ActorHa.Core;
 namespace ActorHa.Import;
 
 /// <summary>
-/// What Proxmox VE's own high availability says: resources.cfg, with groups.cfg (up to version 8) or rules.cfg (from 9 on). Two such
-/// systems must not manage one virtual machine.
+/// Imports the settings of Proxmox VE's HA: resources.cfg, with groups.cfg (up to version 8) or rules.cfg (from 9 on). It also warns that
+/// two HA managers must not manage the same VM.
 /// </summary>
 internal sealed class ProxmoxHa(ImportReport report)
 {
-    /// <summary>By the kind of entry.</summary>
+    /// <summary>The keys that the import knows, for each kind of entry.</summary>
     private static readonly Dictionary<string, string[]> KnownKeys = new(StringComparer.Ordinal)
     {
         ["vm"] = ["state", "group", "failback", "max_restart", "max_relocate", "comment"],
@@ -17,17 +17,17 @@ internal sealed class ProxmoxHa(ImportReport report)
         ["resource-affinity"] = ["resources", "affinity", "disable", "comment"],
     };
 
-    private readonly Dictionary<string, SectionEntry> resources = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, SectionEntry> groups = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, SectionEntry> rules = new(StringComparer.Ordinal);
-    private readonly Dictionary<SectionEntry, List<(string Host, int Priority)>> members = new(ReferenceEqualityComparer.Instance);
-    private readonly ProxmoxAffinity affinity = new(report);
-    private readonly List<(VmDraft Vm, SectionEntry Place)> failingBack = [];
+    private readonly Dictionary<string, SectionEntry> _resources = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SectionEntry> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SectionEntry> _rules = new(StringComparer.Ordinal);
+    private readonly Dictionary<SectionEntry, List<(string Host, int Priority)>> _members = new(ReferenceEqualityComparer.Instance);
+    private readonly ProxmoxAffinity _affinity = new(report);
+    private readonly List<(VmDraft Vm, SectionEntry Place)> _failingBack = [];
 
-    /// <summary>The files that are understood.</summary>
+    /// <summary>Whether a path is one of the HA files.</summary>
     public static bool Knows(string path) => Path.GetFileName(path) is "resources.cfg" or "groups.cfg" or "rules.cfg";
 
-    /// <summary>Takes one of them.</summary>
+    /// <summary>Reads one of the HA files.</summary>
     public void Read(SourceFile file)
     {
         var entries = SectionConfig.Read(file);
@@ -35,12 +35,12 @@ internal sealed class ProxmoxHa(ImportReport report)
         switch (Path.GetFileName(file.Name))
         {
             case "resources.cfg":
-                foreach (var entry in entries.Where(IsGuest)) resources[$"{entry.Kind}:{entry.Id}"] = entry;
+                foreach (var entry in entries.Where(IsGuest)) _resources[$"{entry.Kind}:{entry.Id}"] = entry;
                 foreach (var entry in entries.Where(e => !IsGuest(e)))
                     report.LeftOut(entry.At, $"{entry.Kind}:{entry.Id}: ActorHa runs virtual machines and containers only");
                 break;
             case "groups.cfg":
-                foreach (var entry in entries) groups[entry.Id] = entry;
+                foreach (var entry in entries) _groups[entry.Id] = entry;
                 break;
             default:
                 foreach (var entry in entries) ReadRule(entry);
@@ -48,30 +48,30 @@ internal sealed class ProxmoxHa(ImportReport report)
         }
     }
 
-    /// <summary>Judges one virtual machine, and takes over what its resource says.</summary>
+    /// <summary>Imports a VM's HA resource, if it has one, and reports the conflicts.</summary>
     public void Judge(string id, VmDraft vm, string? home, Draft draft)
     {
-        if (!resources.TryGetValue(id, out var resource)) return;
+        if (!_resources.TryGetValue(id, out var resource)) return;
         report.Unsafe(resource.At,
             $"{vm.Name}: Proxmox VE's HA also manages it, and only one HA manager may: run ha-manager remove {id}");
         if (resource.Keys.GetValueOrDefault("state") is ("stopped" or "disabled") and var state)
             report.Unsafe(resource.At,
                 $"{vm.Name} was kept off (state {state}), and ActorHa starts it: remove it from the configuration to keep it off");
         vm.MaxRestarts = Numbers.Whole(resource.Keys.GetValueOrDefault("max_restart"), 0, 1000) ?? vm.MaxRestarts;
-        var place = rules.GetValueOrDefault(id) ?? groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
+        var place = _rules.GetValueOrDefault(id) ?? _groups.GetValueOrDefault(resource.Keys.GetValueOrDefault("group", ""));
         if (place is null) return;
         vm.Placement = Place(place, home, draft);
         report.TakenOver(place.At, $"{vm.Name} may run on {string.Join(", then ", vm.Placement.Hosts ?? [])}, as {place.Id} says");
-        if (resource.Keys.GetValueOrDefault("failback") != "0" && !place.Is("nofailback")) failingBack.Add((vm, place));
+        if (resource.Keys.GetValueOrDefault("failback") != "0" && !place.Is("nofailback")) _failingBack.Add((vm, place));
     }
 
-    /// <summary>Takes over what needs all virtual machines, and what binds them to a host, to be known.</summary>
+    /// <summary>Imports affinity rules and failback. Call it after all VMs and their host dependencies have been read.</summary>
     public void Finish(Draft draft)
     {
-        affinity.Apply(draft);
-        foreach (var (vm, place) in failingBack)
+        _affinity.Apply(draft);
+        foreach (var (vm, place) in _failingBack)
         {
-            if (vm.Placement is not { Failover: true, Hosts: [var first, _, ..] hosts } || members[place] is not [_, ..] named) continue;
+            if (vm.Placement is not { Failover: true, Hosts: [var first, _, ..] hosts } || _members[place] is not [_, ..] named) continue;
             var highest = named.Max(m => m.Priority);
             var best = named.Count(m => m.Priority == highest);
             if (best == 1)
@@ -103,20 +103,20 @@ internal sealed class ProxmoxHa(ImportReport report)
     private void ReadRule(SectionEntry rule)
     {
         if (rule.Is("disable")) report.LeftOut(rule.At, $"the rule {rule.Id}, which is disabled");
-        else if (rule.Kind == "resource-affinity") affinity.Add(rule);
+        else if (rule.Kind == "resource-affinity") _affinity.Add(rule);
         else if (rule.Kind != "node-affinity") report.LeftOut(rule.At, $"the rule {rule.Id}: its type {rule.Kind} is not known");
         else if (rule.Keys.GetValueOrDefault("affinity", "positive") is not ("positive" or "negative"))
             report.LeftOut(rule.At, $"the rule {rule.Id}: its affinity is neither positive nor negative");
         else
         {
-            foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", ""))) rules[resource] = rule;
+            foreach (var resource in SectionConfig.Words(rule.Keys.GetValueOrDefault("resources", ""))) _rules[resource] = rule;
         }
     }
 
-    /// <summary>Here the higher number is preferred; of those with one number the home goes first.</summary>
+    /// <summary>In Proxmox VE the higher priority is preferred. Among equal hosts, the VM's present node comes first.</summary>
     private Placement Place(SectionEntry place, string? home, Draft draft)
     {
-        if (!members.TryGetValue(place, out var hosts)) members[place] = hosts = Members(place, draft);
+        if (!_members.TryGetValue(place, out var hosts)) _members[place] = hosts = Members(place, draft);
         var preferred = hosts.OrderByDescending(m => m.Priority).ThenByDescending(m => m.Host == home).Select(m => m.Host).ToList();
         return place.Is("restricted") || place.Is("strict") ? Placement.Only(preferred) : Placement.Rather(preferred, draft);
     }
@@ -136,7 +136,7 @@ internal sealed class ProxmoxHa(ImportReport report)
             hosts.Add((host.Name, Numbers.Whole(parts.ElementAtOrDefault(1)) ?? 0));
         }
         if (place.Keys.GetValueOrDefault("affinity") != "negative") return hosts;
-        // It lists the nodes to avoid.
+        // A negative rule lists the nodes to avoid.
         return [.. draft.Hosts.Select(host => host.Name).Except(hosts.Select(m => m.Host)).Select(host => (host, 0))];
     }
 }

@@ -5,27 +5,26 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// Guests of Proxmox VE. Their configuration stays there; here stands their number, and what ActorHa must know to place them.
+/// Imports guests of Proxmox VE. Their configuration stays there; ActorHa stores only the ID and what it needs for placement.
 /// </summary>
 internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Draft draft)
 {
-    private readonly ProxmoxStorages storages = new();
-    private readonly ProxmoxHa ha = new(report);
-    private readonly Dictionary<string, VmDraft> named = draft.VmsOf("proxmox");
-    private readonly Dictionary<string, string> met = new(StringComparer.Ordinal);
-    private readonly HashSet<VmDraft> replaced = new(ReferenceEqualityComparer.Instance);
-    private readonly ProxmoxStartup startup = new(report);
+    private readonly ProxmoxStorages _storages = new();
+    private readonly ProxmoxHa _ha = new(report);
+    private readonly Dictionary<string, VmDraft> _named = draft.VmsOf("proxmox");
+    private readonly Dictionary<string, string> _met = new(StringComparer.Ordinal);
+    private readonly HashSet<VmDraft> _replaced = new(ReferenceEqualityComparer.Instance);
+    private readonly ProxmoxStartup _startup = new(report);
 
     /// <summary>A node that only votes: it becomes no host, and its VMs are left out.</summary>
     public string? Witness { get; init; }
 
-    /// <summary>Reads them all.</summary>
-    /// <exception cref="HoconException">One of them cannot be read.</exception>
+    /// <exception cref="HoconException">A file cannot be read.</exception>
     public void Read(ProxmoxFiles files)
     {
-        foreach (var path in files.Storages) storages.Read(reader.Read(path));
-        foreach (var path in files.Replications) storages.ReadReplications(reader.Read(path));
-        foreach (var path in files.Ha) ha.Read(reader.Read(path));
+        foreach (var path in files.Storages) _storages.Read(reader.Read(path));
+        foreach (var path in files.Replications) _storages.ReadReplications(reader.Read(path));
+        foreach (var path in files.Ha) _ha.Read(reader.Read(path));
         var corosync = files.Corosync is { } conf ? new CorosyncConf(reader.Read(conf)) : null;
         if (corosync is { Name: { } name }) ReadName(name, corosync.NameAt);
         if (corosync is { NeedsBothNodes: true })
@@ -41,9 +40,9 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         }
         if (corosync is not null) ReadLinks(corosync, new(files.Corosync!, 1, 1));
         foreach (var vm in files.Vms) ReadVm(vm);
-        draft.Vms.RemoveAll(replaced.Contains);
-        startup.Apply();
-        ha.Finish(draft);
+        draft.Vms.RemoveAll(_replaced.Contains);
+        _startup.Apply();
+        _ha.Finish(draft);
     }
 
     private bool IsWitness(string? node) => node is not null && node.Equals(Witness, StringComparison.OrdinalIgnoreCase);
@@ -87,9 +86,9 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         var file = reader.Read(from.Path);
         var config = new ProxmoxConfig(file, report);
         var name = config[config.Kind.NameKey];
-        if (!met.TryAdd(from.Vmid, from.Path))
+        if (!_met.TryAdd(from.Vmid, from.Path))
         {
-            report.LeftOut(file.Start, $"{from.Vmid} was read before, from {met[from.Vmid]}");
+            report.LeftOut(file.Start, $"{from.Vmid} was read before, from {_met[from.Vmid]}");
             return;
         }
         if (config["template"] is "1")
@@ -112,9 +111,9 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         if (home is not null && vm.Placement == Placement.Anywhere)
             vm.Placement = Placement.Rather([home], draft);
         ReadMemory(config, vm);
-        ha.Judge(config.Kind.ResourceOf(from.Vmid), vm, home, draft);
-        var replication = new ProxmoxReplication(storages, from);
-        var ties = new ProxmoxNodeDependencies(config, storages, from.Vmid, draft, replication);
+        _ha.Judge(config.Kind.ResourceOf(from.Vmid), vm, home, draft);
+        var replication = new ProxmoxReplication(_storages, from);
+        var ties = new ProxmoxNodeDependencies(config, _storages, from.Vmid, draft, replication);
         Bind(ties, vm, home);
         draft.HasClearableMmp |= ties.HasClearableMmp && vm.Placement.Failover;
         replication.Propose(vm, ties, report);
@@ -124,14 +123,14 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
 
     private VmDraft NewVm(ProxmoxKind kind, string vmid, string? name)
     {
-        // A cluster.conf may have named it, by its number alone: what that says of hosts and restarts stays.
-        var known = named.GetValueOrDefault(vmid);
+        // If a cluster.conf has named this ID already, its placement and restart limits are kept.
+        var known = _named.GetValueOrDefault(vmid);
         var called = name is null && known is not null ? known.Name : draft.VmNames.For(name ?? $"vm-{vmid}");
         var vm = new VmDraft(called, kind.Driver) { Source = vmid, Definition = vmid };
         if (known is not null)
         {
             (vm.Placement, vm.MaxRestarts, vm.SteadyAfter) = (known.Placement, known.MaxRestarts, known.SteadyAfter);
-            replaced.Add(known);
+            _replaced.Add(known);
         }
         draft.Vms.Add(vm);
         return vm;
@@ -144,7 +143,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         vm.MemoryMb = config.Kind.HostMemoryMb(Math.Max(now, next));
     }
 
-    /// <summary>What the balloon takes the guest may ask back: planned with is all of it.</summary>
+    /// <summary>Parses the full memory size. Ballooning is ignored, because the guest may ask for all of its memory back.</summary>
     private static int Mebibytes(string memory, Origin at)
     {
         var (first, others) = ProxmoxConfig.Parts(memory);
@@ -165,7 +164,7 @@ internal sealed class ProxmoxImport(SourceReader reader, ImportReport report, Dr
         report.Changed(config.AtOf("onboot"), config["onboot"] is "1"
             ? $"{vm.Name}: ActorHa starts it, not its host at boot: onboot is set to 0 while the VM is managed, and restored afterwards"
             : $"{vm.Name} was not started with its host; ActorHa will start it unless you run actorha vm stop {vm.Name}");
-        if (config["startup"] is { } order) startup.Read(order, config.AtOf("startup"), vm);
+        if (config["startup"] is { } order) _startup.Read(order, config.AtOf("startup"), vm);
     }
 
     private void ReadState(ProxmoxConfig config, string vmid, VmDraft vm)

@@ -6,15 +6,15 @@ namespace ActorHa.Import;
 /// <summary>The resources of its node that a Proxmox VE VM depends on.</summary>
 internal sealed class ProxmoxNodeDependencies
 {
-    private readonly ProxmoxStorages storages;
-    private readonly string vmid;
-    private readonly Draft draft;
-    private readonly ProxmoxReplication replication;
+    private readonly ProxmoxStorages _storages;
+    private readonly string _vmid;
+    private readonly Draft _draft;
+    private readonly ProxmoxReplication _replication;
 
     public ProxmoxNodeDependencies(
         ProxmoxConfig config, ProxmoxStorages storages, string vmid, Draft draft, ProxmoxReplication replication)
     {
-        (this.storages, this.vmid, this.draft, this.replication) = (storages, vmid, draft, replication);
+        (_storages, _vmid, _draft, _replication) = (storages, vmid, draft, replication);
         foreach (var (key, value, at) in config.Numbered("ide", "sata", "scsi", "virtio", "efidisk", "tpmstate")) Disk(key, value, at);
         foreach (var (key, value, at) in config.Named("rootfs").Concat(config.Numbered("mp")))
         {
@@ -35,10 +35,10 @@ internal sealed class ProxmoxNodeDependencies
             foreach (var snippet in ProxmoxConfig.Parts(value).Others.Values) Snippet(key, snippet, at);
     }
 
-    /// <summary>What keeps it from starting on another host.</summary>
+    /// <summary>The reasons why the guest cannot start on another host.</summary>
     public List<string> Bonds { get; } = [];
 
-    /// <summary>What a person must look at, with its place.</summary>
+    /// <summary>Warnings for the operator, each with its position in the source file.</summary>
     public List<(Origin At, string Text)> Dangers { get; } = [];
 
     /// <summary>Whether a job copies any of its disks to another node.</summary>
@@ -53,7 +53,7 @@ internal sealed class ProxmoxNodeDependencies
     /// <summary>Whether a container's volume is a file or a logical volume on shared storage.</summary>
     private bool IsSharedImage(string volume)
     {
-        if (storages.Find(volume.Split(':')[0]) is not { IsShared: true } storage) return false;
+        if (_storages.Find(volume.Split(':')[0]) is not { IsShared: true } storage) return false;
         return storage.VolumeGroup is not null || (storage.HasFiles && volume.EndsWith(".raw", StringComparison.Ordinal));
     }
 
@@ -74,27 +74,27 @@ internal sealed class ProxmoxNodeDependencies
         var isMedium = others.GetValueOrDefault("media") == "cdrom";
         // Proxmox VE writes a cloud-init drive again at each start, so the host only needs a storage of that name.
         var isCloudInit = Path.GetFileNameWithoutExtension(volume).EndsWith("-cloudinit", StringComparison.Ordinal);
-        switch (storages.IsShared(storage) is { } isShared ? isShared || isCloudInit : (bool?)null)
+        switch (_storages.IsShared(storage) is { } isShared ? isShared || isCloudInit : (bool?)null)
         {
             case true:
                 HasSharedDisks |= !isMedium && !isCloudInit && others.GetValueOrDefault("ro") != "1";
-                if (storages.NodesOf(storage) is { Count: > 0 } nodes && LackIt(nodes) is { Length: > 0 } without)
+                if (_storages.NodesOf(storage) is { Count: > 0 } nodes && HostsNotAmong(nodes) is { Length: > 0 } without)
                     Dangers.Add((at, $"{key} is on {storage}, which storage.cfg does not give to {without}: it cannot start there"));
                 if (others.GetValueOrDefault("cache") is "writeback" or "unsafe" or "writethrough")
                     Dangers.Add((at, $"{key} has cache={others["cache"]}: after a failover the new host may read stale cached data"));
                 return;
             case false when isMedium:
                 var drive = key.Split(' ')[^1];
-                Dangers.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {vmid} --{drive} none,media=cdrom"));
+                Dangers.Add((at, $"{key} holds {volume}, so only one host can start it: qm set {_vmid} --{drive} none,media=cdrom"));
                 return;
-            case false when replication.Sends(value, storage):
+            case false when _replication.Sends(value, storage):
                 HasReplicatedDisks = true;
                 if (ProxmoxVolume.WhyNotMigrated(volume) is { } clone) Dangers.Add((at, $"{key} {clone}"));
                 return;
             case false:
                 Bind(at, $"{key} is on {storage}, which is local to one host");
                 return;
-            case null when storages.IsGiven:
+            case null when _storages.IsGiven:
                 Dangers.Add((at, $"{key} is on {storage}, and storage.cfg has no {storage}: the VM cannot start on any host"));
                 return;
             default:
@@ -107,13 +107,13 @@ internal sealed class ProxmoxNodeDependencies
     {
         // Our own hook is named only once every host has it.
         if (volume.EndsWith(":snippets/actorha-hook", StringComparison.Ordinal)) return;
-        if (storages.IsShared(volume.Split(':')[0]) == true) return;
+        if (_storages.IsShared(volume.Split(':')[0]) == true) return;
         Dangers.Add((at, $"the snippet {volume} ({key}) must be on each host: the VM does not start where it is missing"));
     }
 
-    /// <summary>The hosts for which a storage is not.</summary>
-    private string LackIt(IReadOnlyList<string> nodes) =>
-        string.Join(", ", draft.Hosts.Except(nodes.Select(draft.FindHost).OfType<HostDraft>()).Select(h => h.Name));
+    /// <summary>The hosts that are not among a storage's nodes.</summary>
+    private string HostsNotAmong(IReadOnlyList<string> nodes) =>
+        string.Join(", ", _draft.Hosts.Except(nodes.Select(_draft.FindHost).OfType<HostDraft>()).Select(h => h.Name));
 
     private void PassedThrough(string key, string value, Origin at)
     {

@@ -3,22 +3,24 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>Proposes the greatest loss for a VM that Proxmox VE replicates. Only the operator can accept it, so it is never set.</summary>
+/// <summary>
+/// Proposes <c>max-data-loss</c> for a VM that Proxmox VE replicates. Only the operator can accept a loss, so the key is never set.
+/// </summary>
 internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile from)
 {
-    private const long LeastMinutes = 5;
+    private const long MinMinutes = 5;
 
-    private readonly List<(ProxmoxJob Job, Origin At)> jobs = storages.JobsOf(from.Vmid, from.Node);
+    private readonly List<(ProxmoxJob Job, Origin At)> _jobs = storages.JobsOf(from.Vmid, from.Node);
 
     /// <summary>Whether a job sends this local drive.</summary>
     public bool Sends(string drive, string storage) =>
-        jobs.Count > 0 && ProxmoxVolume.WhyNotReplicated(from.Vmid, new(drive), storages.Find(storage)) is null;
+        _jobs.Count > 0 && ProxmoxVolume.WhyNotReplicated(from.Vmid, new(drive), storages.Find(storage)) is null;
 
     /// <summary>Goes by the job that runs most often, because a failover takes the newest replica.</summary>
     public void Propose(VmDraft vm, ProxmoxNodeDependencies ties, ImportReport report)
     {
-        if (jobs.Count == 0) return;
-        var (job, at) = jobs.MinBy(each => (!each.Job.IsEnabled, ProxmoxSchedule.LongestGap(each.Job.Schedule) ?? TimeSpan.MaxValue));
+        if (_jobs.Count == 0) return;
+        var (job, at) = _jobs.MinBy(each => (!each.Job.IsEnabled, ProxmoxSchedule.LongestGap(each.Job.Schedule) ?? TimeSpan.MaxValue));
         var copies = $"{vm.Name}: the replication job {job.Id} copies its disks to {job.TargetFrom(from.Node)}";
         if (ties.Bonds.Count > 0 || !ties.HasReplicatedDisks)
         {
@@ -37,6 +39,6 @@ internal sealed class ProxmoxReplication(ProxmoxStorages storages, ProxmoxVmFile
 
     /// <summary>Twice the longest gap, which leaves time for the run itself.</summary>
     private static string BoundFor(ProxmoxJob job) => ProxmoxSchedule.LongestGap(job.Schedule) is { } gap
-        ? Units.Print(TimeSpan.FromMinutes(Math.Max(LeastMinutes, 2 * (long)gap.TotalMinutes)))
+        ? Units.Print(TimeSpan.FromMinutes(Math.Max(MinMinutes, 2 * (long)gap.TotalMinutes)))
         : "DURATION";
 }

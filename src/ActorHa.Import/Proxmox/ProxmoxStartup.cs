@@ -6,9 +6,9 @@ namespace ActorHa.Import;
 internal sealed class ProxmoxStartup(ImportReport report)
 {
     /// <summary>Every VM of a step names every VM of the step before it, so the file would grow with the square of this.</summary>
-    private const int MostAwaited = 16;
+    private const int MaxAwaited = 16;
 
-    private readonly SortedDictionary<int, List<(VmDraft Vm, Origin At)>> steps = [];
+    private readonly SortedDictionary<int, List<(VmDraft Vm, Origin At)>> _steps = [];
 
     /// <summary>Reads one VM's <c>startup</c>.</summary>
     public void Read(string startup, Origin at, VmDraft vm)
@@ -16,7 +16,7 @@ internal sealed class ProxmoxStartup(ImportReport report)
         var (first, others) = ProxmoxConfig.Parts(startup);
         if (Numbers.Whole(first.Length > 0 ? first : others.GetValueOrDefault("order")) is { } order)
         {
-            if (!steps.TryGetValue(order, out var those)) steps[order] = those = [];
+            if (!_steps.TryGetValue(order, out var those)) _steps[order] = those = [];
             those.Add((vm, at));
         }
         if (Numbers.Whole(others.GetValueOrDefault("down"), 1, 3600) is { } down) vm.StopGrace = TimeSpan.FromSeconds(down);
@@ -24,15 +24,15 @@ internal sealed class ProxmoxStartup(ImportReport report)
             report.LeftOut(at, $"up={up} of {vm.Name}: the next one waits until it runs and its probes answer, not for a fixed time");
     }
 
-    /// <summary>The lowest order is started first there, the highest priority here. VMs without an order wait for none.</summary>
+    /// <summary>Gives the VMs with the lowest order the highest priority. A VM without an order waits for no other.</summary>
     public void Apply()
     {
         const int first = 900;
         const int others = 100;
-        var step = Math.Clamp((first - others) / Math.Max(1, steps.Count), 0, 10);
-        var (priority, remaining) = (first, steps.Count);
+        var step = Math.Clamp((first - others) / Math.Max(1, _steps.Count), 0, 10);
+        var (priority, remaining) = (first, _steps.Count);
         List<string> before = [];
-        foreach (var (_, vms) in steps)
+        foreach (var (_, vms) in _steps)
         {
             foreach (var (vm, at) in vms)
             {
@@ -46,7 +46,7 @@ internal sealed class ProxmoxStartup(ImportReport report)
 
     private void Order(VmDraft vm, Origin at, List<string> before)
     {
-        if (before.Count > MostAwaited)
+        if (before.Count > MaxAwaited)
             report.LeftOut(at, $"{vm.Name} does not wait for the {before.Count} VMs before it: name those that it needs in after");
         else if (before.Count > 0)
         {

@@ -3,11 +3,11 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>One entry of Proxmox VE's files of sections.</summary>
+/// <summary>One section of a Proxmox VE file such as storage.cfg.</summary>
 /// <param name="Kind">The word before the colon.</param>
-/// <param name="Id">What stands behind it.</param>
+/// <param name="Id">The text after the colon.</param>
 /// <param name="At">Where it begins.</param>
-/// <param name="Keys">Its indented lines; a key alone says nothing and is set.</param>
+/// <param name="Keys">The indented lines. A key without a value counts as set.</param>
 internal sealed record SectionEntry(string Kind, string Id, Origin At, Dictionary<string, string> Keys)
 {
     /// <summary>A key is set, and not to 0.</summary>
@@ -23,11 +23,11 @@ internal static class SectionConfig
     /// <summary>The words of a value that lists several.</summary>
     public static string[] Words(string list) => ProxmoxValue.List(list);
 
-    /// <exception cref="HoconException">It is no such file.</exception>
+    /// <exception cref="HoconException">The file has another format.</exception>
     public static List<SectionEntry> Read(SourceFile file) => [.. Sections(file).Select(section => Entry(file, section))];
 
     /// <summary>The sections, where each has a kind.</summary>
-    /// <exception cref="HoconException">It is no such file.</exception>
+    /// <exception cref="HoconException">The file has another format.</exception>
     public static IReadOnlyList<ProxmoxSection> Sections(SourceFile file)
     {
         var sections = ProxmoxSection.Read(file.Text);

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace ActorHa.Import;
 
-/// <summary>Numbers as other programs write them.</summary>
+/// <summary>Parses numbers in imported files.</summary>
 internal static class Numbers
 {
-    /// <summary>Digits alone; null for anything else.</summary>
+    /// <summary>Parses a number that has only digits; null for any other text.</summary>
     public static int? Whole(string? text) =>
         int.TryParse(text?.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    /// <summary>The same within bounds.</summary>
+    /// <summary>Parses a number that has only digits; null if it is invalid or out of range.</summary>
     public static int? Whole(string? text, int least, int most) =>
         Whole(text) is { } number && number >= least && number <= most ? number : null;
 }

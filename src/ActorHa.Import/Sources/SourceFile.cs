@@ -2,18 +2,18 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>A file that somebody else's program or a person wrote, as text with plain line ends.</summary>
+/// <summary>A file to import, decoded and with Unix line ends.</summary>
 /// <param name="Name">Its path as it was given.</param>
-/// <param name="Text">All of it.</param>
+/// <param name="Text">The file's content.</param>
 internal sealed record SourceFile(string Name, string Text)
 {
-    /// <summary>Length of one file. A virtual machine's definition has some kilobytes; a thousand of them fit.</summary>
+    /// <summary>The size limit of a file. It allows for a thousand VM definitions of a few kilobytes each.</summary>
     public const int MostBytes = 4 << 20;
 
-    /// <summary>Its first line, for what is said about all of it.</summary>
+    /// <summary>The position for findings about the whole file.</summary>
     public Origin Start => new(Name, 1, 1);
 
-    /// <summary>Reads a file, a pipe too.</summary>
+    /// <summary>Reads a file or a pipe.</summary>
     /// <exception cref="HoconException">It cannot be read, is too long, or is no text.</exception>
     public static SourceFile Read(string path)
     {
@@ -22,7 +22,7 @@ internal sealed record SourceFile(string Name, string Text)
             using var file = PatientFile.OpenRead(path);
             using var bytes = new MemoryStream();
             var part = new byte[16 << 10];
-            // A pipe has no length: only reading tells when it is enough.
+            // A pipe has no length, so the limit is checked while reading.
             for (int read; (read = file.Read(part)) > 0;)
             {
                 bytes.Write(part, 0, read);
@@ -36,7 +36,7 @@ internal sealed record SourceFile(string Name, string Text)
         }
     }
 
-    /// <summary>The text of bytes.</summary>
+    /// <summary>Decodes a file's bytes.</summary>
     public static SourceFile Of(string name, ReadOnlySpan<byte> bytes)
     {
         var text = SourceText.Decode(name, bytes);

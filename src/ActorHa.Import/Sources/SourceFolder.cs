@@ -2,12 +2,12 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Import;
 
-/// <summary>What lies in a folder, in the order of the names.</summary>
+/// <summary>Lists a folder to import, sorted by name.</summary>
 internal static class SourceFolder
 {
     /// <exception cref="HoconException">It cannot be read.</exception>
     public static IReadOnlyList<string> Files(string folder, string pattern = "*") =>
-        // What other systems leave beside a file that they have copied is none: ._mail.xml.
+        // Hidden files are skipped, such as the ._mail.xml that macOS leaves beside a copy.
         Read(folder, () => Directory.EnumerateFiles(folder, pattern).Where(f => !Path.GetFileName(f).StartsWith('.')));
 
     /// <exception cref="HoconException">It cannot be read.</exception>
@@ -17,7 +17,7 @@ internal static class SourceFolder
     {
         try
         {
-            // One more than may be read: the reader says what is wrong then.
+            // One entry over the limit is kept, so that SourceReader reports the excess.
             return [.. list().Take(SourceReader.MostFiles + 1).Order(StringComparer.Ordinal)];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,25 +1,23 @@
 namespace ActorHa.Import;
 
-/// <summary>Reads the files of one import, and no more than could ever become one configuration.</summary>
+/// <summary>Reads the files of one import, and limits their number and total size.</summary>
 internal sealed class SourceReader
 {
-    /// <summary>How many.</summary>
     public const int MostFiles = 10_000;
 
-    /// <summary>Their length together.</summary>
+    /// <summary>The limit for all files together.</summary>
     public const long MostCharacters = 64 << 20;
 
-    private int files;
-    private long characters;
+    private int _files;
+    private long _characters;
 
-    /// <summary>One more file.</summary>
-    /// <exception cref="Hocon.HoconException">It cannot be read, or is one too many.</exception>
+    /// <exception cref="Hocon.HoconException">The file cannot be read, or exceeds a limit.</exception>
     public SourceFile Read(string path)
     {
-        if (++files > MostFiles) throw Refusal.Of(path, $"more than {MostFiles} files", "fewer at once");
+        if (++_files > MostFiles) throw Refusal.Of(path, $"more than {MostFiles} files", "fewer at once");
         var file = SourceFile.Read(path);
-        characters += file.Text.Length;
-        if (characters > MostCharacters)
+        _characters += file.Text.Length;
+        if (_characters > MostCharacters)
             throw Refusal.Of(path, $"more than {MostCharacters >> 20} million characters in all files", "fewer at once");
         return file;
     }

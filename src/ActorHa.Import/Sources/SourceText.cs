@@ -5,24 +5,24 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// Bytes → text: by the mark at the beginning, as UTF-8, as UTF-16 without a mark, or as the XML declaration says. What is none of these is
-/// refused with its place: a guess would change names.
+/// Decodes a file by its byte order mark, as UTF-16 without one, as UTF-8, or by its XML declaration. Any other file is refused, because a
+/// wrong guess would change names.
 /// </summary>
 internal static partial class SourceText
 {
-    /// <summary>An XML declaration stands in the first line and is short.</summary>
+    /// <summary>The number of bytes that are searched for an XML declaration.</summary>
     private const int Head = 200;
 
-    /// <exception cref="HoconException">It is no text that could be read for certain.</exception>
+    /// <exception cref="HoconException">The encoding cannot be determined.</exception>
     public static string Decode(string name, ReadOnlySpan<byte> bytes)
     {
         if (bytes.StartsWith<byte>([0xEF, 0xBB, 0xBF])) bytes = bytes[3..];
         else if (bytes.StartsWith<byte>([0xFF, 0xFE])) return Encoding.Unicode.GetString(bytes[2..]);
         else if (bytes.StartsWith<byte>([0xFE, 0xFF])) return Encoding.BigEndianUnicode.GetString(bytes[2..]);
-        // Every source begins with a letter or a mark of ASCII: half of such a character is empty in UTF-16.
+        // Every source begins with an ASCII character, which has one zero byte in UTF-16.
         else if (bytes is [not 0, 0, ..]) return Encoding.Unicode.GetString(bytes);
         else if (bytes is [0, not 0, ..]) return Encoding.BigEndianUnicode.GetString(bytes);
-        // Whatever is declared: an editor saves as UTF-8 and leaves the declaration, and hardly another text is UTF-8 by accident.
+        // Valid UTF-8 overrides the declaration. Editors convert a file without updating it, and other text is rarely valid UTF-8.
         if (FirstWrong(bytes) is not { } wrong) return Encoding.UTF8.GetString(bytes);
         if (Declared(bytes) is { } declared) return declared.GetString(bytes);
         var before = bytes[..wrong];
@@ -41,7 +41,7 @@ internal static partial class SourceText
         {
             var encoding = CodePagesEncodingProvider.Instance.GetEncoding(declaration.Groups[1].Value)
                 ?? Encoding.GetEncoding(declaration.Groups[1].Value);
-            // The declaration itself was read byte by byte: the text can be neither UTF-8, which it is not, nor UTF-16.
+            // The text is not valid UTF-8, and it is not UTF-16 because the declaration was readable as single bytes.
             return encoding.GetByteCount("<") == 1 && encoding.CodePage != Encoding.UTF8.CodePage ? encoding : null;
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)

@@ -6,16 +6,16 @@ using ActorHa.Hocon;
 namespace ActorHa.Import;
 
 /// <summary>
-/// XML of others. No document type, no entities of its own, nothing is fetched; several elements may stand one after the other, as <c>virsh
-/// dumpxml</c> in a loop writes them. Names count without their namespaces.
+/// Parses imported XML, without DTDs, custom entities or external resources, and ignores namespaces. A file may have several root elements,
+/// as <c>virsh dumpxml</c> in a loop writes them.
 /// </summary>
 internal static partial class XmlSource
 {
-    /// <summary>Elements inside each other: a disk names each of its backing files inside the one before.</summary>
-    private const int MostDepth = 256;
+    /// <summary>The nesting limit. It is high because each backing file of a disk is nested in the previous one.</summary>
+    private const int MaxDepth = 256;
 
-    /// <summary>Attributes of one element.</summary>
-    private const int MostAttributes = 1000;
+    /// <summary>The limit for one element.</summary>
+    private const int MaxAttributes = 1000;
 
     private static readonly XmlReaderSettings Settings = new()
     {
@@ -25,14 +25,14 @@ internal static partial class XmlSource
     };
 
     /// <summary>The outermost elements.</summary>
-    /// <exception cref="HoconException">It is no XML, or says what is not read here.</exception>
+    /// <exception cref="HoconException">The text is not XML, has a DTD, or exceeds a limit.</exception>
     public static IReadOnlyList<XElement> Elements(SourceFile file)
     {
-        // The text is decoded already: what its declaration says of bytes and versions means nothing any more, also below an empty line.
+        // The text is decoded already, so the declaration is blanked out. This also accepts one that follows an empty line.
         var text = Declaration().Replace(file.Text, m => new string([.. m.Value.Select(c => c == '\n' ? c : ' ')]), 1);
         try
         {
-            RefuseTheStrange(file, text);
+            CheckLimits(file, text);
             var elements = new List<XElement>();
             using var reader = XmlReader.Create(new StringReader(text), Settings);
             while (reader.Read())
@@ -52,7 +52,7 @@ internal static partial class XmlSource
     }
 
     /// <summary>The only element of a file, by its name.</summary>
-    /// <exception cref="HoconException">It is another one, or one of several.</exception>
+    /// <exception cref="HoconException">The root has another name, or there are several roots.</exception>
     public static XElement Root(SourceFile file, string name, string what)
     {
         var elements = Elements(file);
@@ -70,15 +70,15 @@ internal static partial class XmlSource
             "give actorha import libvirt the files that its VirtualDomain resources name as config; hosts and fencing are written by hand");
     }
 
-    /// <summary>Where something stands.</summary>
+    /// <summary>A node's position in its file.</summary>
     public static Origin At(this XObject node, SourceFile file) =>
         node is IXmlLineInfo at && at.HasLineInfo() ? new(file.Name, at.LineNumber, at.LinePosition) : file.Start;
 
-    /// <summary>The elements in this one that have a name.</summary>
+    /// <summary>The child elements with this name.</summary>
     public static IEnumerable<XElement> All(this XElement? element, string name) =>
         element?.Elements().Where(e => e.Name.LocalName == name) ?? [];
 
-    /// <summary>The first of them.</summary>
+    /// <summary>The first child element with this name.</summary>
     public static XElement? One(this XElement? element, string name) => element.All(name).FirstOrDefault();
 
     /// <summary>The text of an attribute without the blanks around it; null where it is missing or empty.</summary>
@@ -88,16 +88,16 @@ internal static partial class XmlSource
     /// <summary>The text in an element without the blanks around it; null where it is missing or empty.</summary>
     public static string? Text(this XElement? element) => element?.Value.Trim() is { Length: > 0 } text ? text : null;
 
-    /// <summary>What no program writes, and what would take longer than the file is long.</summary>
-    private static void RefuseTheStrange(SourceFile file, string text)
+    /// <summary>Refuses extreme nesting and attribute counts, for which loading would take more than linear time.</summary>
+    private static void CheckLimits(SourceFile file, string text)
     {
         using var reader = XmlReader.Create(new StringReader(text), Settings);
         while (reader.Read())
         {
-            if (reader.Depth > MostDepth)
-                throw Refusal.Of(Here(file, reader), "an element too deep", $"at most {MostDepth} elements inside each other");
-            if (reader.AttributeCount > MostAttributes)
-                throw Refusal.Of(Here(file, reader), $"{reader.AttributeCount} attributes", $"at most {MostAttributes} for one element");
+            if (reader.Depth > MaxDepth)
+                throw Refusal.Of(Here(file, reader), "an element too deep", $"at most {MaxDepth} elements inside each other");
+            if (reader.AttributeCount > MaxAttributes)
+                throw Refusal.Of(Here(file, reader), $"{reader.AttributeCount} attributes", $"at most {MaxAttributes} for one element");
         }
     }
 
@@ -111,13 +111,11 @@ internal static partial class XmlSource
         if (line.Contains("<!DOCTYPE", StringComparison.OrdinalIgnoreCase))
             return Refusal.Of(at, "a document type (<!DOCTYPE)", "none",
                 "it can expand without limit and read other files; cluster software does not write one");
-        return Refusal.Of(at, $"XML that cannot be read: {Plainly(e)}", "well-formed XML");
+        return Refusal.Of(at, $"XML that cannot be read: {SafeMessage(e)}", "well-formed XML");
     }
 
-    /// <summary>
-    /// The reason without its place, and without what stands in the file: next to a missing quotation mark that may be a password.
-    /// </summary>
-    private static string Plainly(XmlException e)
+    /// <summary>The parser's message without its position and without quoted content, which could be a password.</summary>
+    private static string SafeMessage(XmlException e)
     {
         var reason = Place().Replace(e.Message, "").TrimEnd('.', ' ');
         return reason.Contains("start tag", StringComparison.Ordinal) ? reason : Quotation().Replace(reason, "'…'");
