@@ -8,40 +8,43 @@ namespace ActorHa.Cli;
 /// <summary>The agent gave no usable answer.</summary>
 public sealed class NoAnswerException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>The agent called the request nonsense (400, 404).</summary>
+/// <summary>The request is not valid: the agent has answered with a 4xx status, or the command has refused it itself.</summary>
 public sealed class BadRequestException(string message) : Exception(message);
 
-/// <summary>Questions and commands to the agent on this machine, over its unix socket. Every wait is bounded.</summary>
+/// <summary>Sends requests to the agent on this machine over its Unix socket. Every request has a timeout.</summary>
 /// <param name="socket">Path of the agent's socket.</param>
-/// <param name="patience">Bound of one question, from connect to the last byte.</param>
-public sealed class AgentClient(string socket, TimeSpan patience)
+/// <param name="requestTimeout">The timeout of one request, from connecting to the last byte.</param>
+public sealed class AgentClient(string socket, TimeSpan requestTimeout)
 {
     /// <summary>The default of <c>--timeout</c>.</summary>
     public const int DefaultTimeoutSeconds = 10;
 
-    /// <summary>Quotation marks as two characters, not six: what a configuration may have has room in a request.</summary>
-    private JsonSerializerOptions Short => field ??= new(Json) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    /// <summary>
+    /// Escapes a quotation mark with two characters instead of six, so that the largest configuration fits into a request.
+    /// </summary>
+    private JsonSerializerOptions CompactJson => field ??= new(Json) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private static readonly Uri Agent = new("http://agent"); // the name is not looked up: the socket decides
+    private static readonly Uri Agent = new("http://agent"); // The host name is never resolved.
 
-    /// <summary>Where it listens.</summary>
+    /// <summary>The path of the agent's socket.</summary>
     public string Socket => socket;
 
     /// <summary>How answers are read.</summary>
     public JsonSerializerOptions Json { get; init; } = CliJson.Default;
 
-    /// <summary>Asks.</summary>
+    /// <summary>Sends a query.</summary>
     /// <exception cref="NoAnswerException">No usable answer in time.</exception>
     /// <exception cref="BadRequestException">The agent does not understand.</exception>
     public Task<T> GetAsync<T>(string path, CancellationToken cancel) => AskAsync<T>("GET", path, null, "", cancel);
 
-    /// <summary>Orders.</summary>
+    /// <summary>Sends a command.</summary>
     /// <exception cref="NoAnswerException">No usable answer in time: the order may still take effect.</exception>
     /// <exception cref="BadRequestException">The agent does not understand.</exception>
     public Task<CommandResult> PostAsync<T>(string path, T command, CancellationToken cancel)
     {
-        const string doubt = "; the command may still have been accepted: see actorha history";
-        return AskAsync<CommandResult>("POST", path, JsonSerializer.SerializeToUtf8Bytes(command, Short.For<T>()), doubt, cancel);
+        const string outcomeHint = "; the command may still have been accepted: see actorha history";
+        return AskAsync<CommandResult>(
+            "POST", path, JsonSerializer.SerializeToUtf8Bytes(command, CompactJson.For<T>()), outcomeHint, cancel);
     }
 
     /// <summary>Sends a request that a host carries out, which may take this long.</summary>
@@ -51,31 +54,31 @@ public sealed class AgentClient(string socket, TimeSpan patience)
         new AgentClient(socket, timeout)
             .AskAsync<TAnswer>("POST", path, JsonSerializer.SerializeToUtf8Bytes(request, Json.For<TRequest>()), "", cancel);
 
-    private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string doubt, CancellationToken cancel)
+    private async Task<T> AskAsync<T>(string method, string path, byte[]? json, string outcomeHint, CancellationToken cancel)
     {
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        bound.CancelAfter(patience);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(requestTimeout);
         try
         {
-            using var connection = await ConnectAsync(bound.Token);
-            var (status, body) = await AgentExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, bound.Token);
+            using var connection = await ConnectAsync(deadline.Token);
+            var (status, body) = await AgentExchange.AskAsync(connection, method, new Uri(Agent, path).PathAndQuery, json, deadline.Token);
             if (status is >= 200 and < 300)
                 return JsonSerializer.Deserialize(body.Span, Json.For<T>()) ?? throw new JsonException("null");
             var text = Terminal.Plain(Problem(status, body));
             if (status is >= 400 and < 500) throw new BadRequestException(text);
-            throw new NoAnswerException($"the agent cannot answer: {text}{doubt}");
+            throw new NoAnswerException($"the agent cannot answer: {text}{outcomeHint}");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new NoAnswerException($"the agent did not answer within {patience.TotalSeconds:0.##} s{doubt}");
+            throw new NoAnswerException($"the agent did not answer within {requestTimeout.TotalSeconds:0.##} s{outcomeHint}");
         }
         catch (IOException e)
         {
-            throw new NoAnswerException($"the connection to the agent was lost: {e.Message}{doubt}", e);
+            throw new NoAnswerException($"the connection to the agent was lost: {e.Message}{outcomeHint}", e);
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            throw new NoAnswerException($"the agent's answer cannot be read (another version?): {e.Message}{doubt}", e);
+            throw new NoAnswerException($"the agent's answer cannot be read (another version?): {e.Message}{outcomeHint}", e);
         }
     }
 
@@ -87,7 +90,7 @@ public sealed class AgentClient(string socket, TimeSpan patience)
         }
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
-            // No problem of ours in the body: the status alone must do.
+            // The body is not an ApiProblem, so only the status is reported.
         }
         return $"HTTP status {status}";
     }

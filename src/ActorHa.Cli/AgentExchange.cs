@@ -5,16 +5,16 @@ using System.Text;
 namespace ActorHa.Cli;
 
 /// <summary>
-/// One question and its answer, HTTP/1.1 on a connection of its own. The framework's client needs 80 ms of a processor for its first
-/// question, a third of what a whole command takes.
+/// A minimal HTTP/1.1 client for one request per connection. HttpClient needs 80 ms of CPU time for its first request, which is a third of
+/// what a whole command takes.
 /// </summary>
 internal static class AgentExchange
 {
-    private const int MostBytes = 64 << 20;
+    private const int MaxBytes = 64 << 20;
     private static readonly byte[] LineEnd = "\r\n"u8.ToArray();
     private static readonly byte[] HeadEnd = "\r\n\r\n"u8.ToArray();
 
-    /// <summary>Asks, and reads to the end.</summary>
+    /// <summary>Sends a request, and reads the whole response.</summary>
     /// <param name="agent">A fresh connection.</param>
     /// <param name="method">GET or POST.</param>
     /// <param name="path">Path and query, escaped.</param>
@@ -43,14 +43,14 @@ internal static class AgentExchange
         while (bytes.Length > 0) bytes = bytes[await agent.SendAsync(bytes, cancel)..];
     }
 
-    /// <summary>The agent closes the connection behind its answer.</summary>
+    /// <summary>Reads until the agent closes the connection, which it does after its response.</summary>
     private static async Task<ReadOnlyMemory<byte>> AllAsync(Socket agent, CancellationToken cancel)
     {
         var (all, length) = (new byte[32 << 10], 0);
         while (await agent.ReceiveAsync(all.AsMemory(length), cancel) is > 0 and var more)
         {
             length += more;
-            if (length > MostBytes) throw new IOException($"its answer is longer than {MostBytes} bytes");
+            if (length > MaxBytes) throw new IOException($"its answer is longer than {MaxBytes} bytes");
             if (length == all.Length) Array.Resize(ref all, length * 2);
         }
         return all.AsMemory(0, length);
@@ -71,7 +71,7 @@ internal static class AgentExchange
     private static string? Header(string[] lines, string name) =>
         Array.Find(lines, l => l.StartsWith($"{name}:", StringComparison.OrdinalIgnoreCase))?[(name.Length + 1)..].Trim();
 
-    /// <summary>RFC 9112, section 7.1: each piece behind its length, the last one has none.</summary>
+    /// <summary>Decodes a chunked body (RFC 9112, section 7.1).</summary>
     private static ReadOnlyMemory<byte> Joined(ReadOnlyMemory<byte> pieces)
     {
         using var body = new MemoryStream();

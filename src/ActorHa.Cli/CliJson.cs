@@ -26,7 +26,7 @@ public static class CliJson
     public static JsonTypeInfo<T> For<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 }
 
-/// <summary>The types that these contain are included.</summary>
+/// <summary>Generated JSON metadata for the messages of the native program, including the types that they contain.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(StatusDto))]
 [JsonSerializable(typeof(SiteDto))]

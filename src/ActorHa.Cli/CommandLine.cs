@@ -8,28 +8,29 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli;
 
-/// <summary>The words of <c>actorha</c>: which commands there are, and how every failure becomes an exit code.</summary>
+/// <summary>Defines the commands of <c>actorha</c>, and turns every failure into an exit code.</summary>
 public sealed class CommandLine
 {
     private const int BrokenPipe = 32; // EPIPE
     private const string MayBeTaken = "a command may still have been accepted";
 
     /// <summary>
-    /// An interrupted command has said by then what it has to; what cannot be interrupted (a pipe that says nothing) is left.
+    /// The time that a command gets after Ctrl-C to print its last message. A command that is blocked, as on a silent pipe, is then
+    /// abandoned.
     /// </summary>
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan InterruptGrace = TimeSpan.FromSeconds(0.5);
 
-    private readonly Terminal terminal;
-    private readonly RootCommand root = new($"""
+    private readonly Terminal _terminal;
+    private readonly RootCommand _root = new($"""
         Inspect and operate an ActorHa high-availability cluster through the agent on this machine.
 
         {ExitCodes.Help}
         """);
 
-    private readonly Option<string?> socket = FileArguments.Option(
+    private readonly Option<string?> _socket = FileArguments.Option(
         "--socket", "PATH", $"Socket of the agent (default: ACTORHA_SOCKET, else {ApiContract.DefaultSocket})");
 
-    private readonly Option<string> timeout = new("--timeout")
+    private readonly Option<string> _timeout = new("--timeout")
     {
         Description = "Timeout for each request to the agent",
         HelpName = "DURATION",
@@ -40,60 +41,61 @@ public sealed class CommandLine
     /// <param name="terminal">Where results go and answers come from.</param>
     public CommandLine(Terminal terminal)
     {
-        this.terminal = terminal;
-        CheckDuration(timeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1));
-        socket.Recursive = true;
-        root.Options.Add(socket);
-        root.Options.Add(timeout);
-        root.Subcommands.Add(Status());
-        root.Subcommands.Add(Alarm());
-        root.Subcommands.Add(Protection());
-        root.Subcommands.Add(ForecastCommand.Make(Act));
-        foreach (var command in ObserveCommands.Make(Act)) root.Subcommands.Add(command);
-        root.Subcommands.Add(HistoryOptions.Make(Act, terminal.Clock));
-        root.Subcommands.Add(ConfigCommands.Make(Act));
-        root.Subcommands.Add(BackupCommand.Make(Act));
-        root.Subcommands.Add(VmCommands.Make(Act, For("Resume them after this time (default: 1h)")));
-        root.Subcommands.Add(ReplicaCommands.Make(Act));
-        root.Subcommands.Add(Maintenance());
-        root.Subcommands.Add(StandbyCommands.Make(Act));
-        root.Subcommands.Add(ClusterCommands.Make(Act, For("Start again after this time, even if no host has rebooted: 30m, 2h")));
-        root.Subcommands.Add(Power());
-        root.Subcommands.Add(Fence());
-        root.Subcommands.Add(Journal());
-        root.Subcommands.Add(Host());
-        root.Subcommands.Add(Notify());
-        root.Subcommands.Add(DashboardCommands.Make(Act));
-        root.Subcommands.Add(ImportCommands.Make(Act));
-        root.Subcommands.Add(HookCommands.Make(Act));
+        _terminal = terminal;
+        CheckDuration(_timeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1));
+        _socket.Recursive = true;
+        _root.Options.Add(_socket);
+        _root.Options.Add(_timeout);
+        _root.Subcommands.Add(Status());
+        _root.Subcommands.Add(Alarm());
+        _root.Subcommands.Add(Protection());
+        _root.Subcommands.Add(ForecastCommand.Make(Act));
+        foreach (var command in ObserveCommands.Make(Act)) _root.Subcommands.Add(command);
+        _root.Subcommands.Add(HistoryOptions.Make(Act, terminal.Clock));
+        _root.Subcommands.Add(ConfigCommands.Make(Act));
+        _root.Subcommands.Add(BackupCommand.Make(Act));
+        _root.Subcommands.Add(VmCommands.Make(Act, For("Resume them after this time (default: 1h)")));
+        _root.Subcommands.Add(ReplicaCommands.Make(Act));
+        _root.Subcommands.Add(Maintenance());
+        _root.Subcommands.Add(StandbyCommands.Make(Act));
+        _root.Subcommands.Add(ClusterCommands.Make(Act, For("Start again after this time, even if no host has rebooted: 30m, 2h")));
+        _root.Subcommands.Add(Power());
+        _root.Subcommands.Add(Fence());
+        _root.Subcommands.Add(Journal());
+        _root.Subcommands.Add(Host());
+        _root.Subcommands.Add(Notify());
+        _root.Subcommands.Add(DashboardCommands.Make(Act));
+        _root.Subcommands.Add(ImportCommands.Make(Act));
+        _root.Subcommands.Add(HookCommands.Make(Act));
         var setup = new Setup.SetupCommands(Act);
         foreach (var command in new[] { setup.Init(), setup.Join(), setup.Member(), setup.Secrets(), setup.Watchdog() })
-            root.Subcommands.Add(command);
-        root.Subcommands.Add(Doctor.DoctorCommand.Make(Act));
-        root.Subcommands.Add(new SelfTestCommand().Make(Act));
+            _root.Subcommands.Add(command);
+        _root.Subcommands.Add(Doctor.DoctorCommand.Make(Act));
+        _root.Subcommands.Add(new SelfTestCommand().Make(Act));
     }
 
     /// <summary>Runs one command line and gives the exit code.</summary>
     public async Task<int> RunAsync(IReadOnlyList<string> args, CancellationToken cancel = default)
     {
-        if (args is [ManPage.Directive]) return ManPage.Write(root, terminal.Out);
-        // What people try first where a program has commands.
+        if (args is [ManPage.Directive]) return ManPage.Write(_root, _terminal.Out);
+        // People often try "help COMMAND" first.
         if (args is ["help", ..]) args = [.. args.Skip(1), "--help"];
-        var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = _root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
-            var meant = Misspelt.Explain(parsed, root);
+            var meant = Misspelt.Explain(parsed, _root);
             foreach (var why in meant is null ? parsed.Errors.Select(e => e.Message) : [meant])
-                await terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}");
-            await terminal.Error.WriteLineAsync("actorha: run with --help for usage");
+                await _terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(why)}");
+            await _terminal.Error.WriteLineAsync("actorha: run with --help for usage");
             return ExitCodes.Bad;
         }
         var how = new InvocationConfiguration
         {
-            Output = terminal.Out,
-            Error = terminal.Error,
+            Output = _terminal.Out,
+            Error = _terminal.Error,
             EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = parsed.CommandResult.Command.Name == SelfTestCommand.Name ? SelfTestCommand.CleanUpTime : LastWords,
+            ProcessTerminationTimeout =
+                parsed.CommandResult.Command.Name == SelfTestCommand.Name ? SelfTestCommand.CleanUpTime : InterruptGrace,
         };
         try
         {
@@ -101,7 +103,7 @@ public sealed class CommandLine
         }
         catch (Exception e)
         {
-            return await FailAsync(terminal, e);
+            return await FailAsync(_terminal, e);
         }
     }
 
@@ -149,8 +151,11 @@ public sealed class CommandLine
         var on = new Command("on", "Begin maintenance: nothing is started, stopped or fenced") { length };
         var off = new Command("off", "End maintenance");
         Act(on, (call, parsed) => call.SendAsync(ApiContract.Maintenance,
-            new MaintenanceCommand(true, parsed.GetValue(length) is { } text && Units.TryDuration(text, out var d) ? (long)d.TotalSeconds : null, terminal.Operator)));
-        Act(off, (call, _) => call.SendAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, terminal.Operator)));
+            new MaintenanceCommand(
+                true,
+                parsed.GetValue(length) is { } text && Units.TryDuration(text, out var d) ? (long)d.TotalSeconds : null,
+                _terminal.Operator)));
+        Act(off, (call, _) => call.SendAsync(ApiContract.Maintenance, new MaintenanceCommand(false, null, _terminal.Operator)));
         return new("maintenance", "Suspend automatic actions in the whole cluster") { on, off };
     }
 
@@ -173,7 +178,7 @@ public sealed class CommandLine
                 var name = parsed.GetRequiredValue(host);
                 var question = action == PowerAction.Off ? $"Cut the power of {name}, and everything running on it?" : $"Switch {name} on?";
                 if (!parsed.GetValue(yes) && action == PowerAction.Off) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
-                var order = new PowerCommand(name, action, terminal.Operator, action == PowerAction.Off && parsed.GetValue(force));
+                var order = new PowerCommand(name, action, _terminal.Operator, action == PowerAction.Off && parsed.GetValue(force));
                 if (!parsed.GetValue(yes) && await call.ConfirmAsync(ApiContract.Power, order, question) is { } end) return end;
                 return await call.SendAsync(ApiContract.Power, order);
             });
@@ -186,7 +191,8 @@ public sealed class CommandLine
     {
         var host = new Argument<string>("HOST") { Description = "Host name" };
         var release = new Command("release", "Reset a host's fence count and end its quarantine") { host };
-        Act(release, (call, parsed) => call.SendAsync(ApiContract.HostRelease, new HostReleaseCommand(parsed.GetRequiredValue(host), terminal.Operator)));
+        Act(release, (call, parsed) =>
+            call.SendAsync(ApiContract.HostRelease, new HostReleaseCommand(parsed.GetRequiredValue(host), _terminal.Operator)));
         var evacuate = new Command("evacuate", "Run by systemd at shutdown: with shutdown = migrate, wait until this host's VMs have left");
         Act(evacuate, (call, _) => EvacuateCommands.RunAsync(call));
         return new("host", "Manage hosts") { release, evacuate };
@@ -214,7 +220,7 @@ public sealed class CommandLine
                 : $"Cut the power of {name} and switch it on again?";
             if (!parsed.GetValue(yes)) await Guests.GuestList.WarnOfUnmanagedAsync(call, name);
             var path = parsed.GetValue(watchdog) ? ApiContract.WatchdogDrill : ApiContract.FenceDrill;
-            var order = new FenceDrillCommand(name, terminal.Operator) { Force = parsed.GetValue(force) };
+            var order = new FenceDrillCommand(name, _terminal.Operator) { Force = parsed.GetValue(force) };
             if (!parsed.GetValue(yes) && await call.ConfirmAsync(path, order, question) is { } end) return end;
             return await FenceDrillCommands.RunAsync(call, path, order);
         });
@@ -228,7 +234,7 @@ public sealed class CommandLine
     private Command Notify()
     {
         var test = new Command("test", "Send a test notification from this member to every channel in cluster.notify");
-        Act(test, (call, _) => call.SendAsync(ApiContract.NotifyTest, new NotifyTestCommand(terminal.Operator)));
+        Act(test, (call, _) => call.SendAsync(ApiContract.NotifyTest, new NotifyTestCommand(_terminal.Operator)));
         return new("notify", "Manage notifications of alarms and failovers") { test };
     }
 
@@ -243,17 +249,19 @@ public sealed class CommandLine
 
     private static void CheckDuration<T>(Option<T> option, TimeSpan least, TimeSpan? most = null) => option.Validators.Add(result =>
     {
-        if (result.Tokens.Count == 1 && (!Units.TryDuration(result.Tokens[0].Value, out var duration) || duration < least || duration > most))
-            result.AddError($"{option.Name}: found {result.Tokens[0].Value}, expected {Units.DurationForm} of at least {Units.Print(least)}{(most is { } m ? $" and at most {m.TotalHours:0}h" : "")}");
+        if (result.Tokens.Count == 1
+            && (!Units.TryDuration(result.Tokens[0].Value, out var duration) || duration < least || duration > most))
+            result.AddError($"{option.Name}: found {result.Tokens[0].Value}, expected {Units.DurationForm} "
+                + $"of at least {Units.Print(least)}{(most is { } m ? $" and at most {m.TotalHours:0}h" : "")}");
     });
 
-    // On a thread of its own: whatever it waits for (a pipe, an answer typed by a person), the first interruption ends it.
+    // The action runs on another thread, so that the first Ctrl-C ends the program even while it blocks on a pipe or a prompt.
     private void Act(Command command, Func<Call, ParseResult, Task<int>> act) => command.SetAction((parsed, cancel) => Task.Run(async () =>
     {
-        var path = parsed.GetValue(socket) ?? terminal.DefaultSocket;
-        Units.TryDuration(parsed.GetRequiredValue(timeout), out var patience);
-        var agent = new AgentClient(path, patience);
-        return await act(new Call(terminal, agent, cancel), parsed);
+        var path = parsed.GetValue(_socket) ?? _terminal.DefaultSocket;
+        Units.TryDuration(parsed.GetRequiredValue(_timeout), out var requestTimeout);
+        var agent = new AgentClient(path, requestTimeout);
+        return await act(new Call(_terminal, agent, cancel), parsed);
     }, CancellationToken.None));
 
     // One place where failures become exit codes.
@@ -264,12 +272,12 @@ public sealed class CommandLine
             NoAnswerException e => (ExitCodes.NoAnswer, e.Message),
             ProcedureException e => (ExitCodes.Refused, Terminal.Plain(e.Message)),
             BadRequestException or InvalidChangeException => (ExitCodes.Bad, failure.Message),
-            IOException { HResult: BrokenPipe } => (ExitCodes.Ok, ""), // head, grep -m1: who reads has seen enough
-            // A full disk, a closed output.
+            IOException { HResult: BrokenPipe } => (ExitCodes.Ok, ""), // The reader, such as head, has seen enough.
+            // The disk is full, or the output is closed.
             IOException or UnauthorizedAccessException => (ExitCodes.NoAnswer,
                 $"the output cannot be written: {failure.Message}; {MayBeTaken}"),
             OperationCanceledException => (ExitCodes.NoAnswer, $"interrupted; {MayBeTaken}"),
-            // An answer that lacks what every agent says: somebody else has that socket, or a version that nobody thought of.
+            // The answer lacks required fields: another program owns the socket, or the agent's version is incompatible.
             _ => (ExitCodes.NoAnswer,
                 $"the agent's answer cannot be understood ({failure.GetType().Name}: {Terminal.Plain(failure.Message)}); {MayBeTaken}"),
         };
@@ -279,7 +287,7 @@ public sealed class CommandLine
         }
         catch (IOException)
         {
-            // Nobody can be told; the code still says it.
+            // The message cannot be printed, but the exit code still reports the failure.
         }
         return code;
     }

@@ -2,7 +2,7 @@ using ActorHa.Import;
 
 namespace ActorHa.Cli;
 
-/// <summary>What the exit code says, for scripts. Also in --help and in docs/operate.md.</summary>
+/// <summary>The command's exit codes. They are also listed in --help and in docs/operate.md.</summary>
 public static class ExitCodes
 {
     /// <summary>Success, or healthy.</summary>

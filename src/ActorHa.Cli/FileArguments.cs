@@ -25,7 +25,7 @@ internal static class FileArguments
         return option;
     }
 
-    /// <summary>The path that a word means: a dash is what comes out of a pipe.</summary>
+    /// <summary>The path for an argument. A dash means standard input.</summary>
     public static string PathOf(string word) => word == "-" && !OperatingSystem.IsWindows() ? "/dev/stdin" : word;
 
     private static T Filled<T>(T argument) where T : Argument

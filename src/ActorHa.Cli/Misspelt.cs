@@ -3,18 +3,18 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Cli;
 
-/// <summary>What a command line that cannot be understood was probably meant to be.</summary>
+/// <summary>Suggests what an invalid command line was meant to be.</summary>
 internal static class Misspelt
 {
-    private const int MostGuesses = 3;
+    private const int MaxGuesses = 3;
 
-    /// <summary>One sentence that helps; null where the parser's own words are well enough.</summary>
+    /// <summary>Returns a hint, or null if the parser's own message is good enough.</summary>
     public static string? Explain(ParseResult parsed, Command root)
     {
         var command = parsed.CommandResult.Command;
         var path = PathTo(root, command) ?? "actorha";
         if (command.Subcommands.Count == 0) return ExplainOption(parsed, root, command, path) ?? ExplainArguments(parsed, command, path);
-        // Whoever prints this has said "actorha" already.
+        // The caller prefixes the message with "actorha".
         var before = command == root ? "" : $"{path}: ";
         if (parsed.UnmatchedTokens.FirstOrDefault(t => !t.StartsWith('-')) is not { } word) return $"{before}expected {Words(command)}";
         if (command.Name == "vm" && word is "remove" or "rm" or "delete" or "destroy" or "undefine" or "rename")
@@ -25,7 +25,7 @@ internal static class Misspelt
         return $"{before}found {word}, expected {Words(command)}";
     }
 
-    /// <summary>One word too few or too many, with the whole line as it should be.</summary>
+    /// <summary>Explains a missing or extra argument, with the command's usage.</summary>
     private static string? ExplainArguments(ParseResult parsed, Command command, string path)
     {
         var whole = $"{path} {string.Join(' ', command.Arguments.Select(Form))}".TrimEnd();
@@ -51,12 +51,12 @@ internal static class Misspelt
             : $"{path} has no {word}: its options are {OneOf(options, " and ")}";
     }
 
-    /// <summary>Commands of that name, or nearly so, wherever they stand: <c>stop</c> is <c>vm stop</c>.</summary>
+    /// <summary>Finds commands with this or a similar name in the whole tree, such as <c>vm stop</c> for <c>stop</c>.</summary>
     private static List<string> Elsewhere(Command root, string word)
     {
         var all = All(root).ToList();
         var name = all.Exists(c => c.Name == word) ? word : NearestName.Of(word, all.Select(c => c.Name));
-        return [.. all.Where(c => c.Name == name).Select(c => PathTo(root, c)!).Take(MostGuesses)];
+        return [.. all.Where(c => c.Name == name).Select(c => PathTo(root, c)!).Take(MaxGuesses)];
     }
 
     private static IEnumerable<Command> All(Command command) => command.Subcommands.SelectMany(c => All(c).Prepend(c));

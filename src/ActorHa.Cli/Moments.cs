@@ -3,10 +3,10 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Cli;
 
-/// <summary>Moments as people write them, in their own time zone: a date, a time, an age.</summary>
+/// <summary>Parses a date, a time or an age from the command line, in the local time zone.</summary>
 internal static class Moments
 {
-    /// <summary>What is understood, for messages.</summary>
+    /// <summary>The accepted forms, for error messages.</summary>
     public const string Form = "a date (2026-01-31), a time (\"2026-01-31 14:00\", 14:00), today, yesterday, or an age (90m, 2h, 3d)";
 
     private const string Day = "yyyy-MM-dd";
@@ -19,10 +19,10 @@ internal static class Moments
     private static readonly string[] Zoned = [.. Times.Select(t => t + "K")];
     private static readonly string[] Clock = ["H:mm", "H:mm:ss"];
 
-    /// <summary>The moment that a text begins at.</summary>
+    /// <summary>The beginning of the period that a text names.</summary>
     public static DateTimeOffset? Since(string text, TimeProvider clock) => Read(text, clock)?.From;
 
-    /// <summary>The moment until which a text reaches: a day ends with its last second.</summary>
+    /// <summary>The end of the period that a text names. A date includes its whole day.</summary>
     public static DateTimeOffset? Until(string text, TimeProvider clock) => Read(text, clock)?.To;
 
     private static (DateTimeOffset From, DateTimeOffset To)? Read(string text, TimeProvider clock)
@@ -41,7 +41,7 @@ internal static class Moments
         return Units.TryDuration(Age(word), out var age) ? Just(now - age) : null;
     }
 
-    /// <summary>journalctl says -2h, people say "2h ago".</summary>
+    /// <summary>Accepts both journalctl's "-2h" and "2h ago".</summary>
     private static string Age(string word)
     {
         if (word.EndsWith(" ago", StringComparison.Ordinal)) word = word[..^4];

@@ -7,55 +7,55 @@ using Spectre.Console;
 
 namespace ActorHa.Cli;
 
-/// <summary>All that a command sees of the world around it besides the agent, so that tests can be that world.</summary>
+/// <summary>A command's environment apart from the agent: streams, variables, clock and machine. Tests replace it.</summary>
 public sealed record Terminal
 {
-    /// <summary>Results.</summary>
+    /// <summary>Standard output.</summary>
     public required TextWriter Out { get; init; }
 
     /// <summary>
-    /// The same where it is a pipe, else null. It fails when nobody reads any more, which the framework's own writer hides: who
-    /// follows would follow for ever.
+    /// Standard output if it is a pipe, otherwise null. Unlike Console.Out, this writer throws when the reader has gone, which ends
+    /// --follow and --watch.
     /// </summary>
     public TextWriter? Pipe { get; init; }
 
-    /// <summary>Complaints.</summary>
+    /// <summary>Standard error.</summary>
     public required TextWriter Error { get; init; }
 
-    /// <summary>Answers of the operator.</summary>
+    /// <summary>Standard input.</summary>
     public required TextReader In { get; init; }
 
-    /// <summary>A person can answer.</summary>
+    /// <summary>Whether the operator can answer questions.</summary>
     public bool InputIsTerminal { get; init; }
 
-    /// <summary>A person looks on; else a pipe or file.</summary>
+    /// <summary>False if the output is a pipe or a file.</summary>
     public bool OutputIsTerminal { get; init; }
 
-    /// <summary>Columns; 80 where nobody looks on.</summary>
+    /// <summary>The width in columns; 80 if the output is redirected.</summary>
     public int Width { get; init; } = 80;
 
     /// <summary>Environment variables.</summary>
     public Func<string, string?> Variable { get; init; } = Environment.GetEnvironmentVariable;
 
-    /// <summary>For ages.</summary>
+    /// <summary>The clock for ages, polling and timeouts.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
-    /// <summary>Colour where a person looks on and did not refuse it (no-color.org).</summary>
+    /// <summary>Whether to use colours: only on a terminal, and not with NO_COLOR (no-color.org).</summary>
     public bool Colours =>
         OutputIsTerminal
         && string.IsNullOrEmpty(Variable("NO_COLOR"))
         && (OperatingSystem.IsWindows() || Variable("TERM") is not (null or "" or "dumb"));
 
-    /// <summary>Who sends the commands: behind sudo, the person and not root.</summary>
+    /// <summary>The user name that is recorded with commands. Under sudo it is the calling user, and not root.</summary>
     public string Operator => new[] { Variable("SUDO_USER"), Variable("USER"), Environment.UserName }.First(n => !string.IsNullOrEmpty(n))!;
 
     /// <summary>The agent's socket, unless <c>--socket</c> names another.</summary>
     public string DefaultSocket => Variable("ACTORHA_SOCKET") is { Length: > 0 } named ? named : ApiContract.DefaultSocket;
 
-    /// <summary>The machine: whose hypervisors are made to ask.</summary>
+    /// <summary>The local machine's files and programs.</summary>
     public Host Host { get; init; } = Host.This;
 
-    /// <summary>How another program calls this one: a portable program is started by its runtime.</summary>
+    /// <summary>The command line that starts this program. For a portable build it begins with dotnet.</summary>
     public IReadOnlyList<string> Program { get; init; } = HookSettings.InstalledCommand();
 
     /// <summary>This process's own terminal.</summary>
@@ -70,10 +70,10 @@ public sealed record Terminal
         Width = Console.IsOutputRedirected ? 80 : WidthOf(Console.WindowWidth),
     };
 
-    /// <summary>Columns to write for what a terminal says; a serial console says 0.</summary>
+    /// <summary>The width to use for a reported terminal width. A serial console reports 0.</summary>
     public static int WidthOf(int columns) => columns <= 0 ? 80 : Math.Clamp(columns, 40, 200);
 
-    /// <summary>The terminal of who follows.</summary>
+    /// <summary>The terminal for a command that prints until it is interrupted; see <see cref="Pipe"/>.</summary>
     public Terminal Following() => Pipe is { } pipe ? this with { Out = pipe } : this;
 
     private static StreamWriter? OpenPipe()
@@ -119,10 +119,10 @@ public sealed record Terminal
         return false;
     }
 
-    /// <summary>A line of others: it must not move the cursor of who reads it, nor turn his text round.</summary>
+    /// <summary>Replaces control characters and direction overrides in a line of untrusted text.</summary>
     public static string Plain(string? text) => PlainText.Of(text);
 
-    /// <summary>Many lines of others: as they are for a program, each for itself plain where a person looks on.</summary>
+    /// <summary>Sanitises each line of untrusted text for a terminal. Redirected output stays unchanged.</summary>
     public string Page(string text) => OutputIsTerminal
         ? string.Join('\n', text.Split('\n').Select(line => string.Join('\t', line.TrimEnd('\r').Split('\t').Select(PlainText.Of))))
         : text;

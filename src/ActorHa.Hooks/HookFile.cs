@@ -1,12 +1,12 @@
 namespace ActorHa.Hooks;
 
-/// <summary>What may be wrong with a hook of ours.</summary>
+/// <summary>Checks an installed hook script.</summary>
 internal static class HookFile
 {
     private static bool IsProgram(string file) =>
         OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.UserExecute);
 
-    /// <summary>Null when nothing is.</summary>
+    /// <summary>The reason why the script does not guard starts; null if it does.</summary>
     internal static string? WhyNot(string file, string text, string? list)
     {
         if (HookScript.ListOf(text) is not { } read) return "its hook is disabled and allows every start";

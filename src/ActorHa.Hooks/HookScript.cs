@@ -2,15 +2,15 @@ using System.Text;
 
 namespace ActorHa.Hooks;
 
-/// <summary>What a hook finds on its host.</summary>
-/// <param name="Driver">Who asks it: <c>libvirt</c> or <c>proxmox</c>.</param>
+/// <summary>The host's settings that are written into a hook script.</summary>
+/// <param name="Driver">The hypervisor that calls the hook: <c>libvirt</c> or <c>proxmox</c>.</param>
 /// <param name="List">Folder with the list of managed VMs (<see cref="ManagedList"/>); empty: it lets every start pass.</param>
 /// <param name="Permits">Folder with the agent's permits to start.</param>
 /// <param name="Socket">Where the agent listens.</param>
-/// <param name="Actorha">The program <c>actorha</c>, and what comes before a command.</param>
+/// <param name="Actorha">The command line that starts <c>actorha</c>.</param>
 public sealed record HookSettings(string Driver, string List, string Permits, string Socket, IReadOnlyList<string> Actorha)
 {
-    /// <summary>Folder with what VMs had for a hook before ours; empty: nowhere.</summary>
+    /// <summary>The folder that records the VMs' previous hookscripts; empty if there is none.</summary>
     public string Earlier { get; init; } = "";
 
     /// <summary>The program <c>actorha</c> that is installed beside this process's own.</summary>
@@ -32,9 +32,9 @@ public static class HookScript
     private const string List = "list='";
     private static readonly string Body = ReadBody();
 
-    /// <summary>Writes it out.</summary>
-    /// <param name="settings">What it finds here.</param>
-    /// <param name="root">The file system that it looks at; empty but in tests.</param>
+    /// <summary>Generates the script.</summary>
+    /// <param name="settings">The host's settings.</param>
+    /// <param name="root">A prefix for system paths, which is empty except in tests.</param>
     public static string Text(HookSettings settings, string root = "")
     {
         var text = new StringBuilder();
@@ -53,9 +53,9 @@ public static class HookScript
         Set("libvirt_run", $"{root}/run/libvirt");
         Set("libvirt_lib", $"{root}/var/lib/libvirt");
         Set("uptime", $"{root}/proc/uptime");
-        // Seconds. After a boot a network port with spanning tree may let nothing pass for 50 of them, and no agent knows anything new.
+        // In seconds. After a boot, spanning tree may block a switch port for 50 s, during which the agent cannot update the list.
         Set("patience", "90");
-        // By a program of the system: a libvirtd that AppArmor confines may execute those, and no runtime that lies elsewhere.
+        // The command is started through env, because AppArmor lets libvirtd execute system programs, but no runtime installed elsewhere.
         text.Append($"actorha() {{ env {string.Join(' ', settings.Actorha.Select(Quoted))} \"$@\"; }}\n");
         return text.Append(Body).ToString();
 
@@ -65,7 +65,7 @@ public static class HookScript
     /// <summary>Whether a file's text is a hook of ours, of any version.</summary>
     public static bool IsOurs(string text) => text.Contains($"\n{Ours}", StringComparison.Ordinal);
 
-    /// <summary>Whether it is one of this version.</summary>
+    /// <summary>Whether a script is the one that this version generates.</summary>
     public static bool IsNew(string text) => text.EndsWith(Body, StringComparison.Ordinal);
 
     /// <summary>The folder with the list that a hook of ours reads; null where it reads none, and lets every start pass.</summary>
@@ -75,7 +75,7 @@ public static class HookScript
         return string.IsNullOrEmpty(value) ? null : value;
     }
 
-    /// <summary>The same hook, but that it lets every start pass.</summary>
+    /// <summary>Returns the script with its list removed, so that it allows every start.</summary>
     public static string Silent(string text) => LineOfList(text) is { } line ? text.Replace($"\n{line}\n", $"\n{List}'\n") : text;
 
     private static string? LineOfList(string text) => text.Split('\n').FirstOrDefault(l => l.StartsWith(List, StringComparison.Ordinal));

@@ -3,18 +3,18 @@ using System.Diagnostics;
 
 namespace ActorHa.Hooks;
 
-/// <summary>The host whose hypervisors are to ask.</summary>
-/// <param name="Root">Its file system; empty = the whole. Another one is for tests.</param>
-/// <param name="Run">Runs a program and waits for its end: null, or why it failed.</param>
+/// <summary>Access to the local machine's files and programs, which tests can replace.</summary>
+/// <param name="Root">A prefix for all paths, which is empty except in tests.</param>
+/// <param name="Run">Runs a program to its end. Returns null on success, and otherwise the reason.</param>
 public sealed record Host(string Root, Func<string, IReadOnlyList<string>, string?> Run)
 {
-    /// <summary>A write to a cluster's file system may stand still for seconds after a death; nothing of ours waits longer.</summary>
+    /// <summary>The limit allows for a write to the cluster file system, which can block for seconds after a node has failed.</summary>
     private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>This machine.</summary>
     public static Host This { get; } = new("", RunProgram);
 
-    /// <summary>A path on it.</summary>
+    /// <summary>Prefixes an absolute path with <see cref="Root"/>.</summary>
     public string At(string path) => Root + path;
 
     private static string? RunProgram(string program, IReadOnlyList<string> arguments)

@@ -1,31 +1,31 @@
 namespace ActorHa.Hooks;
 
-/// <summary>How a hypervisor is made to ask before each start, and how that is taken back. Both may be repeated.</summary>
+/// <summary>Installs and removes the hook with which a hypervisor asks ActorHa before each start. Both operations are idempotent.</summary>
 public interface IHook
 {
-    /// <summary>As <c>driver = …</c> in the configuration names the hypervisor.</summary>
+    /// <summary>The hypervisor's name, as in the configuration's <c>driver</c> key.</summary>
     string Driver { get; }
 
     /// <summary>Whether the host has this hypervisor.</summary>
     bool IsHere { get; }
 
-    /// <summary>Whether it asks. Reads files only; those of a cluster's file system may hang.</summary>
-    /// <param name="list">Where the list of managed VMs lies; null = nobody knows.</param>
+    /// <summary>Inspects the hook. This only reads files, but a cluster file system may block.</summary>
+    /// <param name="list">The folder with the list of managed VMs; null if it is unknown.</param>
     HookState Look(string? list);
 
-    /// <summary>Makes it ask. What is there for others stays, and is called as before.</summary>
-    /// <param name="settings">What the hook finds on this host.</param>
+    /// <summary>Installs the hook. Existing hooks of other programs are still called.</summary>
+    /// <param name="settings">The host's settings for the script.</param>
     /// <param name="without">Other hosts that have no hook yet.</param>
     HookReport On(HookSettings settings, IReadOnlyList<string> without);
 
     /// <summary>
-    /// Where a hypervisor has to be told for each VM: makes those ask that came after it was set, and gives back to those that left the
-    /// cluster what they had. Every host has the hook.
+    /// For a hypervisor that sets hooks per VM, adds the hook to newly managed VMs, and restores the previous setting of released ones.
+    /// Call it only when every host has the hook.
     /// </summary>
     /// <param name="list">Where the list of managed VMs lies.</param>
     HookReport Finish(string list);
 
-    /// <summary>Gives back what was there before. Needs neither agent nor majority.</summary>
+    /// <summary>Restores the state before the installation. This needs neither the agent nor quorum.</summary>
     HookReport Off();
 
     /// <summary>After <see cref="Off"/>: keeps the agent from installing it, until <see cref="On"/>.</summary>
@@ -34,22 +34,22 @@ public interface IHook
     }
 }
 
-/// <summary>All hooks that there are.</summary>
+/// <summary>The registry of the hypervisors' hooks.</summary>
 public static class AllHooks
 {
-    /// <summary>Those for a host.</summary>
+    /// <summary>Creates the hooks for a host.</summary>
     public static IReadOnlyList<IHook> Of(Host host) => [new LibvirtHook(host), new ProxmoxHook(host)];
 }
 
-/// <summary>Whether a hypervisor asks.</summary>
+/// <summary>The state of a hypervisor's hook on one host.</summary>
 /// <param name="Driver">The hypervisor.</param>
 /// <param name="IsInstalled">Its hook is on this host.</param>
-/// <param name="IsOn">It asks for every VM that is managed.</param>
+/// <param name="IsOn">The hook guards every managed VM.</param>
 /// <param name="Vms">Managed VMs that it knows of.</param>
-/// <param name="Detail">Why it does not ask; empty when it does.</param>
+/// <param name="Detail">The reason why the hook is not active; empty if it is.</param>
 public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int Vms, string Detail)
 {
-    /// <summary>VMs have come or left since it was set: <see cref="IHook.Finish"/>.</summary>
+    /// <summary>Whether VMs were added or released, so that <see cref="IHook.Finish"/> has work to do.</summary>
     public bool IsToFinish { get; init; }
 
     /// <summary>An operator has turned it off, so the agent does not install it.</summary>
@@ -59,7 +59,7 @@ public sealed record HookState(string Driver, bool IsInstalled, bool IsOn, int V
     public string? Obstacle { get; init; }
 }
 
-/// <summary>What was done.</summary>
-/// <param name="Done">A line for each.</param>
+/// <summary>The result of installing or removing a hook.</summary>
+/// <param name="Done">A line for each completed step.</param>
 /// <param name="Trouble">What could not be done, and what to do about it.</param>
 public sealed record HookReport(IReadOnlyList<string> Done, IReadOnlyList<string> Trouble);

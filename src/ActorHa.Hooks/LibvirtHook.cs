@@ -1,8 +1,8 @@
 namespace ActorHa.Hooks;
 
 /// <summary>
-/// libvirt asks the hooks in <c>qemu.d</c> one after the other, behind the one that a host may have from before: ours is a file of its own
-/// beside them, and touches none.
+/// Installs the hook as a separate file in <c>qemu.d</c>. libvirt calls those files in turn after the host's own hook, so no existing hook
+/// is changed.
 /// </summary>
 public sealed class LibvirtHook(Host host) : IHook
 {
@@ -57,13 +57,13 @@ public sealed class LibvirtHook(Host host) : IHook
         return new HookReport([$"{_file} was removed: libvirt starts VMs without checking with ActorHa"], []);
     }
 
-    /// <summary>A daemon that found no hook at all when it started looks again only when it is told to.</summary>
+    /// <summary>Sends SIGHUP to libvirt's daemons. A daemon that found no hook at its start does not look again by itself.</summary>
     private IEnumerable<string> Reload()
     {
         foreach (var daemon in Daemons)
         {
             var pid = WholeFile.Read(host.At($"/run/{daemon}.pid"))?.Trim();
-            // One that does not run looks when it starts; its number may be another's by now.
+            // A stopped daemon finds the hook when it starts, and its old process ID may have been reused.
             if (pid is null || WholeFile.Read(host.At($"/proc/{pid}/comm"))?.Trim() != daemon) continue;
             if (host.Run("kill", ["-HUP", pid]) is { } why)
                 yield return $"{daemon} may not have loaded it yet: run systemctl reload {daemon} ({why})";

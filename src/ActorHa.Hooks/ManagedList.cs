@@ -2,34 +2,33 @@ namespace ActorHa.Hooks;
 
 /// <summary>A VM that the cluster manages, as a hypervisor knows it.</summary>
 /// <param name="Driver">The hypervisor.</param>
-/// <param name="Id">What that calls the VM: a domain's name or UUID, a number.</param>
+/// <param name="Id">The VM's name, UUID or number in the hypervisor.</param>
 /// <param name="Vm">Its name in the cluster.</param>
-/// <param name="Owner">Who runs it; empty = nobody.</param>
+/// <param name="Owner">The host that runs the VM; empty if none does.</param>
 /// <param name="Here">This host.</param>
 public sealed record ManagedVm(string Driver, string Id, string Vm, string Owner, string Here)
 {
-    /// <summary>Which guest of its hypervisor it is; null = any under <see cref="Id"/>.</summary>
+    /// <summary>Distinguishes guests that have had the same <see cref="Id"/>. Null matches any of them.</summary>
     public string? Identity { get; init; }
 }
 
 /// <summary>
-/// The VMs that the cluster manages, on a host's own disk: a hook finds them there while no agent runs, and after a boot before one does. A
-/// file for each, DRIVER/ID; that it is there says that the VM is managed, its three lines say whose it is. A fourth has its
-/// identity, where that is known.
+/// The list of managed VMs on a host's own disk, which a hook can read while no agent runs. Each VM has a file DRIVER/ID. Its lines are the
+/// VM's name, its owner, this host's name, and the VM's identity if that is known.
 /// </summary>
-/// <param name="folder">Where it lies.</param>
+/// <param name="folder">The list's folder.</param>
 public sealed class ManagedList(string folder)
 {
-    /// <summary>Its place in a member's state directory.</summary>
+    /// <summary>The list's folder in a member's state directory.</summary>
     public static string FolderIn(string stateDirectory) => Path.Combine(stateDirectory, "hook");
 
     /// <summary>Whether it was written and is still there. A list without VMs exists, too.</summary>
     public bool Exists => Directory.Exists(folder);
 
-    /// <summary>Makes the files say this, and touches none that says it already.</summary>
+    /// <summary>Updates the list. Files that are up to date are not rewritten.</summary>
     /// <param name="vms">All managed VMs.</param>
-    /// <param name="mayGo">Whether a VM that is no longer among them is forgotten.</param>
-    /// <returns>Whether that is all that the files say: no VM stays that is no longer among them.</returns>
+    /// <param name="mayGo">Decides by its name whether a VM that is no longer managed may be removed.</param>
+    /// <returns>False if the file of a VM that is no longer managed was kept.</returns>
     public bool Write(IEnumerable<ManagedVm> vms, Func<string, bool> mayGo)
     {
         Directory.CreateDirectory(folder);
@@ -57,14 +56,14 @@ public sealed class ManagedList(string folder)
         return isAll;
     }
 
-    /// <summary>What a hypervisor calls the VMs that are managed.</summary>
+    /// <summary>The hypervisor's names or IDs of the managed VMs.</summary>
     public IReadOnlyList<string> Ids(string driver) => [.. Files(driver).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal)];
 
     /// <summary>See <see cref="ManagedVm.Identity"/>.</summary>
     public string? IdentityOf(string driver, string id) =>
         WholeFile.Read(Path.Combine(folder, driver, id))?.Split('\n') is [_, _, _, { Length: > 0 } identity, ..] ? identity : null;
 
-    /// <summary>How many VMs of a hypervisor are managed, by a list: one may stand there by its name and by its UUID.</summary>
+    /// <summary>Counts a hypervisor's managed VMs. A VM that is listed by both name and UUID counts once.</summary>
     public static int Count(string? list, string driver) =>
         list is null ? 0 : new ManagedList(list).Files(driver).Select(NameIn).Distinct().Count();
 

@@ -3,8 +3,8 @@ using ActorHa.Configuration.Proxmox;
 namespace ActorHa.Hooks;
 
 /// <summary>
-/// Proxmox VE asks the <c>hookscript</c> that a VM's configuration names, and starts no VM whose script is missing: ours is named only once
-/// every host has the file. What was named before is kept beside the configurations, where every host finds it, and called by ours.
+/// Installs the hook as each managed VM's <c>hookscript</c>. Proxmox VE starts no VM whose script is missing, so the setting is made only
+/// once every host has the file. A VM's previous script is recorded in a note in /etc/pve, and the hook calls it.
 /// </summary>
 public sealed class ProxmoxHook(Host host) : IHook
 {
@@ -13,7 +13,7 @@ public sealed class ProxmoxHook(Host host) : IHook
     /// <summary>A file among the notes. It says that every guest to which ActorHa has given its script has a note.</summary>
     private const string AllNoted = "all-noted";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
     private readonly string _cluster = host.At("/etc/pve");
     private readonly ProxmoxGuests _guests = new(host.At("/etc/pve"));
     private readonly string _earlier = host.At("/etc/pve/actorha/hookscripts");
@@ -69,14 +69,14 @@ public sealed class ProxmoxHook(Host host) : IHook
     {
         var done = new List<string>();
         var trouble = new List<string>();
-        // One that was taken back, and lets every start pass, is no longer asked for.
+        // A hook that was disabled is not added to further VMs.
         if (Place() is not { } place || HookScript.ListOf(WholeFile.Read(FileOn(place))) != list) return new HookReport([], []);
         if (AreNotesIncomplete(list) && CompleteNotes(list) is { } failure)
             return new HookReport([], [$"the guests' own hookscripts cannot be noted: {failure}"]);
         var (come, left) = Changed(list, place);
         foreach (var vm in come)
         {
-            if (MakeAsk(vm, place) is { } why) trouble.Add($"VM {vm} does not use the hook yet: {why}");
+            if (SetHookscript(vm, place) is { } why) trouble.Add($"VM {vm} does not use the hook yet: {why}");
             else done.Add($"VM {vm} now calls {FileOn(place)}");
         }
 
@@ -98,7 +98,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         var trouble = new List<string>();
         foreach (var place in Storages().Where(s => WholeFile.Read(FileOn(s)) is { } text && HookScript.IsOurs(text)))
         {
-            // First what needs nobody: from now on it lets every start pass.
+            // The script is disabled first, because that needs no quorum.
             var file = FileOn(place);
             WholeFile.Write(file, HookScript.Silent(WholeFile.Read(file)!), WholeFile.Program, Path.GetDirectoryName(file)!);
             foreach (var vm in _guests.Here().Where(vm => ScriptOf(vm) == VolumeOn(place)))
@@ -143,9 +143,9 @@ public sealed class ProxmoxHook(Host host) : IHook
             // A node writes its note before it names our script, so the note is looked for second.
             var settings = _guests.OnAnyNode(vm);
             if (!IsOurs(settings.GetValueOrDefault("hookscript", "")) || File.Exists(Path.Combine(_earlier, vm))) continue;
-            if (Keep(vm, $"\n\n{ProxmoxIdentity.Of(settings.GetValueOrDefault)}\n") is { } why) return why;
+            if (WriteNote(vm, $"\n\n{ProxmoxIdentity.Of(settings.GetValueOrDefault)}\n") is { } why) return why;
         }
-        return Keep(AllNoted, "");
+        return WriteNote(AllNoted, "");
     }
 
     /// <summary>What a VM named before our script: empty = nothing, null = not noted.</summary>
@@ -175,11 +175,11 @@ public sealed class ProxmoxHook(Host host) : IHook
         var path = script is null ? "" : PathOf(script);
         if (path is null) return $"its hookscript {script} is on an unknown storage";
         var identity = IdentityOf(vm) is { } known ? $"{known}\n" : "";
-        return Keep(vm, $"{script}\n{path}\n{identity}");
+        return WriteNote(vm, $"{script}\n{path}\n{identity}");
     }
 
-    /// <summary>Names our script in a VM's configuration; null, or why not.</summary>
-    private string? MakeAsk(string vm, ProxmoxStorage place)
+    /// <summary>Sets ActorHa's script as a VM's hookscript. Returns null, or the reason for a failure.</summary>
+    private string? SetHookscript(string vm, ProxmoxStorage place)
     {
         var before = ScriptOf(vm);
         var isItsOwn = before is null || !IsOurs(before);
@@ -193,13 +193,13 @@ public sealed class ProxmoxHook(Host host) : IHook
         var why = string.IsNullOrEmpty(before)
             ? host.Run(_guests.KindOf(vm).Program, ["set", vm, "--delete", "hookscript"])
             : host.Run(_guests.KindOf(vm).Program, ["set", vm, "--hookscript", before]);
-        if ((why ?? Keep(vm, null)) is { } failure) return failure;
+        if ((why ?? WriteNote(vm, null)) is { } failure) return failure;
         var wasTheLast = Directory.Exists(_earlier) && Directory.GetFiles(_earlier).Length == 1;
-        return wasTheLast ? Keep(AllNoted, null) : null;
+        return wasTheLast ? WriteNote(AllNoted, null) : null;
     }
 
-    /// <summary>Keeps what a VM had before, or forgets it. A cluster's file system may stand still: not for ever.</summary>
-    private string? Keep(string vm, string? text)
+    /// <summary>Writes a VM's note, or deletes it if the text is null. The cluster file system may block, so there is a timeout.</summary>
+    private string? WriteNote(string vm, string? text)
     {
         var file = Path.Combine(_earlier, vm);
         if (text is null && !File.Exists(file)) return null;
@@ -216,7 +216,7 @@ public sealed class ProxmoxHook(Host host) : IHook
         });
         try
         {
-            return work.Wait(Patience) ? null : $"{_cluster} has not responded for {Patience.TotalSeconds:0} s";
+            return work.Wait(WriteTimeout) ? null : $"{_cluster} has not responded for {WriteTimeout.TotalSeconds:0} s";
         }
         catch (AggregateException e)
         {
@@ -226,7 +226,9 @@ public sealed class ProxmoxHook(Host host) : IHook
 
     private IReadOnlyList<ProxmoxStorage> Storages() => ProxmoxStorage.Read(WholeFile.Read(Path.Combine(_cluster, "storage.cfg")) ?? "");
 
-    /// <summary>Where our script lies, or is to lie: hosts' own disks before a network's, which may be away when a VM must start.</summary>
+    /// <summary>
+    /// The storage for the script. Local storage is preferred, because network storage may be unavailable when a VM must start.
+    /// </summary>
     private ProxmoxStorage? Place()
     {
         var all = Storages().Where(s => s.Contents.Contains("snippets") && s.Nodes.Count == 0 && !s.IsDisabled).ToList();

@@ -3,20 +3,20 @@ using System.Globalization;
 namespace ActorHa.Hooks;
 
 /// <summary>
-/// Where the agent lays its permits down, and the one that lets everybody start everything: maintenance. In memory: nothing there outlives
-/// a boot.
+/// The files with which the agent lets the hook allow starts, including the permit for all VMs during maintenance. They are on a file
+/// system in memory, so none survives a reboot.
 /// </summary>
 public static class StartPermits
 {
-    /// <summary>Below the folders of running VMs: none of them begins with a dot.</summary>
+    /// <summary>The folder is beside those of running VMs, whose names never begin with a dot.</summary>
     public const string Folder = ".permits";
 
-    /// <summary>Written for maintenance that somebody must end.</summary>
+    /// <summary>The permit's content for maintenance without a time limit.</summary>
     private const string Open = "open";
 
-    /// <summary>Lets everybody start everything.</summary>
+    /// <summary>Allows every start, for maintenance.</summary>
     /// <param name="permits">The folder with the permits.</param>
-    /// <param name="until">When that ends by itself, whoever is there to notice; null = when somebody ends it.</param>
+    /// <param name="until">When the permit expires, even if no agent runs; null for no limit.</param>
     public static void AllowAll(string permits, DateTimeOffset? until)
     {
         var text = until?.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture) ?? Open;
@@ -32,8 +32,8 @@ public static class StartPermits
     }
 
     /// <summary>
-    /// Says that the list of managed VMs has been what the cluster knows since the boot. Until then a VM that is not on it may have come to
-    /// the cluster while this host was away.
+    /// Records that the list of managed VMs has been brought up to date since the boot. Before that, it may lack a VM that was added while
+    /// this host was down.
     /// </summary>
     public static void TrustList(string permits)
     {

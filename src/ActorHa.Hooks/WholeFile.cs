@@ -1,6 +1,6 @@
 namespace ActorHa.Hooks;
 
-/// <summary>Files that others read at any moment: whole or not at all.</summary>
+/// <summary>Reads and atomically replaces the files that a hypervisor or its hook may read at any time.</summary>
 internal static class WholeFile
 {
     internal const UnixFileMode Program =
@@ -9,15 +9,15 @@ internal static class WholeFile
 
     internal const UnixFileMode Private = AtomicFile.Private;
 
-    /// <summary>Writes one.</summary>
+    /// <summary>Replaces a file atomically.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="text">All of it.</param>
-    /// <param name="mode">Who may do what with it.</param>
-    /// <param name="beside">Where it grows, on the same file system: a folder whose files nobody takes for finished ones.</param>
+    /// <param name="text">The file's content.</param>
+    /// <param name="mode">The file's permissions.</param>
+    /// <param name="beside">A folder on the same file system in which the temporary file is not mistaken for a finished one.</param>
     internal static void Write(string path, string text, UnixFileMode mode, string beside) =>
         AtomicFile.Write(path, text, durable: true, mode, Path.Combine(beside, ".actorha.new"));
 
-    /// <summary>Its text; null where there is none.</summary>
+    /// <summary>A file's text; null if the file does not exist.</summary>
     internal static string? Read(string path)
     {
         try

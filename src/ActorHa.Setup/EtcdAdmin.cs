@@ -58,7 +58,7 @@ public sealed class EtcdAdmin : IDisposable
             new KeyPair(File.ReadAllText(tls.CertificateFile), File.ReadAllText(tls.KeyFile)))
         : new(MemberAddress.AllOf(settings), null, null);
 
-    /// <summary>All members, as one knows them that is in touch with a majority.</summary>
+    /// <summary>Lists etcd's members, as reported by one that reaches a majority.</summary>
     /// <exception cref="SetupException">There is no such member.</exception>
     public Task<IReadOnlyList<EtcdMember>> ListAsync(CancellationToken cancel) => FirstAsync<IReadOnlyList<EtcdMember>>(async url =>
     {

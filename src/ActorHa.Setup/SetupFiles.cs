@@ -195,7 +195,7 @@ public sealed class SetupFiles(Host host)
     }
 
     /// <summary>Renews this member's certificate if that is due. etcd and the agent read it again for each connection.</summary>
-    /// <returns>Whether it was.</returns>
+    /// <returns>Whether the certificate was renewed.</returns>
     public bool RenewCertificate(DateTimeOffset now)
     {
         var isRenewed = false;

@@ -3,7 +3,7 @@ using ActorHa.Hocon;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>What an alarm means, and the way out. Needs no agent.</summary>
+/// <summary><c>actorha alarm</c> prints an alarm's runbook. It needs no agent.</summary>
 internal static class AlarmCommand
 {
     public static int Run(Call call, string? name)
@@ -18,7 +18,7 @@ internal static class AlarmCommand
         return ExitCodes.Ok;
     }
 
-    /// <summary>As it is copied from somewhere.</summary>
+    /// <summary>Finds an alarm by a pasted name, ignoring case, spaces and a trailing colon.</summary>
     private static string? Named(string name) =>
         AlarmPages.Names.FirstOrDefault(n => n.Equals(name.Trim().TrimEnd(':'), StringComparison.OrdinalIgnoreCase));
 

@@ -3,7 +3,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>One run of one command: its terminal, its agent, its end.</summary>
+/// <summary>The context of a running command: its terminal, its client for the agent, and its cancellation token.</summary>
 internal sealed record Call(Terminal Terminal, AgentClient Agent, CancellationToken Cancel)
 {
     /// <summary>Sends a command and prints what became of it.</summary>
@@ -41,7 +41,7 @@ internal sealed record Call(Terminal Terminal, AgentClient Agent, CancellationTo
         return ExitCodes.Ok;
     }
 
-    /// <summary>Says who refused it and why.</summary>
+    /// <summary>Prints which member has refused a command, and why.</summary>
     public async Task<int> RefuseAsync(CommandResult result)
     {
         await Terminal.Error.WriteLineAsync(CommandResultText.Refused(result));

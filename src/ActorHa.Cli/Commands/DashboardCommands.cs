@@ -47,7 +47,7 @@ internal static class DashboardCommands
 
     private static async Task<int> NewTokenAsync(Call call)
     {
-        // It cannot be guessed, so its hash need not be slow.
+        // A random token cannot be guessed, so its hash need not be slow.
         var token = RandomNumberGenerator.GetHexString(40, lowercase: true);
         var hash = $"{PasswordHash.Of(token, rounds: 1)}";
         var command = new DashboardUserCommand(Core.DashboardUser.Prometheus, "metrics", hash, call.Terminal.Operator);

@@ -12,7 +12,7 @@ internal static class EvacuateCommands
         var result = await call.Agent.PostAsync(ApiContract.HostEvacuate, new EvacuateCommand("system"), call.Cancel);
         var code = await call.TellAsync(result);
         if (code != ExitCodes.Ok || result.Index is null) return code;
-        // A migration needs quorum, and has a time limit. What is not running any more is the agent's business when it stops.
+        // The loop ends, because a migration has a time limit and needs quorum. The agent deals with stopped VMs when it stops.
         while (await call.Agent.GetAsync<StatusDto>(ApiContract.Status, call.Cancel) is { Quorate: true, Maintenance.On: false } status
             && status.Vms.Any(vm => vm.Move is { IsMigrating: true } || (vm.Host == status.Member && vm.State == VmState.Active)))
             await Task.Delay(Pause, call.Terminal.Clock, call.Cancel);

@@ -2,7 +2,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>A person accepts a journal that was put back to an older state.</summary>
+/// <summary><c>actorha journal accept</c>: the operator accepts a journal that was restored from a backup.</summary>
 internal static class JournalAcceptCommands
 {
     public static async Task<int> RunAsync(Call call)

@@ -62,7 +62,7 @@ internal sealed class MoveWatcher(Call call, VmCommand order, bool toTheEnd)
             }
             catch (NoAnswerException) when (clock.GetElapsedTime(heard) < AgentAway)
             {
-                // It goes on with the move when it is back.
+                // The agent continues the move after its restart.
             }
         }
     }

@@ -5,7 +5,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary>Asks for a password twice, or reads it from standard input.</summary>
 internal static class NewPassword
 {
-    /// <exception cref="BadRequestException">It will not do.</exception>
+    /// <exception cref="BadRequestException">The password is not valid, or the two entries differ.</exception>
     public static string Ask(Terminal terminal, int shortest, int longest)
     {
         var password = Read(terminal, "New password");

@@ -55,7 +55,7 @@ internal static class ObserveCommands
             return ExitCodes.Refused;
         }
         await SayAsync(call, List("With protection on:", found.Changes));
-        // Also where the agent does not say that it observes: it may not have read the journal yet.
+        // Ask even if the agent does not report observe mode, because it may not have read the journal yet.
         if (!yes && !call.Terminal.Confirm("Let ActorHa manage these VMs, and power off hosts that fail?")) return ExitCodes.Bad;
         var code = await call.SendAsync(ApiContract.Protect, new ModeCommand(call.Terminal.Operator));
         return code == ExitCodes.Ok && found.AwaitsHooks ? await HookWaiter.WaitAsync(call) : code;

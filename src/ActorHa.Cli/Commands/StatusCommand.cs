@@ -19,13 +19,13 @@ internal static class StatusCommand
         {
             do
             {
-                // Home and clear: only a terminal understands that. A pipe gets one page after the other.
+                // Clear the screen on a terminal. A pipe gets one page after the other.
                 if (call.Terminal.OutputIsTerminal) await call.Terminal.Out.WriteAsync("\u001b[H\u001b[2J");
                 try
                 {
                     last = await OnceAsync(call, json);
                 }
-                catch (NoAnswerException e) // an agent that restarts is what one watches for
+                catch (NoAnswerException e) // Keep watching while the agent restarts.
                 {
                     last = ExitCodes.NoAnswer;
                     await (json ? call.Terminal.Error : call.Terminal.Out).WriteLineAsync($"actorha: {e.Message}");
@@ -36,7 +36,7 @@ internal static class StatusCommand
         }
         catch (OperationCanceledException) when (call.Cancel.IsCancellationRequested)
         {
-            // interrupted: the exit code tells the last page's news
+            // Ctrl-C ends --watch. The exit code is that of the last status.
         }
         return last;
     }

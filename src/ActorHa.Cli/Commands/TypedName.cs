@@ -1,9 +1,9 @@
 namespace ActorHa.Cli.Commands;
 
-/// <summary>What cannot be taken back is confirmed by typing a name. There is no --yes for it, and no pipe can answer.</summary>
+/// <summary>Confirms an irreversible action by having the operator type a name. Neither --yes nor a pipe can answer.</summary>
 internal static class TypedName
 {
-    /// <summary>The name, when the person typed it; else null, and the reason has been said.</summary>
+    /// <summary>Returns the name if it was typed. Otherwise prints the reason, and returns null.</summary>
     public static async Task<string?> AskAsync(Call call, string question, string name)
     {
         var terminal = call.Terminal;

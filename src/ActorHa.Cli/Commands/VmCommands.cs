@@ -6,8 +6,8 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha vm</c>.</summary>
 internal static class VmCommands
 {
-    /// <summary>What is typed for it.</summary>
-    /// <param name="act">Makes a command do something.</param>
+    /// <summary>Defines the command.</summary>
+    /// <param name="act">Sets a command's action.</param>
     /// <param name="pause">The option for the length of a pause.</param>
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act, Option<string?> pause)
     {

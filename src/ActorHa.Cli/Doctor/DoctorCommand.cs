@@ -12,7 +12,7 @@ namespace ActorHa.Cli.Doctor;
 /// <summary><c>actorha doctor</c>: everything on any member that could spoil a failover, worst first.</summary>
 internal static class DoctorCommand
 {
-    private const int MostRetries = 15;
+    private const int MaxRetries = 15;
 
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
@@ -70,7 +70,7 @@ internal static class DoctorCommand
     /// <summary>Asks again while a running member has not reported, and keeps the reports that only an earlier answer had.</summary>
     private static async Task<CheckedCluster> WithLateReportsAsync(Call call, CheckedCluster cluster)
     {
-        for (var retry = 0; retry < MostRetries && cluster.Late.Any(); retry++)
+        for (var retry = 0; retry < MaxRetries && cluster.Late.Any(); retry++)
         {
             await Task.Delay(Retry, call.Terminal.Clock, call.Cancel);
             var site = await call.Agent.GetAsync<SiteDto>(ApiContract.Site, call.Cancel);
@@ -111,9 +111,9 @@ internal static class DoctorCommand
         if (cluster is not null) PrintAccepted(output, findings, cluster.Config);
         if (cluster is { Status.ProposedSuspectAfterMs: { } ms, Config.Timers: var timers })
         {
-            var mind = timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";
+            var loopTimeout = timers.MindTimeout.TotalMilliseconds > ms ? $" timers.mind-timeout={ms}ms" : "";
             output.WriteLine($"Note: for a week no host has been silent for half of {ms} ms. To notice a hung one after that time:");
-            output.WriteLine($"  actorha config set timers.suspect-after={ms}ms{mind}");
+            output.WriteLine($"  actorha config set timers.suspect-after={ms}ms{loopTimeout}");
         }
 
         if (cluster is { Status.Observing: true }) output.WriteLine("The cluster only observes: actorha protect turns protection on.");

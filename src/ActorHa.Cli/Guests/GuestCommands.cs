@@ -68,7 +68,7 @@ internal static class GuestCommands
         return ExitCodes.Of(result);
     }
 
-    /// <summary>Until then, a guest that shuts down would be missing from its hypervisor.</summary>
+    /// <summary>Waits until the hypervisor has the definitions back. Before that, a guest that shuts down would vanish.</summary>
     private static async Task AwaitDefinitionsAsync(Call call, List<string> names)
     {
         for (var tries = 1; ; tries++)

@@ -4,13 +4,15 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Procedures;
 
-/// <summary>Gives commands and waits for their results, as a person would. A surprise is a <see cref="ProcedureException"/>.</summary>
+/// <summary>
+/// Issues commands and waits for their results, for updates and self-tests. A refusal or a timeout throws <see cref="ProcedureException"/>.
+/// </summary>
 internal sealed class ClusterOperator(Call call)
 {
     /// <summary>Servers test their memory for minutes, and replicas must then catch up.</summary>
     public static readonly TimeSpan BootTimeout = TimeSpan.FromMinutes(30);
 
-    /// <summary>For what takes seconds on a healthy site.</summary>
+    /// <summary>The timeout for steps that take seconds in a healthy cluster.</summary>
     public static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>The cluster ends a migration at its own time limit, but a move may wait for a backup first.</summary>

@@ -11,7 +11,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30), CommandTimeout = TimeSpan.FromHours(2);
 
-    /// <summary>Changes nothing.</summary>
+    /// <summary>Plans the update without changing anything.</summary>
     public async Task<UpdateProgress> PlanAsync()
     {
         var status = await cluster.WaitUntilReadyAsync(TimeSpan.Zero);
@@ -71,7 +71,7 @@ internal sealed class RollingUpdate(ClusterOperator cluster, ProgressFile<Update
         return host;
     }
 
-    /// <summary>The other members must be well too, because the reboot takes a vote away.</summary>
+    /// <summary>Checks that the host is empty. The other members must be healthy too, because the reboot takes a vote away.</summary>
     private async Task<MemberDto> RequireEmptyAsync(HostUpdatePlan plan)
     {
         var status = await cluster.WaitUntilReadyAsync(StepTimeout);

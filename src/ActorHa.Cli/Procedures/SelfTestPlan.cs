@@ -9,10 +9,10 @@ namespace ActorHa.Cli.Procedures;
 /// <param name="Moves">The guests that leave it live, and return afterwards.</param>
 internal sealed record SelfTestTarget(string Host, bool HasDevice, IReadOnlyList<PlannedMoveDto> Moves);
 
-/// <summary>What the operator agrees to. It is saved until the clean-up is complete.</summary>
+/// <summary>The self-test as the operator confirms it. The plan is saved until the clean-up is complete.</summary>
 internal sealed record SelfTestPlan(string Storage, IReadOnlyList<SelfTestTarget> Targets, bool PullsCord)
 {
-    /// <summary>Changes nothing.</summary>
+    /// <summary>Plans the test without changing anything.</summary>
     /// <exception cref="ProcedureException">The test would be unsafe, or the site is not healthy.</exception>
     public static async Task<SelfTestPlan> MakeAsync(ClusterOperator cluster, string storage, string? only, bool moves, bool pullsCord)
     {

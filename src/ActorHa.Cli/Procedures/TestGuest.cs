@@ -33,7 +33,7 @@ internal sealed class TestGuest(ClusterOperator cluster, string storage)
             cluster.Call.Cancel);
 
     /// <summary>Reads the disk wherever the guest runs, until it has a new record there that fits. Returns that host.</summary>
-    /// <param name="timeout">For all of that.</param>
+    /// <param name="timeout">The limit for the whole wait.</param>
     /// <param name="fits">Is given the host and the record.</param>
     /// <param name="inspect">Sees every status, and may end the wait with an exception.</param>
     public async Task<string> WaitForWriteAsync(TimeSpan timeout, Func<string, TestRecordDto, bool> fits, Action<StatusDto>? inspect = null)

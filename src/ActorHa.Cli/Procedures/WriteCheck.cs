@@ -2,7 +2,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Procedures;
 
-/// <summary>What has become of the test guest's writes.</summary>
+/// <summary>Counts the test guest's lost and duplicated writes.</summary>
 /// <param name="Lost">Writes that were completed and are no longer on the disk.</param>
 /// <param name="Doubled">Writes of a second process: a number that is repeated, or a boot that writes after its successor.</param>
 internal readonly record struct WriteCheck(long Lost, long Doubled)

@@ -55,7 +55,9 @@ internal sealed class InitCommand(Call call, Machine machine)
         machine.Say($"Continuing with {settings.Cluster}, as it is in {_files.Cluster}.");
     }
 
-    /// <summary>All questions and checks, then this member's files. False if the person has not confirmed.</summary>
+    /// <summary>
+    /// Asks all questions, runs the checks, and writes this member's files. Returns false if the operator does not confirm.
+    /// </summary>
     private async Task<bool> InstallAsync(InitOptions options)
     {
         var saved = options.Config is { } file ? GuestsFile.Beside(file) : null;

@@ -15,7 +15,7 @@ namespace ActorHa.Cli.Setup;
 /// <param name="DisablesSleep">The hosts mask systemd's sleep targets.</param>
 internal sealed record InitChoices(InitPlan Plan, MemberAddress Self, bool InstallsHook, bool HasDashboard, bool DisablesSleep)
 {
-    /// <summary>Of the fence devices, by their names in <c>member.secrets</c>.</summary>
+    /// <summary>The fence devices' passwords, by their names in <c>member.secrets</c>.</summary>
     public Dictionary<string, string> Passwords { get; init; } = [];
 
     /// <summary>The fence devices that did not answer.</summary>
@@ -27,7 +27,7 @@ internal sealed record InitChoices(InitPlan Plan, MemberAddress Self, bool Insta
 /// <summary>The questions and checks of <c>actorha init</c>. What has a good default is shown in the plan, and asked on request.</summary>
 internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAnswers answers)
 {
-    private const int LeastSnmpPassword = 8;
+    private const int MinSnmpPassword = 8;
 
     private readonly SetupFiles _files = new(terminal.Host);
     private string? _typed;
@@ -166,7 +166,7 @@ internal sealed class InitDialog(Terminal terminal, InitOptions options, InitAns
 
     private static string Checked(string name, string password, DeviceConfig device)
     {
-        var least = device.Driver == "modular-server" ? LeastSnmpPassword : 1;
+        var least = device.Driver == "modular-server" ? MinSnmpPassword : 1;
         return password.Length < least || password.Any(char.IsControl)
             ? throw new BadRequestException($"the password {name} must be one line of at least {least} characters")
             : password;

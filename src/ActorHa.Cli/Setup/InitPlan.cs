@@ -90,7 +90,9 @@ internal sealed record InitPlan(string Text, ClusterConfig Config, IReadOnlyList
     private static ClusterConfig Checked(ClusterConfigResult read) =>
         read.Doubts.Faults.Count > 0 ? throw new HoconException([.. read.Errors, .. read.Doubts.Faults]) : read.Whole();
 
-    /// <summary>Only this host's are found. The definition of one that does not run here may be one that a migration has left.</summary>
+    /// <summary>
+    /// Imports the libvirt domains that run on this host. A stopped domain's definition may be an old one that a migration has left.
+    /// </summary>
     private static void FindDomains(Host host, Draft draft, ImportReport report)
     {
         var folder = host.At("/etc/libvirt/qemu");

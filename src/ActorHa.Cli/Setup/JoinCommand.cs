@@ -12,7 +12,7 @@ namespace ActorHa.Cli.Setup;
 /// <summary><c>actorha join</c>. Each step can be repeated, so the same command continues a join that was interrupted.</summary>
 internal sealed class JoinCommand(Call call, Machine machine)
 {
-    private static readonly TimeSpan MostClockDifference = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(5);
 
     /// <summary>etcd takes one learner at a time. One that does not start within this time was left by an interrupted join.</summary>
     private static readonly TimeSpan LearnerStartsWithin = TimeSpan.FromSeconds(30);
@@ -86,7 +86,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
             ? status
             : throw new SetupException("none is in the journal");
 
-    /// <summary>All checks, then this member's files.</summary>
+    /// <summary>Runs all checks, and then writes this member's files.</summary>
     private async Task InstallAsync(JoinClient server)
     {
         var offer = await server.AskAsync(call.Cancel);
@@ -105,7 +105,7 @@ internal sealed class JoinCommand(Call call, Machine machine)
 
     internal static IEnumerable<string> ClockObstacle(DateTimeOffset own, DateTimeOffset cluster)
     {
-        if ((own - cluster).Duration() <= MostClockDifference) yield break;
+        if ((own - cluster).Duration() <= MaxClockDifference) yield break;
         yield return $"this machine's clock says {own.UtcDateTime:yyyy-MM-dd HH:mm}Z, "
             + $"the cluster's {cluster.UtcDateTime:yyyy-MM-dd HH:mm}Z: correct the wrong one (timedatectl set-ntp true)";
     }

@@ -40,7 +40,7 @@ internal sealed record LocalNetwork(
         return [.. Lookup(text).Where(found => !IPAddress.IsLoopback(found)).OrderBy(IsNoVersion4)];
     }
 
-    /// <summary>The first of them; null if there is none.</summary>
+    /// <summary>The first result of <see cref="AddressesOf"/>; null if there is none.</summary>
     public IPAddress? AddressOf(string text) => AddressesOf(text) is [var first, ..] ? first : null;
 
     public string? WhyNoAddress(string text) =>

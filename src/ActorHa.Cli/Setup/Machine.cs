@@ -15,7 +15,7 @@ internal sealed class Machine(Call call)
 {
     public const string Agent = "actorha-agent", Etcd = "actorha-etcd";
 
-    /// <summary>A Raspberry Pi with a slow card needs a part of this.</summary>
+    /// <summary>Long enough for a Raspberry Pi with a slow SD card.</summary>
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(3);
 
     private static readonly TimeSpan RestartsWithin = TimeSpan.FromSeconds(30);

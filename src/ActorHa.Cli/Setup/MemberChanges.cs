@@ -8,7 +8,7 @@ using ActorHa.Setup.Joining;
 
 namespace ActorHa.Cli.Setup;
 
-/// <summary>What <c>actorha member add</c> is told of a member that is not in the configuration yet.</summary>
+/// <summary>The options of <c>actorha member add</c> for a member that is not in the configuration yet.</summary>
 internal sealed record NewMember(bool IsWitness, string? Memory, string? Plug);
 
 /// <summary><c>actorha member add</c>, <c>replace</c> and <c>remove</c>. Each can be repeated after an interruption.</summary>
@@ -22,7 +22,9 @@ internal sealed class MemberChanges(Call call, Machine machine)
     private readonly SetupFiles _files = machine.Files;
     private readonly SecretCommands _secrets = new(call, machine);
 
-    /// <summary>Also during the rotation that takes the CA's key from the witness.</summary>
+    /// <summary>
+    /// Whether a removed member's secrets are revoked. That needs a CA key that only hosts have, or a rotation to such a key.
+    /// </summary>
     private bool Revokes => _files.IsHostsOnly || File.Exists(_files.NextSecrets);
 
     /// <summary>Whether the package may be removed. A member's file is put aside when it has left.</summary>
@@ -112,7 +114,7 @@ internal sealed class MemberChanges(Call call, Machine machine)
         if (!isSelf && !isConfigured && voter is null) throw new SetupException($"there is no member {name}");
         var text = ConfigEdits.Remove(current.Text, name);
         var invalid = ConfigEdits.WhyInvalid(text);
-        // Such a witness cannot remove itself.
+        // A witness without the CA's key cannot remove itself, so a host may remove it while it runs.
         var mayRun = Revokes && !config.Hosts.ContainsKey(new(name));
         var status = await CheckAsync(
             name, etcd, members, now => Membership.MayKeepVms(name, now, staysConfigured: invalid is not null), mayRun);
@@ -133,7 +135,9 @@ internal sealed class MemberChanges(Call call, Machine machine)
         return ExitCodes.Ok;
     }
 
-    /// <summary>A configuration without the member has asked for the rotation already.</summary>
+    /// <summary>
+    /// Replaces a former member's secrets. Applying a configuration without the member has requested the rotation already.
+    /// </summary>
     private async Task RevokeAsync(string name, bool isRequested)
     {
         if (!Revokes)

@@ -21,7 +21,7 @@ internal sealed class MemberChoices(InitOptions options, InitAnswers answers, IR
     /// <summary>What a person should know of the addresses.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>The members of a configuration of one's own.</summary>
+    /// <summary>The members of a configuration that was given with --config.</summary>
     public List<MemberAddress> Of(ClusterConfig config, string file)
     {
         List<string> given = [.. options.Hosts, .. options.Witness is { } witness ? [witness] : Array.Empty<string>()];
@@ -62,7 +62,7 @@ internal sealed class MemberChoices(InitOptions options, InitAnswers answers, IR
         return named;
     }
 
-    /// <summary>Of a host name, the first part; null for an address.</summary>
+    /// <summary>The member name in NAME=ADDRESS or in a host name; null for an IP address.</summary>
     private static string? NameOf(string text)
     {
         if (text.Split('=') is [var name, _, ..]) return name.Trim().ToLowerInvariant();

@@ -7,7 +7,7 @@ namespace ActorHa.Cli.Setup;
 /// <summary>When a member may join or be taken out. Each method gives the reasons against it.</summary>
 internal static class Membership
 {
-    /// <summary>What etcd's members and version have against a new member.</summary>
+    /// <summary>The reasons why etcd's membership or version does not allow this member to join.</summary>
     public static IEnumerable<string> WhyNotJoin(MemberAddress self, IReadOnlyList<EtcdMember> members, Version cluster, Version own)
     {
         // A voter that comes back with an empty disk has forgotten its votes.
@@ -19,7 +19,7 @@ internal static class Membership
         yield return $"this machine has etcd {have}, and the cluster works with {need}: install the Debian release that the others have";
     }
 
-    /// <summary>What is against taking a member's vote away.</summary>
+    /// <summary>The reason why the cluster would have no majority without this member's vote.</summary>
     /// <param name="name">The member.</param>
     /// <param name="voters">All voters by name, and whether each is healthy.</param>
     public static IEnumerable<string> WhyNoMajority(string name, IReadOnlyDictionary<string, bool> voters)
@@ -30,9 +30,9 @@ internal static class Membership
         yield return $"without {name} there would be no majority, because {string.Join(", ", down)} does not answer: bring that back first";
     }
 
-    /// <summary>What is against a member's leaving: it must own nothing, or be proven off.</summary>
+    /// <summary>The reasons why a member cannot leave yet. It must own no VM, or be proven off.</summary>
     /// <param name="name">The member.</param>
-    /// <param name="status">The cluster's.</param>
+    /// <param name="status">The cluster's status.</param>
     /// <param name="mayKeepVms">See <see cref="MayKeepVms"/>.</param>
     public static IEnumerable<string> WhyStillNeeded(string name, StatusDto status, bool mayKeepVms = false)
     {

@@ -6,7 +6,7 @@ using ActorHa.Setup;
 namespace ActorHa.Cli.Setup;
 
 /// <summary>The commands that create a cluster and change its members.</summary>
-/// <param name="act">Makes a command do something.</param>
+/// <param name="act">Sets a command's action.</param>
 internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task<int>>> act)
 {
     public Command Init()
@@ -165,7 +165,8 @@ internal sealed class SetupCommands(Action<Command, Func<Call, ParseResult, Task
             return code;
         }
 
-        // Said at once, because a step that waits for another program may not return. One that does return may be faster than the callback.
+        // The cancellation callback prints the message, because a step that waits for another program may never return. A step may also
+        // return before the callback runs, so Lazy ensures that the message is printed exactly once.
         var interrupted = new Lazy<int>(() => Fail(ExitCodes.NoAnswer, ["interrupted: run the same command again to continue"]));
         using var atOnce = call.Cancel.Register(() => _ = interrupted.Value);
         try

@@ -6,27 +6,27 @@ namespace ActorHa.Cli.Views;
 /// <summary>Converts inline Markdown to plain text. A link's target is shown if it can be opened from here.</summary>
 internal sealed class MarkdownText
 {
-    /// <summary>A blank at which no line is broken.</summary>
+    /// <summary>A non-breaking space.</summary>
     internal const char Joined = '\u00a0';
 
-    /// <summary>Longer commands are broken like sentences: else half of the page would be empty.</summary>
-    private const int MostJoined = 50;
+    /// <summary>Longer inline code may be wrapped, because it would otherwise leave lines half empty.</summary>
+    private const int MaxJoined = 50;
 
-    private readonly StringBuilder text = new();
-    private readonly bool isQuote;
+    private readonly StringBuilder _text = new();
+    private readonly bool _isQuote;
 
-    private MarkdownText(bool isQuote) => this.isQuote = isQuote;
+    private MarkdownText(bool isQuote) => _isQuote = isQuote;
 
-    /// <summary>As one line.</summary>
+    /// <summary>Converts the text to a single line.</summary>
     public static string Of(ContainerInline? inlines) => new MarkdownText(false).Read(inlines);
 
-    /// <summary>With its line ends, and in brackets what stands for something else.</summary>
+    /// <summary>Converts a quoted message. Line breaks are kept, and emphasised placeholders get angle brackets.</summary>
     public static string OfQuote(ContainerInline? inlines) => new MarkdownText(true).Read(inlines);
 
     private string Read(ContainerInline? inlines)
     {
         foreach (var inline in inlines ?? Enumerable.Empty<Inline>()) Add(inline);
-        return text.ToString();
+        return _text.ToString();
     }
 
     private void Add(Inline inline)
@@ -34,25 +34,25 @@ internal sealed class MarkdownText
         switch (inline)
         {
             case LiteralInline literal:
-                text.Append(literal.Content.AsSpan());
+                _text.Append(literal.Content.AsSpan());
                 break;
             case CodeInline code:
-                text.Append(code.Content.Length <= MostJoined ? code.Content.Replace(' ', Joined) : code.Content);
+                _text.Append(code.Content.Length <= MaxJoined ? code.Content.Replace(' ', Joined) : code.Content);
                 break;
             case LineBreakInline:
-                text.Append(isQuote ? '\n' : ' ');
+                _text.Append(_isQuote ? '\n' : ' ');
                 break;
             case HtmlInline placeholder:
-                text.Append(placeholder.Tag);
+                _text.Append(placeholder.Tag);
                 break;
-            case HtmlEntityInline letter:
-                text.Append(letter.Transcoded.AsSpan());
+            case HtmlEntityInline entity:
+                _text.Append(entity.Transcoded.AsSpan());
                 break;
             case AutolinkInline link:
-                text.Append(link.Url);
+                _text.Append(link.Url);
                 break;
-            case EmphasisInline { DelimiterCount: 1 } word when isQuote:
-                text.Append('<').Append(Of(word)).Append('>');
+            case EmphasisInline { DelimiterCount: 1 } word when _isQuote:
+                _text.Append('<').Append(Of(word)).Append('>');
                 break;
             case LinkInline link:
                 AddLink(Of(link), link.Url ?? "");
@@ -65,16 +65,16 @@ internal sealed class MarkdownText
 
     private void AddLink(string words, string url)
     {
-        text.Append(words);
+        _text.Append(words);
         var path = url.Split('#')[0];
         var isAlarm = !path.Contains('/') && path.EndsWith(".md", StringComparison.Ordinal);
         var alarm = isAlarm ? path[..^".md".Length] : "";
-        // The page itself, or a name that says all.
+        // The target is left out for a link within the page, and if the link's text is the alarm's name.
         if (path.Length == 0 || alarm == words) return;
         if (alarm == "README") path = "actorha alarm";
         else if (isAlarm) path = $"actorha alarm {alarm}";
         else if (path.StartsWith("../../", StringComparison.Ordinal)) path = path["../../".Length..];
         else if (path.StartsWith("../", StringComparison.Ordinal)) path = $"docs/{path["../".Length..]}";
-        text.Append(" (").Append(path.Replace(' ', Joined)).Append(')');
+        _text.Append(" (").Append(path.Replace(' ', Joined)).Append(')');
     }
 }

@@ -9,10 +9,10 @@ internal static class MemberReportsView
     private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);
 
-    /// <param name="canvas">Where to.</param>
+    /// <param name="canvas">The output.</param>
     /// <param name="site">The members' reports.</param>
-    /// <param name="seen">What the answering member sees of them: it also reads the figures of an etcd whose agent says nothing.</param>
-    /// <param name="now">The clock of people.</param>
+    /// <param name="seen">The answering member's view, which has etcd's metrics even for a member whose agent is silent.</param>
+    /// <param name="now">The wall-clock time.</param>
     public static void Print(IAnsiConsole canvas, SiteDto site, IReadOnlyList<MemberDto> seen, DateTimeOffset now)
     {
         var table = StatusView.NewTable("MEMBER", "AGENT", "UPTIME", "HEARS", "ETCD SYNCS", "CERT", "RUNNING VMS");

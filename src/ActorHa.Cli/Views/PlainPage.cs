@@ -5,38 +5,36 @@ using Markdig.Syntax;
 
 namespace ActorHa.Cli.Views;
 
-/// <summary>
-/// A page of the manual as people read it in a terminal: blanks and line ends in place of its marks. Commands stay whole, to be copied.
-/// </summary>
+/// <summary>Renders a Markdown page as plain text for a terminal. Commands are not wrapped, so that they can be copied.</summary>
 internal sealed class PlainPage
 {
-    /// <summary>Wider is hard to read.</summary>
-    private const int Widest = 100;
+    /// <summary>Longer lines are hard to read.</summary>
+    private const int MaxWidth = 100;
 
-    /// <summary>Up to this the first column of a table leaves room for the second one beside it.</summary>
-    private const int Beside = 22;
+    /// <summary>The widest first column of a table that leaves room for the other columns beside it.</summary>
+    private const int MaxFirstColumn = 22;
 
     private static readonly MarkdownPipeline Rules = new MarkdownPipelineBuilder().UsePipeTables().Build();
-    private readonly List<string> lines = [];
-    private readonly int width;
+    private readonly List<string> _lines = [];
+    private readonly int _width;
 
-    private PlainPage(int width) => this.width = Math.Min(width, Widest);
+    private PlainPage(int width) => _width = Math.Min(width, MaxWidth);
 
-    /// <summary>Its lines.</summary>
+    /// <summary>Renders a page, and returns its lines.</summary>
     /// <param name="markdown">The page as it is written.</param>
     /// <param name="width">Columns of the terminal.</param>
     public static IReadOnlyList<string> Of(string markdown, int width)
     {
         var page = new PlainPage(width);
         page.Write(Markdown.Parse(markdown, Rules), "", isTight: false);
-        return page.lines;
+        return page._lines;
     }
 
     private void Write(ContainerBlock blocks, string indent, bool isTight)
     {
         foreach (var block in blocks)
         {
-            if (lines.Count > 0 && !isTight) lines.Add("");
+            if (_lines.Count > 0 && !isTight) _lines.Add("");
             Write(block, indent);
         }
     }
@@ -52,12 +50,12 @@ internal sealed class PlainPage
                 Write(list, indent);
                 break;
             case QuoteBlock quote:
-                // What an alarm says: each line is one, and what differs from time to time stands in brackets.
+                // A quote lists an alarm's messages, one on each line, with placeholders in angle brackets.
                 foreach (var text in quote.OfType<LeafBlock>())
                     foreach (var line in MarkdownText.OfQuote(text.Inline).Split('\n')) Wrap(line, $"{indent}  ", $"{indent}    ");
                 break;
             case CodeBlock code:
-                lines.AddRange(code.Lines.ToString().TrimEnd().Split('\n').Select(l => $"{indent}    {l.TrimEnd('\r')}"));
+                _lines.AddRange(code.Lines.ToString().TrimEnd().Split('\n').Select(l => $"{indent}    {l.TrimEnd('\r')}"));
                 break;
             case LeafBlock text:
                 Wrap(MarkdownText.Of(text.Inline), indent, indent);
@@ -71,13 +69,13 @@ internal sealed class PlainPage
         foreach (var item in list.OfType<ListItemBlock>())
         {
             var mark = list.IsOrdered ? string.Create(CultureInfo.InvariantCulture, $"{number++}. ") : "- ";
-            var before = lines.Count;
+            var before = _lines.Count;
             Write(item, indent + new string(' ', mark.Length), isTight: true);
-            if (lines.Count > before) lines[before] = indent + mark + lines[before][(indent.Length + mark.Length)..];
+            if (_lines.Count > before) _lines[before] = indent + mark + _lines[before][(indent.Length + mark.Length)..];
         }
     }
 
-    /// <summary>Side by side where the first column is narrow; else what is done stands below what it is done for.</summary>
+    /// <summary>Prints the cells side by side if the first column is narrow, and otherwise below each other.</summary>
     private void Write(Table table, string indent)
     {
         var rows = table.OfType<TableRow>().Select(r => (r.IsHeader, Cells: r.OfType<TableCell>().Select(TextOf).ToList())).ToList();
@@ -86,7 +84,7 @@ internal sealed class PlainPage
         {
             var (first, others) = (cells[0], string.Join("; ", cells.Skip(1)));
             if (isHeader) (first, others) = (first.ToUpperInvariant(), others.ToUpperInvariant());
-            if (left <= Beside)
+            if (left <= MaxFirstColumn)
             {
                 var column = first.Replace(' ', MarkdownText.Joined).PadRight(left + 1, MarkdownText.Joined);
                 Wrap($"{column} {others}", indent, indent + new string(' ', left + 2));
@@ -99,14 +97,14 @@ internal sealed class PlainPage
 
     private static string TextOf(TableCell cell) => string.Join(' ', cell.OfType<LeafBlock>().Select(b => MarkdownText.Of(b.Inline)));
 
-    /// <summary>Words over as many lines as they take.</summary>
+    /// <summary>Wraps text at the page's width.</summary>
     private void Wrap(string text, string first, string others)
     {
         var line = first;
         var isEmpty = true;
         foreach (var word in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            if (!isEmpty && line.Length + 1 + word.Length > width)
+            if (!isEmpty && line.Length + 1 + word.Length > _width)
             {
                 Add(line);
                 (line, isEmpty) = (others, true);
@@ -117,5 +115,5 @@ internal sealed class PlainPage
         Add(line);
     }
 
-    private void Add(string line) => lines.Add(line.Replace(MarkdownText.Joined, ' ').TrimEnd());
+    private void Add(string line) => _lines.Add(line.Replace(MarkdownText.Joined, ' ').TrimEnd());
 }

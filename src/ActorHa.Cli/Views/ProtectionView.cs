@@ -41,7 +41,7 @@ internal static class ProtectionView
 
     private static string Checked(ProtectionDto? p)
     {
-        // No host looks at its own plug: what the others have found stands below.
+        // A host does not check its own plug. The other members' checks are printed below.
         if (p is { AgeMs: null, Checks.Count: > 0 }) return "by the others, not from here";
         var answers = p?.RoundTripMs is { } ms ? $", the device answers in {ms} ms" : "";
         return $"{Age(p?.AgeMs)}, last passed {Age(p?.ProvenAgeMs)}{answers}";

@@ -19,8 +19,10 @@ internal static class StatusView
         if (status.Situation is { } situation) Situation(canvas, situation);
         if (status.Observing) Line(canvas, "OBSERVE MODE: nothing is started, stopped or fenced until actorha protect", Odd);
         if (status.GivingBack is [_, ..] hosts) Line(canvas, $"still giving VMs back: {string.Join(", ", hosts)}", Odd);
-        Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
-        Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}", status.Quorate ? Good : Bad);
+        Line(canvas, $"{status.Cluster}, seen by {status.Member} ({status.Role}): "
+            + $"configuration {status.ConfigNumber}, journal {status.Lineage}:{status.Index}", Head);
+        Line(canvas, status.Quorate ? $"quorate: {status.QuorateDetail}" : $"NOT QUORATE: {status.QuorateDetail}",
+            status.Quorate ? Good : Bad);
         if (status.RecoveryAdvice is { } advice) Line(canvas, advice, Odd);
         if (status.Maintenance.On)
         {
@@ -37,7 +39,7 @@ internal static class StatusView
         Vms(canvas, status, now);
         if (status.Site is { } site) MemberReportsView.Print(canvas, site, status.Members, now);
         NotDone(canvas, status);
-        WayOut(canvas, [.. status.Alarms.Concat(status.Site?.Alarms ?? []).Select(a => a.Name).Distinct()]);
+        RunbookHint(canvas, [.. status.Alarms.Concat(status.Site?.Alarms ?? []).Select(a => a.Name).Distinct()]);
     }
 
     private static void Situation(IAnsiConsole canvas, SituationDto situation)
@@ -56,8 +58,8 @@ internal static class StatusView
         foreach (var refusal in status.Refusals) Line(canvas, $"{refusal.Subject}: {refusal.Because}", Style.Plain);
     }
 
-    /// <summary>Last, next to the prompt: who sees an alarm at night types this.</summary>
-    private static void WayOut(IAnsiConsole canvas, IReadOnlyList<string> alarms)
+    /// <summary>Prints the command that shows the runbook. It comes last, so that it is next to the prompt.</summary>
+    private static void RunbookHint(IAnsiConsole canvas, IReadOnlyList<string> alarms)
     {
         if (alarms.Count == 0) return;
         canvas.WriteLine();
@@ -77,7 +79,8 @@ internal static class StatusView
                 Open(m),
                 Cell(m.Role == "host" ? $"{Memory(m.MemoryUsedMb)}/{Memory(m.MemoryTotalMb)}" : "-"),
                 m.Role != "host" ? Cell("-")
-                    : m.Protection is { Ready: true } p ? Cell(p.AgeMs is { } age ? $"ready, {Ages.Of(TimeSpan.FromMilliseconds(age))}" : "ready", Good)
+                    : m.Protection is { Ready: true } p
+                        ? Cell(p.AgeMs is { } age ? $"ready, {Ages.Of(TimeSpan.FromMilliseconds(age))}" : "ready", Good)
                     : Cell("NOT READY", Bad));
         canvas.WriteLine();
         canvas.Write(table);
@@ -86,21 +89,22 @@ internal static class StatusView
             var peers = link.Select(to => $"{to.Peer} {(to.Up ? "up" : "DOWN")}{(to.InUse && link.Key != "main" ? " (in use)" : "")}");
             Line(canvas, $"link {link.Key}: {string.Join(", ", peers)}", link.All(path => path.Up) ? Style.Plain : Odd);
         }
-        // What is not heard says nothing of what it has.
+        // A silent member's configuration number may be outdated.
         foreach (var m in status.Members.Where(m => m.Verdict is "alive" or "degraded"))
             if (m.ConfigNumber is { } number && number != status.ConfigNumber) Line(canvas, $"{m.Name} has configuration {number}", Odd);
         foreach (var m in status.Members)
-            if (m.FenceRequest is { } request) Line(canvas, $"{m.Name}: {request.Detail} ({Say(request, now)})", Bad);
+            if (m.FenceRequest is { } request) Line(canvas, $"{m.Name}: {request.Detail} ({Describe(request, now)})", Bad);
         foreach (var m in status.Members.Where(m => m.Standby is not null))
         {
             var left = status.Vms.Where(v => v.Host == m.Name).Select(v => v.Name).ToList();
-            Line(canvas, $"{m.Name} is in standby, set by {m.Standby}: {(left.Count > 0 ? $"still there: {string.Join(", ", left)}" : "no VM is left there")}", Odd);
+            Line(canvas, $"{m.Name} is in standby, set by {m.Standby}: "
+                + $"{(left.Count > 0 ? $"still there: {string.Join(", ", left)}" : "no VM is left there")}", Odd);
         }
         foreach (var m in status.Members.Where(m => m.Fences > 0))
             Line(canvas, $"{m.Name} was fenced {m.Fences} time{(m.Fences == 1 ? "" : "s")} recently", Odd);
     }
 
-    private static string Say(FenceRequestDto request, DateTimeOffset now)
+    private static string Describe(FenceRequestDto request, DateTimeOffset now)
     {
         var name = $"fence request e{request.Number}";
         return request.Since is { } since ? $"{name}, open for {Ages.Of(now - since)}" : name;

@@ -16,7 +16,7 @@ public static class ProxmoxIdentity
     }
 
     /// <summary>
-    /// That of a guest of either kind. A container has no UUID and no creation time, so its host name and its first MAC address stand in.
+    /// The identity of a VM or a container. A container has no UUID or creation time, so its host name and first MAC address are used.
     /// </summary>
     /// <param name="setting">Reads one of its settings.</param>
     public static string? Of(Func<string, string?> setting)

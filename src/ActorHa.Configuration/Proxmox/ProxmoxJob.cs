@@ -52,7 +52,7 @@ public sealed partial class ProxmoxJob(ProxmoxSection section)
     /// <param name="log">Reads <see cref="Log"/>.</param>
     public string? FailureOn(string home, string states, Func<string>? log = null)
     {
-        // Proxmox runs no job then.
+        // Proxmox runs no job while its state file is damaged.
         if (!TryRead(home, states, "error", out var error)) return "pve-replication-state.json is damaged";
         if (error is null) return null;
         // Of a program that has failed, the state has only the command line.

@@ -17,13 +17,13 @@ public sealed record ProxmoxKind(string Driver, string Type, string Folder, stri
     /// <summary>An LXC container.</summary>
     public static readonly ProxmoxKind Container = new("proxmox-lxc", "lxc", "lxc", "pct", "hostname", "container");
 
-    /// <summary>Both.</summary>
+    /// <summary>All kinds of guest.</summary>
     public static readonly IReadOnlyList<ProxmoxKind> All = [Vm, Container];
 
     /// <summary>What its <see cref="ProxmoxIdentity"/> is made of, for messages.</summary>
     public string KnownBy => this == Vm ? "SMBIOS UUID or creation time" : "host name and MAC address";
 
-    /// <summary>That of a driver; null if the driver is not Proxmox VE's.</summary>
+    /// <summary>The kind that a driver runs; null if the driver is not Proxmox VE's.</summary>
     public static ProxmoxKind? Of(string? driver) => All.FirstOrDefault(kind => kind.Driver == driver);
 
     /// <summary>A guest's name in Proxmox VE's own HA: <c>vm:101</c> or <c>ct:102</c>.</summary>

@@ -3,7 +3,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Setup.Checks;
 
-/// <summary>What the checks of the cluster look at.</summary>
+/// <summary>The input of the cluster-wide checks.</summary>
 /// <param name="Status">What this member knows.</param>
 /// <param name="Site">Each member's own report.</param>
 /// <param name="Config">The configuration in force.</param>
@@ -29,7 +29,7 @@ public sealed record CheckedCluster(StatusDto Status, SiteDto Site, ClusterConfi
 public static class ClusterChecks
 {
     /// <summary>The time that the reports take is part of the difference.</summary>
-    private static readonly TimeSpan MostClockDifference = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxClockDifference = TimeSpan.FromSeconds(10);
 
     /// <summary>A certificate that renews itself never gets this close to its end.</summary>
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(90);
@@ -50,7 +50,7 @@ public static class ClusterChecks
     ];
 
     /// <summary>
-    /// They cover disks, etcd, expiring certificates, and what a VM lacks on another host. Fencing has a check of its own.
+    /// Turns alarms into findings. They cover disks, etcd, certificates, and what a VM lacks on another host. Fencing has its own check.
     /// </summary>
     private static IEnumerable<FindingDto> Alarms(CheckedCluster c) => c.Status.Alarms.Concat(c.Site.Alarms)
         .Where(alarm => alarm.Name != "not-protected")
@@ -93,7 +93,7 @@ public static class ClusterChecks
             var checks = c.Reports.SelectMany(member => member.Report.Checks).Where(check => check.Host == host.Name);
             var trouble = c.Status.Observing ? checks.FirstOrDefault(check => !check.Ready)?.Detail : WhyUnprotected(host);
             var own = c.Reports.Where(member => member.Name == host.Name).SelectMany(member => member.Report.Findings ?? []);
-            // Its own finding says the same, with the fix.
+            // The host's own finding about sleep reports the same problem, and includes the fix.
             if (!c.Status.Observing && own.Any(finding => finding.Check == FenceChecks.SleepName)) trouble = null;
             if (config.Fencing.IsEmpty)
                 yield return new(
@@ -164,7 +164,7 @@ public static class ClusterChecks
     private static IEnumerable<FindingDto> Clocks(CheckedCluster c) =>
         from member in c.Reports
         let difference = (member.Report.Clock - c.Now)?.Duration()
-        where difference > MostClockDifference
+        where difference > MaxClockDifference
         select new FindingDto(
             "clock",
             member.Name,

@@ -50,7 +50,7 @@ public static partial class FirewallChecks
 
     private static string UfwHeartbeats(IPAddress peer) => $"ufw allow proto udp from {peer} to any port {MemberAddress.HeartbeatPort}";
 
-    /// <summary>Null if it is off, as for the two others.</summary>
+    /// <summary>The accepting rules of Proxmox VE's firewall; null if it is off or accepts everything.</summary>
     private static List<FirewallRule>? Proxmox(CheckedMachine machine)
     {
         var (cluster, host) = (Sections(machine, ClusterFile), Sections(machine, "/etc/pve/local/host.fw"));

@@ -18,7 +18,7 @@ internal static class HypervisorChecks
             $"install corosync-qnetd on the witness and corosync-qdevice on the hosts, then pvecm qdevice setup {witness?.Address}");
     }
 
-    /// <summary>In observe mode it is expected.</summary>
+    /// <summary>Finds managed VMs that Proxmox VE's HA manages too. In observe mode that is expected.</summary>
     public static IEnumerable<FindingDto> ProxmoxHa(CheckedMachine machine)
     {
         if (machine.IsObserving) yield break;
@@ -28,7 +28,7 @@ internal static class HypervisorChecks
                 yield return new("proxmox-ha", vm.Value, true, "Proxmox VE's HA manages it too", $"ha-manager remove {resource}");
     }
 
-    /// <summary>The agent turns it off by itself, so this finds what it could not change.</summary>
+    /// <summary>Finds managed VMs whose autostart the agent has not been able to turn off.</summary>
     public static IEnumerable<FindingDto> Autostart(CheckedMachine machine)
     {
         if (machine.IsObserving) yield break;

@@ -7,7 +7,7 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Setup.Checks;
 
-/// <summary>What a check of one member's machine may look at.</summary>
+/// <summary>The input of the checks of one member's machine.</summary>
 /// <param name="Host">Its files.</param>
 /// <param name="Name">The member.</param>
 /// <param name="Config">The cluster's configuration.</param>
@@ -40,7 +40,7 @@ public sealed record CheckedMachine(Host Host, MemberName Name, ClusterConfig Co
     /// <summary>The hosts whose fence devices it has tried in vain.</summary>
     public IReadOnlyList<MemberName> Unfenced { get; init; } = [];
 
-    /// <summary>It runs VMs.</summary>
+    /// <summary>Whether the member runs VMs.</summary>
     public bool IsHost => Config.Hosts.ContainsKey(Name);
 
     /// <summary>A member with what its settings say.</summary>
@@ -112,11 +112,11 @@ public static class MachineChecks
         NetworkChecks.PathThroughGuest, NetworkChecks.LinksOnOneCard,
     ];
 
-    /// <summary>Runs them all.</summary>
+    /// <summary>Runs all checks.</summary>
     public static IReadOnlyList<FindingDto> Run(CheckedMachine machine) =>
         [.. OfSetup(machine), .. machine.IsHost ? OfHosts.SelectMany(check => check(machine)) : []];
 
-    /// <summary>Those that <c>init</c> and <c>join</c> run too.</summary>
+    /// <summary>Runs the checks that <c>init</c> and <c>join</c> also use.</summary>
     public static IReadOnlyList<FindingDto> OfSetup(CheckedMachine machine) =>
     [
         .. FirewallChecks.Run(machine), .. FenceChecks.Agents(machine), .. FenceChecks.Passwords(machine),

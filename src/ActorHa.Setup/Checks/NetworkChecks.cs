@@ -10,7 +10,7 @@ namespace ActorHa.Setup.Checks;
 internal static class NetworkChecks
 {
     /// <summary>A bridge on a VLAN on a bond is three deep.</summary>
-    private const int MostLayers = 5;
+    private const int MaxLayers = 5;
 
     /// <summary>IEEE 802.1AX: a partner is given up after three missed frames, which come every 30 s or every second.</summary>
     private static readonly TimeSpan SlowLacp = TimeSpan.FromSeconds(90), FastLacp = TimeSpan.FromSeconds(3);
@@ -49,7 +49,7 @@ internal static class NetworkChecks
         }
 
         IEnumerable<string> Carriers(string? card) =>
-            LacpBonds(machine, card).Select(bond => bond.Name).Concat(Below(machine, card, MostLayers));
+            LacpBonds(machine, card).Select(bond => bond.Name).Concat(Below(machine, card, MaxLayers));
     }
 
     /// <summary>A virtual router is down when its host is, just when the witness and the fence devices are needed.</summary>
@@ -104,11 +104,14 @@ internal static class NetworkChecks
     private static IEnumerable<(string Name, bool IsFast, string Option)> KernelBonds(CheckedMachine machine, string? top)
     {
         string Setting(string bond, string name) => machine.Read($"/sys/class/net/{bond}/bonding/{name}").Split(' ')[0];
-        return Below(machine, top, MostLayers).Distinct().Where(bond => Setting(bond, "mode") == "802.3ad")
+        return Below(machine, top, MaxLayers).Distinct().Where(bond => Setting(bond, "mode") == "802.3ad")
             .Select(bond => (bond, Setting(bond, "lacp_rate") == "fast", "bond-lacp-rate 1"));
     }
 
-    /// <summary>sysfs does not show them. The heartbeats' card is their bridge, or a port of it.</summary>
+    /// <summary>
+    /// Reads Open vSwitch bonds from the network configuration, because sysfs does not show them. The heartbeats' interface is the bond's
+    /// bridge, or a port of that bridge.
+    /// </summary>
     private static IEnumerable<(string Name, bool IsFast, string Option)> OpenVSwitchBonds(CheckedMachine machine, string? top)
     {
         const string fast = "other_config:lacp-time=fast";

@@ -1,8 +1,8 @@
 namespace ActorHa.Setup.Checks;
 
 /// <summary>
-/// Whether this host can be suspended or hibernated. If so, it is not protected: its power reads off while its VMs' life
-/// is only stored, and comes back later beside the recovered one.
+/// Checks whether this host can be suspended or hibernated. Such a host is not protected: its fence device reports power off, its VMs fail
+/// over, and they run twice when the host resumes.
 /// </summary>
 public static class SleepCheck
 {
@@ -29,7 +29,7 @@ public static class SleepCheck
     public static IReadOnlyList<string> Unmasked(string root) =>
         Words(root, "sys/power/state").Length == 0 ? [] : [.. Targets.Where(target => !IsMasked(root, target))];
 
-    /// <summary>nohibernate shows as disk missing in state, too; the command line alone counts only where the kernel took it.</summary>
+    /// <summary>Whether the kernel offers hibernation. With nohibernate, "disk" is also missing from /sys/power/state.</summary>
     public static bool CanHibernate(string root) =>
         Words(root, "sys/power/state").Contains("disk")
         && !Words(root, "proc/cmdline").Contains("nohibernate")
@@ -37,7 +37,8 @@ public static class SleepCheck
 
     private static SleepAnswer Judge(string root)
     {
-        if (!Directory.Exists(Path.Combine(root, "sys/kernel"))) return new SleepAnswer(true, "it is unknown whether this host can sleep: there is no /sys");
+        if (!Directory.Exists(Path.Combine(root, "sys/kernel")))
+            return new SleepAnswer(true, "it is unknown whether this host can sleep: there is no /sys");
         var state = Words(root, "sys/power/state");
         if (state.Length == 0) return new SleepAnswer(false, "the kernel knows no sleep state");
         var faults = new List<string>();
@@ -63,6 +64,6 @@ public static class SleepCheck
 }
 
 /// <summary>Whether a host can sleep.</summary>
-/// <param name="CanSleep">It can, or nobody knows.</param>
+/// <param name="CanSleep">True if the host can sleep, or if that is unknown.</param>
 /// <param name="Detail">Why, and what to do about it.</param>
 public sealed record SleepAnswer(bool CanSleep, string Detail);

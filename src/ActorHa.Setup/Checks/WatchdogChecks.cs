@@ -23,7 +23,7 @@ public static class WatchdogChecks
     {
         var device = KernelWatchdog.All(machine.Host).FirstOrDefault(device => device.Path == config.Device);
         if (device is null) return $"there is no {config.Device}";
-        // It opens /dev/watchdog, which is the first device.
+        // watchdog-mux opens /dev/watchdog, which is the first device.
         if (new ProxmoxWatchdog(machine.Host).StartsAtBoot && config.Device == KernelWatchdog.First)
             return $"Proxmox VE's watchdog-mux holds {config.Device}";
         if (device.IsSoftware && !config.ForceSoftdog) return $"{config.Device} is softdog, which cannot reset a hung kernel";

@@ -10,7 +10,7 @@ namespace ActorHa.Setup.Joining;
 /// <param name="Authority">The CA's certificate, as PEM.</param>
 internal sealed record JoinGreeting(string Authority);
 
-/// <param name="Secret">Of the token.</param>
+/// <param name="Secret">The token's secret.</param>
 /// <param name="Claim">Empty only asks whom the token is for. Otherwise random bytes that bind the token to this machine.</param>
 /// <param name="ChecksSignatures">False from versions before 0.4.0.</param>
 /// <param name="Wanted">In place of a token: what a member asks for, with its certificate.</param>
@@ -24,17 +24,17 @@ internal sealed record JoinRequest(byte[] Secret, byte[] Claim, bool ChecksSigna
 /// <param name="HasDashboard">It is to serve the dashboard.</param>
 public sealed record JoinOffer(string Cluster, MemberAddress Member, bool IsWitness, DateTimeOffset Now, bool HasDashboard = false);
 
-/// <summary>At most one is set.</summary>
+/// <summary>The server's response. At most one of its fields is set.</summary>
 internal sealed record JoinAnswer(
     string? Refusal = null, JoinOffer? Offer = null, MemberSetup? Setup = null, NextSecrets? Next = null, string? Text = null);
 
 /// <summary>Messages over a stream: four bytes of length, then JSON.</summary>
 internal static class JoinProtocol
 {
-    /// <summary>For a whole exchange.</summary>
+    /// <summary>The timeout for a whole exchange.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private const int MostBytes = 256 << 10;
+    private const int MaxBytes = 256 << 10;
 
     public static async Task SendAsync<T>(Stream stream, T message, JsonTypeInfo<T> type, CancellationToken cancel)
     {
@@ -49,7 +49,7 @@ internal static class JoinProtocol
         var header = new byte[sizeof(int)];
         await stream.ReadExactlyAsync(header, cancel);
         var length = BinaryPrimitives.ReadUInt32BigEndian(header);
-        if (length > MostBytes) throw new IOException("the message is too long");
+        if (length > MaxBytes) throw new IOException("the message is too long");
         var json = new byte[length];
         await stream.ReadExactlyAsync(json, cancel);
         return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("the message is empty");

@@ -18,7 +18,7 @@ namespace ActorHa.Setup.Joining;
 /// <param name="log">Told who was let in or refused.</param>
 public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimeProvider time, Action<string> log)
 {
-    private const int MostConnections = 16, MostGuesses = 5, MostAddresses = 1024;
+    private const int MaxConnections = 16, MaxGuesses = 5, MaxAddresses = 1024;
     private static readonly TimeSpan GuessWindow = TimeSpan.FromMinutes(1);
 
     private readonly TokenStore _tokens = new(files, time);
@@ -36,7 +36,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
         while (true)
         {
             var accepted = await listener.AcceptAsync(cancel);
-            if (Volatile.Read(ref _connections) >= MostConnections) accepted.Dispose();
+            if (Volatile.Read(ref _connections) >= MaxConnections) accepted.Dispose();
             else _ = ServeAsync(accepted, cancel);
         }
     }
@@ -56,7 +56,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
                 ServerCertificate = own,
                 EnabledSslProtocols = SslProtocols.Tls13,
                 CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
-                // A machine that joins has none. That of a member is checked with its request.
+                // A joining machine has no certificate yet. A member's certificate is checked with its request.
                 ClientCertificateRequired = true,
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is null or X509Certificate2,
             };
@@ -84,7 +84,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
         }
     }
 
-    /// <summary>One at a time, so that two machines cannot both use a token.</summary>
+    /// <summary>Answers one request at a time, so that two machines cannot both use a token.</summary>
     private JoinAnswer Answer(JoinRequest request, IPAddress from, ClusterState state)
     {
         lock (_gate)
@@ -96,7 +96,7 @@ public sealed class JoinServer(SetupFiles files, MemberSettings settings, TimePr
                 _guesses.Clear();
             }
 
-            if (_guesses.GetValueOrDefault(from) >= MostGuesses || _guesses.Count >= MostAddresses)
+            if (_guesses.GetValueOrDefault(from) >= MaxGuesses || _guesses.Count >= MaxAddresses)
                 return new($"{self} was sent too many wrong tokens: try again in a minute");
             if (_tokens.Find(request.Secret) is not { } token)
             {

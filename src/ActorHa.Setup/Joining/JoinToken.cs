@@ -14,14 +14,14 @@ public sealed record JoinToken(IPAddress Server, byte[] Fingerprint, byte[] Secr
     public const int SecretBytes = 16;
 
     private const string Prefix = "ah1-";
-    private const int ChecksumBytes = 3, FixedBytes = SHA256.HashSizeInBytes + SecretBytes, MostCharacters = 200;
+    private const int ChecksumBytes = 3, FixedBytes = SHA256.HashSizeInBytes + SecretBytes, MaxCharacters = 200;
 
     /// <summary>Reads what a person has pasted. Line breaks and spaces from a terminal are ignored.</summary>
     /// <exception cref="SetupException">It is not a whole token.</exception>
     public static JoinToken Parse(string text)
     {
         text = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
-        var isWellFormed = text.Length <= MostCharacters && text.StartsWith(Prefix, StringComparison.Ordinal)
+        var isWellFormed = text.Length <= MaxCharacters && text.StartsWith(Prefix, StringComparison.Ordinal)
             && Base64Url.IsValid(text.AsSpan(Prefix.Length));
         var bytes = isWellFormed ? Base64Url.DecodeFromChars(text.AsSpan(Prefix.Length)) : [];
         if (bytes.Length - FixedBytes - ChecksumBytes is not (4 or 16) || !bytes.AsSpan().EndsWith(Checksum(bytes[..^ChecksumBytes])))

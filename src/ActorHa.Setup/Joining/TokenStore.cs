@@ -7,7 +7,7 @@ namespace ActorHa.Setup.Joining;
 /// <param name="Member">Whom it is for.</param>
 /// <param name="IsWitness">That member runs no VMs.</param>
 /// <param name="SecretHash">SHA-256 of its secret.</param>
-/// <param name="Expires">Its end.</param>
+/// <param name="Expires">When the token expires.</param>
 /// <param name="ClaimHash">SHA-256 of the claim of the machine that has used it; empty while it is unused.</param>
 internal sealed record IssuedToken(MemberAddress Member, bool IsWitness, byte[] SecretHash, DateTimeOffset Expires, byte[] ClaimHash);
 

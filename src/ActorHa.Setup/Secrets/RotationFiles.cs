@@ -9,7 +9,7 @@ namespace ActorHa.Setup.Secrets;
 
 /// <summary>What one member gets in a rotation. Its own key stays, so that each step replaces single files.</summary>
 /// <param name="Authority">The new CA; its key is empty on a witness.</param>
-/// <param name="Certificate">This member's.</param>
+/// <param name="Certificate">This member's new certificate.</param>
 /// <param name="HeartbeatKey">In hexadecimal.</param>
 /// <param name="OldHeartbeatKey">The one that it replaces.</param>
 /// <param name="Request">The entry that has asked for the rotation.</param>

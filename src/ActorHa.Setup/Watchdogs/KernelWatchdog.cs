@@ -6,8 +6,8 @@ namespace ActorHa.Setup.Watchdogs;
 /// <summary>A watchdog as sysfs describes it. Reading that never touches its timer.</summary>
 /// <param name="Path">Its device.</param>
 /// <param name="Identity">Its driver's name for it.</param>
-/// <param name="Nowayout">It is known that it cannot be stopped.</param>
-/// <param name="IsRunning">It runs, or that is not known.</param>
+/// <param name="Nowayout">The timer is known to be unstoppable.</param>
+/// <param name="IsRunning">The timer runs, or its state is unknown.</param>
 public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout, bool IsRunning)
 {
     /// <summary>The device that is configured by default.</summary>
@@ -16,22 +16,22 @@ public sealed record KernelWatchdog(string Path, string Identity, bool Nowayout,
     /// <summary>How to make systemd let go of it.</summary>
     public const string FreeFromSystemd = "set RuntimeWatchdogSec=off in /etc/systemd/system.conf, and reboot";
 
-    /// <summary>It is known that it can be stopped.</summary>
+    /// <summary>Whether the timer is known to be stoppable.</summary>
     public bool CanStop { get; private init; }
 
     /// <summary>The kernel module behind it; null if sysfs does not say.</summary>
     public string? Module { get; private init; }
 
-    /// <summary>It is softdog.</summary>
+    /// <summary>Whether the driver is softdog.</summary>
     public bool IsSoftware => Identity == WatchdogProtection.SoftwareIdentity;
 
-    /// <summary>It raises an alarm, and resets nothing.</summary>
+    /// <summary>Whether the device only raises an alarm, and resets nothing.</summary>
     public bool IsAlarmOnly { get; private init; }
 
-    /// <summary>It can reset a host whose kernel hangs.</summary>
+    /// <summary>Whether the device can reset a host whose kernel hangs.</summary>
     public bool CanReset => !IsSoftware && !IsAlarmOnly;
 
-    /// <summary>All that use the kernel's watchdog core, which ipmi_watchdog does not.</summary>
+    /// <summary>Lists the devices that use the kernel's watchdog core, which ipmi_watchdog does not.</summary>
     public static IReadOnlyList<KernelWatchdog> All(Host host)
     {
         var root = host.At("/sys/class/watchdog");

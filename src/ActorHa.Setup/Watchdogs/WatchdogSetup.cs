@@ -14,7 +14,7 @@ public sealed class WatchdogSetup(Host host)
     /// <summary>Proxmox VE's kernel blacklists all watchdog drivers, so modules-load.d would not load one. modprobe by name does.</summary>
     private readonly string _dropIn = host.At("/etc/systemd/system/actorha-agent.service.d/watchdog.conf");
 
-    /// <summary>Proxmox VE's part in it.</summary>
+    /// <summary>Takes the device from Proxmox VE, and gives it back.</summary>
     public ProxmoxWatchdog Proxmox { get; } = new(host);
 
     /// <summary>Whether there is something to undo.</summary>

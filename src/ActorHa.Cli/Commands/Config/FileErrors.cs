@@ -4,12 +4,12 @@ using ActorHa.Hocon;
 namespace ActorHa.Cli.Commands;
 
 /// <summary>
-/// The errors of a file as a person mends them: from its first line to its last, and one for each cause. Several readers may find fault
-/// with one word, and one address stands in each member's part.
+/// Sorts a file's errors by position, and keeps one for each cause. Several checks may report the same value, and the same address appears
+/// in each member's section.
 /// </summary>
 internal static partial class FileErrors
 {
-    /// <summary>The first one of each cause.</summary>
+    /// <summary>The first error of each cause.</summary>
     public static IReadOnlyList<HoconError> Once(IEnumerable<HoconError> errors) =>
     [
         .. errors
@@ -29,7 +29,7 @@ internal static partial class FileErrors
     private static string CauseOf(HoconError error) =>
         WordToFillIn().Match(error.Found) is { Success: true } word ? word.Value : $"{error.Origin} {error.Found} {error.Expected}";
 
-    /// <summary>An import's word for one thing in all its places; FILL_IN alone stands for something else each time.</summary>
+    /// <summary>Matches an import's named placeholder, which means the same value everywhere. A bare FILL_IN does not.</summary>
     [GeneratedRegex("FILL_IN_[A-Z0-9_]+")]
     private static partial Regex WordToFillIn();
 }

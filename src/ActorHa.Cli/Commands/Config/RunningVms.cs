@@ -4,13 +4,13 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Cli.Commands;
 
 /// <summary>What a new configuration does to virtual machines that run at this moment.</summary>
-/// <param name="Stopped">They are missing in it, and will be stopped.</param>
-/// <param name="Lines">For who decides.</param>
+/// <param name="Stopped">The VMs that the new configuration lacks, and that will be stopped.</param>
+/// <param name="Lines">The explanation for the operator.</param>
 internal sealed record RunningVms(IReadOnlyList<VmName> Stopped, IReadOnlyList<string> Lines)
 {
     private static readonly RunningVms None = new([], []);
 
-    /// <summary>Asks the agent only where something may run that is missing or changed.</summary>
+    /// <summary>Finds the effects. The agent is asked only if a VM is removed or its definition changes.</summary>
     public static async Task<RunningVms> OfAsync(Call call, ClusterConfig before, ClusterConfig after)
     {
         var missing = before.Vms.Keys.Where(vm => !after.Vms.ContainsKey(vm)).ToList();

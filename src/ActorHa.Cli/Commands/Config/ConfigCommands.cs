@@ -10,7 +10,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary>The options of <c>config apply</c>.</summary>
 internal sealed record ApplyOptions(bool Yes, string[] AllowOldDisks, bool Overwrite)
 {
-    /// <summary>A text that says the same as the one in force is applied too.</summary>
+    /// <summary>Whether a text is applied even if only its comments or layout differ.</summary>
     public bool CommentsCount { get; init; }
 }
 
@@ -58,14 +58,14 @@ internal static class ConfigCommands
 
     public static int Check(Call call, string file)
     {
-        var document = HoconDocument.Load(file); // once: a pipe says its text only once
+        var document = HoconDocument.Load(file); // A pipe can be read only once.
         var read = ClusterConfigReader.Read(document);
         var ofMembers = SiteFileCheck.Of(document, read.Config, read.Doubts);
         var isOwnWrong = WarnOfOwn(call, file, document, read.Config, [.. read.Errors, .. ofMembers]);
         var ofThisOne = read.Config is { } known ? SecretCheck.OfOwn(WithMember(call, document), known) : [];
-        // A warning: a member that is not to fence with a device needs no password for it.
+        // A missing password is only a warning, because a member that does not fence with a device does not need it.
         Warn(call, read.Doubts.Warnings.Where(w => ofThisOne.All(e => e.Origin != w.Origin)).Concat(ofThisOne));
-        // What was not filled in is told once for each place.
+        // A placeholder that was not filled in is reported only once for each position.
         var faults = read.Doubts.Faults.Where(f => ofMembers.All(e => e.Origin != f.Origin));
         HoconError[] errors = [.. read.Errors, .. faults, .. ofMembers];
         if (errors.Length > 0 || read.Config is not { } config) return Refuse(call, file, errors);
@@ -77,8 +77,8 @@ internal static class ConfigCommands
     }
 
     /// <summary>
-    /// A member's own part, where the file has one. Its agent refuses what is wrong there, when it starts next; the cluster's part may be
-    /// well all the same.
+    /// Checks the file's member section, if it has one. Errors there keep the agent from starting, but are only warnings here, because the
+    /// cluster section may still be valid.
     /// </summary>
     private static bool WarnOfOwn(
         Call call, string file, HoconDocument document, ClusterConfig? config, IReadOnlyList<HoconError> told)
@@ -90,7 +90,7 @@ internal static class ConfigCommands
         var wrong = SiteFileCheck.OfOwn(document, folder, config, isHere)
             .Where(e => told.All(t => (t.Origin, t.Expected) != (e.Origin, e.Expected)))
             .ToList();
-        // Where the own part is one of the site's, that has been looked at.
+        // If the file has a members section, these warnings were printed with it.
         if (!document.Root.Fields.ContainsKey("members")) Warn(call, SiteFileCheck.DoubtsOfOwn(document, folder));
         Warn(call, wrong);
         if (wrong.Count > 0)
@@ -98,7 +98,7 @@ internal static class ConfigCommands
         return wrong.Count > 0;
     }
 
-    /// <summary>The file, where it says who this member is; else this machine's own, where it is a member.</summary>
+    /// <summary>The document if it has a member section; otherwise this machine's own file, if that exists.</summary>
     private static HoconDocument WithMember(Call call, HoconDocument document)
     {
         var own = call.Terminal.Host.At(OwnFile);
@@ -114,7 +114,7 @@ internal static class ConfigCommands
         if (await DifferenceAsync(call, file, toApply: true) is not { } difference) return ExitCodes.Bad;
         if (difference.Origin is { Undone.Count: > 0 } stale && !overwrite) return stale.Refuse(call, file);
         if (options.CommentsCount && difference.Lines.Count == 0) difference = difference with { Lines = ["comments or layout"] };
-        // The same file again may be meant to undo what has followed a running VM.
+        // An unchanged file with --allow-old-disks is applied, to undo the disk changes that were recorded from a running VM.
         if (Print(call, difference) == 0 && allowOldDisks.Length == 0) return ExitCodes.Ok;
         foreach (var vm in allowOldDisks)
             call.Terminal.Out.WriteLine($"{Terminal.Plain(vm)} gets the disks of this file at its next start, even if it has newer ones");
@@ -169,21 +169,22 @@ internal static class ConfigCommands
             };
         }
         foreach (var error in inForce.Errors) await call.Terminal.Error.WriteLineAsync(Terminal.Plain(error.ToString()));
-        // Written by a version that knew other keys: comparing with half of it would hide changes.
+        // Another version has written keys that this one does not know. A comparison with the known part would hide changes.
         if (inForce.Errors.Any(e => e.IsUnknownKey))
         {
             await call.Terminal.Error.WriteLineAsync(
                 "actorha: this version cannot read the current configuration; use the same version as the agent");
             return null;
         }
-        // Taken when less was refused: whoever replaces it is to be let through.
+        // An older version accepted this configuration. Let the operator replace it.
         await call.Terminal.Error.WriteLineAsync(
             "actorha: the current configuration is not valid in this version; showing the whole new one");
         return new(current.Number, ConfigDiff.Between(ClusterConfig.None, wanted), read.Text, new([], []));
     }
 
     /// <summary>
-    /// Comments are no difference, but where the text in force is longer than any may be today: each agent reads it with each start.
+    /// Lists the changes. Removing comments counts as a change only if the current text exceeds today's size limit, because every agent
+    /// reads that text at every start.
     /// </summary>
     private static IReadOnlyList<string> Between(ClusterConfig before, string textBefore, ClusterConfig after, string textAfter)
     {
@@ -210,7 +211,7 @@ internal static class ConfigCommands
         return null;
     }
 
-    /// <summary>What may be meant: said beside the result, which is as it would be without.</summary>
+    /// <summary>Prints warnings. They do not change the command's result.</summary>
     private static void Warn(Call call, IEnumerable<HoconError> warnings)
     {
         foreach (var warning in warnings) call.Terminal.Error.WriteLine($"warning: {Terminal.Plain(warning.ToString())}");

@@ -3,13 +3,14 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>A person vouches for what no device can prove.</summary>
+/// <summary><c>actorha fence confirm</c>: the operator confirms that a host is off when no fence device can prove it.</summary>
 internal static class FenceConfirmCommands
 {
     public static async Task<int> RunAsync(Call call, string host)
     {
         var terminal = call.Terminal;
-        var known = await call.Agent.GetAsync<FenceConfirmationDto>($"{ApiContract.FenceConfirm}/{Uri.EscapeDataString(host)}", call.Cancel);
+        var known = await call.Agent.GetAsync<FenceConfirmationDto>(
+            $"{ApiContract.FenceConfirm}/{Uri.EscapeDataString(host)}", call.Cancel);
         if (!known.Open)
         {
             await terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(known.Because)}");
@@ -28,10 +29,12 @@ internal static class FenceConfirmCommands
         var now = terminal.Clock.GetUtcNow();
         var lines = new List<string>
         {
-            $"Fence request{(known.Request is { } number ? $" e{number}" : "")} against {known.Host}{(known.Since is { } since ? $", open for {Ages.Of(now - since)}" : "")}",
+            $"Fence request{(known.Request is { } number ? $" e{number}" : "")} against {known.Host}"
+                + $"{(known.Since is { } since ? $", open for {Ages.Of(now - since)}" : "")}",
             $"  because              {known.Because}",
             $"  device reports       {known.PowerReads}",
-            $"  last sign of life    {(known.LastSignOfLifeMs is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "none known")}",
+            $"  last sign of life    "
+                + $"{(known.LastSignOfLifeMs is { } age ? $"{Ages.Of(TimeSpan.FromMilliseconds(age))} ago" : "none known")}",
         };
         lines.AddRange(known.Evidence.Select(e => $"  known                {e}"));
         lines.Add($"  will fail over       {(known.Vms.Count > 0 ? string.Join(", ", known.Vms) : "nothing")}");

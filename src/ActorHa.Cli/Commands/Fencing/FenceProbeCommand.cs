@@ -8,7 +8,7 @@ namespace ActorHa.Cli.Commands;
 /// <summary><c>actorha fence probe</c>: what a host's fence devices answer this member, and what the drivers make of it.</summary>
 internal static class FenceProbeCommand
 {
-    private const int MostShown = 300;
+    private const int MaxShown = 300;
 
     /// <summary>A fence agent is run four times, for up to 30 s each.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -46,6 +46,6 @@ internal static class FenceProbeCommand
     {
         var headers = exchange.Headers?.Select(header => $"{header.Key}: {header.Value}") ?? [];
         var text = string.Join(' ', [exchange.Status == 0 ? "" : $"{exchange.Status}", .. headers, exchange.Answer]);
-        return PlainText.Short(string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), MostShown);
+        return PlainText.Short(string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), MaxShown);
     }
 }

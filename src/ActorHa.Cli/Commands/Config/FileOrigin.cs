@@ -5,10 +5,10 @@ using ActorHa.Ports.Api;
 namespace ActorHa.Cli.Commands;
 
 /// <summary>Whether a file that began as a copy of the configuration has missed changes that were made from elsewhere.</summary>
-/// <param name="Mark">Its mark.</param>
+/// <param name="Mark">The file's header, which names the configuration that it was copied from.</param>
 /// <param name="Place">Its member and path.</param>
 /// <param name="Undone">What it would do to keys that were changed from elsewhere.</param>
-/// <param name="Problem">The same for people, after "the file".</param>
+/// <param name="Problem">A description of the problem that follows the words "the file".</param>
 internal sealed record FileOrigin(ConfigMark Mark, string Place, IReadOnlyList<ConfigChange> Undone, string Problem)
 {
     public static async Task<FileOrigin> OfAsync(

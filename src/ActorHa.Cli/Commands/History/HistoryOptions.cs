@@ -44,15 +44,15 @@ internal static class HistoryOptions
         {
             DateTimeOffset? At(Option<string?> option, Func<string, TimeProvider, DateTimeOffset?> read) =>
                 parsed.GetValue(option) is { } text ? read(text, clock) : null;
-            var wish = new HistoryWish(
+            var selection = new HistoryWish(
                 Limit(parsed.GetRequiredValue(limit)),
                 parsed.GetValue(vm),
                 parsed.GetValue(host),
                 parsed.GetValue(kind),
                 At(since, Moments.Since),
                 At(until, Moments.Until));
-            if (parsed.GetValue(fold)) return HistoryCommand.FoldAsync(call, wish);
-            return HistoryCommand.RunAsync(call, wish, parsed.GetValue(follow), parsed.GetValue(evidence), parsed.GetValue(json));
+            if (parsed.GetValue(fold)) return HistoryCommand.FoldAsync(call, selection);
+            return HistoryCommand.RunAsync(call, selection, parsed.GetValue(follow), parsed.GetValue(evidence), parsed.GetValue(json));
         });
         return command;
     }

@@ -2,11 +2,11 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>Orders a drill and tells its steps until it has ended: 0 = good or slow, 1 = refused or failed.</summary>
+/// <summary>Starts a drill, and prints its steps. The exit code is 0 for a good or slow drill, and 1 for a refused or failed one.</summary>
 internal static class FenceDrillCommands
 {
-    /// <summary>The cluster itself ends a drill after 20 min; who waits longer waits for an agent that is gone.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(25);
+    /// <summary>The cluster ends a drill after 20 minutes, so a longer wait means that the agent is gone.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(25);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     public static async Task<int> RunAsync(Call call, string path, FenceDrillCommand order)
@@ -16,7 +16,7 @@ internal static class FenceDrillCommands
         var began = call.Terminal.Clock.GetTimestamp();
         await TellAsync(call, began, taken.Because);
         using var timer = new PeriodicTimer(Pause, call.Terminal.Clock);
-        while (call.Terminal.Clock.GetElapsedTime(began) < Patience && await timer.WaitForNextTickAsync(call.Cancel))
+        while (call.Terminal.Clock.GetElapsedTime(began) < Timeout && await timer.WaitForNextTickAsync(call.Cancel))
         {
             HistoryDto page;
             try
@@ -25,7 +25,7 @@ internal static class FenceDrillCommands
             }
             catch (NoAnswerException)
             {
-                // An agent that restarts goes on with the drill; only the patience ends this.
+                // A restarted agent continues the drill, so keep polling until the timeout.
                 continue;
             }
             foreach (var entry in page.Entries)
@@ -37,7 +37,7 @@ internal static class FenceDrillCommands
             }
         }
         await call.Terminal.Error.WriteLineAsync(
-            $"actorha: no result of the drill after {Patience.TotalMinutes:0} min; see actorha history");
+            $"actorha: no result of the drill after {Timeout.TotalMinutes:0} min; see actorha history");
         return ExitCodes.NoAnswer;
     }
 

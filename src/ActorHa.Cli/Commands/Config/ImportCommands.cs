@@ -5,14 +5,17 @@ using ActorHa.Import;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>What every import is told besides its sources.</summary>
+/// <summary>The options that all import commands share.</summary>
 /// <param name="Output">File for the configuration; null = standard output.</param>
 /// <param name="Secrets">Folder for passwords; null = they are left out.</param>
 /// <param name="ClusterConf">A cluster.conf that knows the hosts; null = there is none.</param>
-/// <param name="VmsOnly">No cluster around the virtual machines: they are included in one that there is.</param>
+/// <param name="VmsOnly">Print only the VMs, for an existing cluster.</param>
 internal sealed record ImportWish(string? Output, string? Secrets, string? ClusterConf = null, bool VmsOnly = false);
 
-/// <summary>Configurations of others → one of ours on standard output, and on standard error what became of each part.</summary>
+/// <summary>
+/// <c>actorha import</c> converts the configuration of another program. It prints the result on standard output, and a report on standard
+/// error.
+/// </summary>
 internal static class ImportCommands
 {
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
@@ -21,13 +24,13 @@ internal static class ImportCommands
         var file = FileArguments.One("A cluster.conf");
         const string cman = "Import hosts, fencing and VMs from cman and rgmanager (Red Hat Cluster, Proxmox VE 2 and 3)";
         Source("cluster-conf", cman, file, false,
-            (call, parsed, wish) => ClusterConf(call, FileArguments.PathOf(parsed.GetRequiredValue(file)), wish));
+            (call, parsed, options) => ClusterConf(call, FileArguments.PathOf(parsed.GetRequiredValue(file)), options));
         var domains = FileArguments.Several("Output of virsh dumpxml --inactive (- for standard input), or /etc/libvirt/qemu");
         Source("libvirt", "Import libvirt domains", domains, true,
-            (call, parsed, wish) => Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileArguments.PathOf)], wish));
+            (call, parsed, options) => Libvirt(call, [.. parsed.GetRequiredValue(domains).Select(FileArguments.PathOf)], options));
         var configs = FileArguments.Several("/etc/pve or a copy, or files such as 101.conf, storage.cfg, corosync.conf");
         Source("proxmox", "Import Proxmox VE VMs and containers", configs, true,
-            (call, parsed, wish) => Proxmox(call, parsed.GetRequiredValue(configs), wish));
+            (call, parsed, options) => Proxmox(call, parsed.GetRequiredValue(configs), options));
         return group;
 
         void Source(string name, string description, Argument sources, bool hasVms, Func<Call, ParseResult, ImportWish, int> import)
@@ -53,20 +56,18 @@ internal static class ImportCommands
         }
     }
 
-    /// <summary>A cluster.conf of the cman and rgmanager time.</summary>
-    public static int ClusterConf(Call call, string path, ImportWish wish) =>
-        Import(call, wish with { ClusterConf = path }, "a cluster.conf", (_, _, _, _) => { });
+    /// <summary>Imports a cluster.conf of cman and rgmanager.</summary>
+    public static int ClusterConf(Call call, string path, ImportWish options) =>
+        Import(call, options with { ClusterConf = path }, "a cluster.conf", (_, _, _, _) => { });
 
-    /// <summary>Domains of libvirt.</summary>
-    public static int Libvirt(Call call, IReadOnlyList<string> paths, ImportWish wish) =>
-        Import(call, wish, "libvirt", (reader, report, secrets, draft) =>
+    public static int Libvirt(Call call, IReadOnlyList<string> paths, ImportWish options) =>
+        Import(call, options, "libvirt", (reader, report, secrets, draft) =>
             ReadDomains(paths, reader, report, new LibvirtImport(report, secrets, draft)));
 
-    /// <summary>Virtual machines of Proxmox VE.</summary>
-    public static int Proxmox(Call call, IReadOnlyList<string> paths, ImportWish wish)
+    public static int Proxmox(Call call, IReadOnlyList<string> paths, ImportWish options)
     {
-        wish = wish with { ClusterConf = wish.ClusterConf ?? ProxmoxFiles.ClusterConf(paths) };
-        return Import(call, wish, "Proxmox VE", (reader, report, _, draft) =>
+        options = options with { ClusterConf = options.ClusterConf ?? ProxmoxFiles.ClusterConf(paths) };
+        return Import(call, options, "Proxmox VE", (reader, report, _, draft) =>
             new ProxmoxImport(reader, report, draft).Read(new ProxmoxFiles(paths)));
     }
 
@@ -81,25 +82,25 @@ internal static class ImportCommands
             "a dump does not show a saved memory state, which would be lost: check with virsh list --all --with-managed-save");
     }
 
-    private static int Import(Call call, ImportWish wish, string source, Action<SourceReader, ImportReport, SecretFiles, Draft> read)
+    private static int Import(Call call, ImportWish options, string source, Action<SourceReader, ImportReport, SecretFiles, Draft> read)
     {
         var error = call.Terminal.Error;
-        var (reader, report, secrets) = (new SourceReader(), new ImportReport(), new SecretFiles(wish.Secrets));
+        var (reader, report, secrets) = (new SourceReader(), new ImportReport(), new SecretFiles(options.Secrets));
         try
         {
-            var draft = wish.ClusterConf is { } path ? new ClusterConfImport(report, secrets).Read(reader.Read(path)) : new Draft();
+            var draft = options.ClusterConf is { } path ? new ClusterConfImport(report, secrets).Read(reader.Read(path)) : new Draft();
             read(reader, report, secrets, draft);
-            foreach (var host in draft.Hosts.Where(h => h.Address is null && !wish.VmsOnly))
+            foreach (var host in draft.Hosts.Where(h => h.Address is null && !options.VmsOnly))
                 report.LeftOut(
                     host.At,
                     $"the address of {host.Name}: not found in the input, so the members section has {DraftPrinter.FillIn} there");
             var printer = new DraftPrinter(source);
-            var text = printer.Print(draft, wish.VmsOnly);
+            var text = printer.Print(draft, options.VmsOnly);
             // All is read before anything is written: a refused import leaves nothing behind.
-            if (Path.Exists(wish.Output))
-                throw Refusal.Of(wish.Output, "an existing file", "a new one", "it may contain manual changes");
+            if (Path.Exists(options.Output))
+                throw Refusal.Of(options.Output, "an existing file", "a new one", "it may contain manual changes");
             secrets.Write();
-            Write(call, wish.Output, text);
+            Write(call, options.Output, text);
             foreach (var line in report.Lines()) error.WriteLine(line);
             error.WriteLine($"actorha: {report.Summary()}; to be filled in ({DraftPrinter.FillIn}): {printer.Gaps}");
             return ExitCodes.Ok;
@@ -110,14 +111,14 @@ internal static class ImportCommands
             error.WriteLine("actorha: nothing was imported");
             return ExitCodes.Bad;
         }
-        catch (Exception e) when (wish is not { Output: null, Secrets: null } && e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (options is not { Output: null, Secrets: null } && e is IOException or UnauthorizedAccessException)
         {
             error.WriteLine($"actorha: the result cannot be written: {Terminal.Plain(e.Message)}");
             return ExitCodes.NoAnswer;
         }
     }
 
-    /// <summary>All errors at once, one for each file.</summary>
+    /// <summary>Reads every file, and then throws the errors of all of them together.</summary>
     private static void EachOf(IReadOnlyList<SourceFile> files, Action<SourceFile> read)
     {
         var errors = new List<HoconError>();

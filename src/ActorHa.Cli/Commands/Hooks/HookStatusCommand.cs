@@ -16,32 +16,33 @@ internal static class HookStatusCommand
         {
             var (status, site) = await MemberReportQuery.WithStatusAsync(call);
             var hosts = status.Members.Where(m => m.Role == "host").Select(m => m.Name).ToList();
-            var words = hosts.Select(h => site?.Members.FirstOrDefault(m => m.Name == h) ?? new MemberWordDto(h, "", "no answer")).ToList();
-            await PrintAsync(call, words, json);
-            return words.Count > 0 && words.TrueForAll(IsWell) ? ExitCodes.Ok : ExitCodes.NotWell;
+            var reports = hosts
+                .Select(h => site?.Members.FirstOrDefault(m => m.Name == h) ?? new MemberWordDto(h, "", "no answer")).ToList();
+            await PrintAsync(call, reports, json);
+            return reports.Count > 0 && reports.TrueForAll(IsHealthy) ? ExitCodes.Ok : ExitCodes.NotWell;
         }
         catch (NoAnswerException e)
         {
-            // This host's own files are there to be looked at.
+            // Without an agent, this host's hook files can still be inspected.
             await PrintAsync(call, [Here(call)], json);
             await call.Terminal.Error.WriteLineAsync($"actorha: {e.Message}");
             return ExitCodes.NoAnswer;
         }
     }
 
-    private static async Task PrintAsync(Call call, IReadOnlyList<MemberWordDto> words, bool json)
+    private static async Task PrintAsync(Call call, IReadOnlyList<MemberWordDto> reports, bool json)
     {
         if (!json)
         {
-            HookView.Print(call.Terminal, words);
+            HookView.Print(call.Terminal, reports);
             return;
         }
 
-        var hooks = words.ToDictionary(w => w.Name, w => w.Word?.Hooks);
+        var hooks = reports.ToDictionary(w => w.Name, w => w.Word?.Hooks);
         await call.Terminal.Out.WriteLineAsync(JsonSerializer.Serialize(hooks, Indented));
     }
 
-    private static bool IsWell(MemberWordDto host) =>
+    private static bool IsHealthy(MemberWordDto host) =>
         host.Word?.Hooks is { Stale: null } hooks && hooks.Hypervisors.All(h => h.On || h.Vms == 0);
 
     private static MemberWordDto Here(Call call)

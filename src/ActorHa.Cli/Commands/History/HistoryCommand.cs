@@ -6,32 +6,33 @@ namespace ActorHa.Cli.Commands;
 internal static class HistoryCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private const int Most = 1000;
+    private const int MaxPageSize = 1000;
 
-    public static async Task<int> RunAsync(Call call, HistoryWish wish, bool follow, bool evidence, bool json)
+    public static async Task<int> RunAsync(Call call, HistoryWish selection, bool follow, bool evidence, bool json)
     {
         if (follow) call = call with { Terminal = call.Terminal.Following() };
-        var (page, any) = (await AskAsync(call, wish, wish.Limit ?? Most, wish.Limit is null ? "behind=0&" : ""), false);
+        var (page, any) =
+            (await AskAsync(call, selection, selection.Limit ?? MaxPageSize, selection.Limit is null ? "behind=0&" : ""), false);
         while (true)
         {
             Print(call.Terminal, page, evidence, json);
             any |= page.Entries.Count > 0;
-            if (wish.Limit is not null || !page.More) break;
-            page = await AskAsync(call, wish, Most, HistoryWish.PlaceBehind(page));
+            if (selection.Limit is not null || !page.More) break;
+            page = await AskAsync(call, selection, MaxPageSize, HistoryWish.PlaceBehind(page));
         }
         if (page.Missing is { } missing) await call.Terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(missing)}");
-        if (wish.Chooses && !any) await call.Terminal.Error.WriteLineAsync("actorha: no matching entries");
-        if (wish is { Chooses: true, Limit: { } limit } && page.More)
+        if (selection.Chooses && !any) await call.Terminal.Error.WriteLineAsync("actorha: no matching entries");
+        if (selection is { Chooses: true, Limit: { } limit } && page.More)
             await call.Terminal.Error.WriteLineAsync($"actorha: these are the newest {limit}, there are more (--limit all)");
-        if (follow) await FollowAsync(call, wish, page, evidence, json);
+        if (follow) await FollowAsync(call, selection, page, evidence, json);
         return ExitCodes.Ok;
     }
 
     /// <summary>The limit counts items here, which are made of the newest thousand entries.</summary>
-    public static async Task<int> FoldAsync(Call call, HistoryWish wish)
+    public static async Task<int> FoldAsync(Call call, HistoryWish selection)
     {
-        var page = await AskAsync(call, wish, Most, "");
-        var groups = HistoryGroup.Of(page.Entries, []).Take(wish.Limit ?? Most).Reverse().ToList();
+        var page = await AskAsync(call, selection, MaxPageSize, "");
+        var groups = HistoryGroup.Of(page.Entries, []).Take(selection.Limit ?? MaxPageSize).Reverse().ToList();
         foreach (var group in groups.OrderBy(group => group.Entries[0].When))
         {
             if (group is { Title: { } title, Entries: [var first, .., var last] })
@@ -46,7 +47,7 @@ internal static class HistoryCommand
             }
         }
         if (page.Missing is { } missing) await call.Terminal.Error.WriteLineAsync($"actorha: {Terminal.Plain(missing)}");
-        if (page.More && groups.Count != wish.Limit) await call.Terminal.Error.WriteLineAsync("actorha: --until shows older entries");
+        if (page.More && groups.Count != selection.Limit) await call.Terminal.Error.WriteLineAsync("actorha: --until shows older entries");
         return ExitCodes.Ok;
 
         static IEnumerable<string> Results(HistoryGroup group) => group.Entries.Skip(1)
@@ -56,7 +57,7 @@ internal static class HistoryCommand
 
     private static string At(HistoryEntryDto entry) => $"{entry.When.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
 
-    private static async Task FollowAsync(Call call, HistoryWish wish, HistoryDto page, bool evidence, bool json)
+    private static async Task FollowAsync(Call call, HistoryWish selection, HistoryDto page, bool evidence, bool json)
     {
         var (place, answers) = (HistoryWish.PlaceBehind(page), true);
         using var timer = new PeriodicTimer(Pause, call.Terminal.Clock);
@@ -66,7 +67,7 @@ internal static class HistoryCommand
             {
                 try
                 {
-                    page = await AskAsync(call, wish, Most, place);
+                    page = await AskAsync(call, selection, MaxPageSize, place);
                     answers = true;
                 }
                 catch (NoAnswerException e) // an agent that restarts has the same history afterwards
@@ -81,14 +82,14 @@ internal static class HistoryCommand
         }
         catch (OperationCanceledException) when (call.Cancel.IsCancellationRequested)
         {
-            // interrupted: how following ends
+            // Ctrl-C is the normal end of --follow.
         }
     }
 
-    private static async Task<HistoryDto> AskAsync(Call call, HistoryWish wish, int limit, string place)
+    private static async Task<HistoryDto> AskAsync(Call call, HistoryWish selection, int limit, string place)
     {
-        var page = await call.Agent.GetAsync<HistoryDto>(wish.Question(limit, place), call.Cancel);
-        return wish.Chooses && !page.Chosen
+        var page = await call.Agent.GetAsync<HistoryDto>(selection.Question(limit, place), call.Cancel);
+        return selection.Chooses && !page.Chosen
             ? throw new NoAnswerException("the running agent is older than this program and cannot filter entries: restart it")
             : page;
     }

@@ -5,11 +5,11 @@ using ActorHa.Ports.Api;
 
 namespace ActorHa.Cli.Commands;
 
-/// <summary>Makes this host's hypervisors ask before they start a VM, and takes that back.</summary>
+/// <summary><c>actorha hook</c> installs and disables the hooks with which this host's hypervisors ask before they start a VM.</summary>
 internal static class HookCommands
 {
-    /// <summary>What is typed for it.</summary>
-    /// <param name="act">Makes a command do something.</param>
+    /// <summary>Defines the command.</summary>
+    /// <param name="act">Sets a command's action.</param>
     public static Command Make(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var (asking, silent) = (Driver(), Driver());
@@ -26,7 +26,7 @@ internal static class HookCommands
         };
     }
 
-    /// <summary>What the hook script calls. A libvirt domain comes on standard input.</summary>
+    /// <summary>Defines the command that the hook script calls. A libvirt domain comes on standard input.</summary>
     private static Command Request(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var (vm, driver, purpose) = (new Argument<string>("VM"), new Argument<string>("DRIVER"), new Argument<string>("PURPOSE"));
@@ -42,7 +42,7 @@ internal static class HookCommands
         return request;
     }
 
-    /// <summary>What ops/drbd-fence-peer calls.</summary>
+    /// <summary>Defines the command that ops/drbd-fence-peer calls.</summary>
     private static Command FencePeer(Action<Command, Func<Call, ParseResult, Task<int>>> act)
     {
         var resource = new Argument<string>("RESOURCE");
@@ -62,10 +62,10 @@ internal static class HookCommands
     public static async Task<int> OnAsync(Call call, string? driver)
     {
         if (Chosen(call, driver) is not { Count: > 0 } hooks) return await RefuseAsync(call, driver);
-        // The agent says where it keeps what a hook reads, and who else has one.
+        // The members' reports name the folders that the hook reads, and show which other hosts have a hook.
         var (status, site) = await MemberReportQuery.WithStatusAsync(call);
-        var words = site?.Members.ToDictionary(m => m.Name, m => m.Word?.Hooks) ?? [];
-        if (words.GetValueOrDefault(status.Member) is not { } own)
+        var reports = site?.Members.ToDictionary(m => m.Name, m => m.Word?.Hooks) ?? [];
+        if (reports.GetValueOrDefault(status.Member) is not { } own)
         {
             await call.Terminal.Error.WriteLineAsync($"refused: {Terminal.Plain(status.Member)} is not a host, so it has no hooks");
             return ExitCodes.Refused;
@@ -75,7 +75,7 @@ internal static class HookCommands
         return await ReportAsync(call, hooks, hook =>
         {
             var settings = new HookSettings(hook.Driver, own.List, own.Permits, call.Agent.Socket, call.Terminal.Program);
-            return hook.On(settings, [.. hosts.Where(h => words.GetValueOrDefault(h)?.IsInstalled(hook.Driver) != true)]);
+            return hook.On(settings, [.. hosts.Where(h => reports.GetValueOrDefault(h)?.IsInstalled(hook.Driver) != true)]);
         });
     }
 

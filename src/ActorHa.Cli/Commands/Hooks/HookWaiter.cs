@@ -8,13 +8,13 @@ internal static class HookWaiter
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Proxmox VE needs a second or two for each VM.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     /// <summary>Returns the exit code: <see cref="ExitCodes.NotWell"/> if one does not in time.</summary>
     public static async Task<int> WaitAsync(Call call)
     {
         var (clock, waiting) = (call.Terminal.Clock, new List<string>());
-        for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < Longest; await Task.Delay(Pause, clock, call.Cancel))
+        for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < Timeout; await Task.Delay(Pause, clock, call.Cancel))
         {
             var hadToWait = waiting.Count > 0;
             waiting = Waiting(await MemberReportQuery.WithStatusAsync(call));
