@@ -60,7 +60,7 @@ public sealed partial class AlarmTests
     [InlineData("not-protcted", "did you mean not-protected?")]
     [InlineData("etcd", "did you mean etcd-full or etcd-silent?")]
     [InlineData("weather", "actorha alarm lists them all")]
-    public async Task A_name_that_is_none_is_guessed(string typed, string guess)
+    public async Task An_unknown_alarm_name_gets_a_suggestion(string typed, string guess)
     {
         var (code, text, error) = await new Run().Of(["alarm", typed]);
         Assert.Equal((ExitCodes.Bad, "", $"actorha: there is no alarm {typed}: {guess}\n"), (code, text, error));

@@ -11,7 +11,7 @@ public sealed class ClusterCommandTests
         new("c", "witness", "witness", true, "", 1, 10, 1, new(false), [], [], [], [Mail]) { Stopped = true };
 
     [Fact]
-    public async Task It_asks_first_and_then_waits_for_the_last_VM()
+    public async Task Cluster_stop_asks_first_and_then_waits_for_the_last_VM()
     {
         await using var agent = await AgentAsync(Stopping);
         Assert.Equal(ExitCodes.Bad, (await Run.Plain(agent, "cluster", "stop")).Item1);
@@ -26,7 +26,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task It_gives_up_without_quorum_for_a_silent_host_and_when_the_cluster_was_started_again()
+    public async Task Cluster_stop_gives_up_without_quorum_for_a_silent_host_and_after_a_cluster_start()
     {
         StatusDto[] hopeless =
         [

@@ -33,7 +33,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task It_says_which_other_member_has_decided()
+    public async Task A_forwarded_command_names_the_member_that_decided_it()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["POST /vm"] = Yes with { DecidedBy = "witness" };
@@ -91,7 +91,7 @@ public sealed class CommandTests
     [InlineData("vm move mail luna now", "found now, expected actorha vm move VM [HOST]")]
     [InlineData("config check a.conf b.conf c.conf", "found b.conf, expected actorha config check FILE")]
     [InlineData("import libvirt", "found no FILE, expected actorha import libvirt FILE...")]
-    public async Task What_is_misspelt_gets_the_nearest_command(string line, string meant)
+    public async Task A_misspelt_command_gets_a_suggestion(string line, string meant)
     {
         var (code, text, error) = await new Run().Of(line.Split(' '));
         Assert.Equal((ExitCodes.Bad, "", $"actorha: {meant}\nactorha: run with --help for usage\n"), (code, text, error));
@@ -144,7 +144,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task History_tells_why_and_on_request_on_what_grounds()
+    public async Task History_shows_reasons_and_on_request_the_evidence()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = Samples.History;
@@ -166,7 +166,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Following_asks_for_what_is_behind_the_last_entry()
+    public async Task History_follow_requests_the_entries_after_the_last_one()
     {
         await using var agent = await FakeAgent.StartAsync();
         using var interrupt = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -232,7 +232,7 @@ public sealed class CommandTests
     [InlineData(200, "not json", "the agent's answer cannot be read (another version?)")]
     [InlineData(503, "{\"error\":\"the journal cannot be read\"}", "the agent cannot answer: the journal cannot be read")]
     [InlineData(500, "oops", "the agent cannot answer: HTTP status 500")]
-    public async Task Nonsense_of_the_agent_exits_3(int status, string body, string message)
+    public async Task An_unreadable_answer_of_the_agent_exits_3(int status, string body, string message)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = (Func<HttpContext, Task>)(context =>

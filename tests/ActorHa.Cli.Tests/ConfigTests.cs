@@ -206,7 +206,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_definition_is_said_to_count_from_the_next_start()
+    public async Task A_changed_definition_is_reported_to_apply_from_the_next_start()
     {
         await using var agent = await AgentWith(7, Site + Vms);
         agent.Answers["GET /status"] = Samples.Well;
@@ -269,7 +269,7 @@ public sealed class ConfigTests : IDisposable
         "member = ${members.witness}\nmember.name = luna",
         "member: found neither a host nor a witness of the cluster, expected one of")]
     [InlineData("member = members.witness", "member: found members.witness, expected an object { }")]
-    public async Task A_members_own_part_is_looked_at_and_stays_a_warning(string own, string? warning)
+    public async Task Errors_in_the_member_section_are_only_warnings(string own, string? warning)
     {
         var example = Path.Combine(AppContext.BaseDirectory, "hocon", "two-hosts-and-a-witness.conf").Replace('\\', '/');
         await File.WriteAllTextAsync(file, $"include \"{example}\"\n{own}\n");
@@ -281,7 +281,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_this_machines_own_file_its_keys_are_looked_at_too()
+    public async Task The_key_files_of_this_machines_own_configuration_are_checked_too()
     {
         var machine = Directory.CreateTempSubdirectory("actorha-member-");
         try
@@ -353,7 +353,7 @@ public sealed class ConfigTests : IDisposable
 
     /// <summary>A program gets it as it is; on a terminal its comments move no cursor.</summary>
     [Fact]
-    public async Task Show_obeys_nothing_that_stands_in_a_comment()
+    public async Task Config_show_removes_control_characters_from_comments()
     {
         const string text = "# \u001b[31mred\u202e\n\ta = 1\r\n";
         await using var agent = await AgentWith(7, text);

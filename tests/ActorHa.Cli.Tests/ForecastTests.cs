@@ -13,7 +13,7 @@ public sealed class ForecastTests
     ]);
 
     [Fact]
-    public async Task It_lists_the_starts_in_order_and_exits_with_4_if_a_VM_would_stay_down()
+    public async Task Forecast_lists_the_starts_in_order_and_exits_4_if_a_VM_would_stay_down()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /forecast"] = Sample;

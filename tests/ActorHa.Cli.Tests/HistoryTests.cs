@@ -22,7 +22,7 @@ public sealed class HistoryTests
     [InlineData("--since", "2h", "2026-01-02T10:00:00.000Z")]
     [InlineData("--since", "-15m", "2026-01-02T11:45:00.000Z")]
     [InlineData("--since", "3 days ago", "2025-12-30T12:00:00.000Z")]
-    public async Task Moments_are_those_of_who_asks(string option, string typed, string asked)
+    public async Task Time_arguments_are_read_in_the_local_time_zone(string option, string typed, string asked)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = Samples.History with { Chosen = true };
@@ -37,7 +37,7 @@ public sealed class HistoryTests
     [InlineData("01.02.2026")]
     [InlineData("2")]
     [InlineData("")]
-    public async Task Others_are_refused_with_what_is_expected(string typed)
+    public async Task An_invalid_time_argument_is_refused_with_the_expected_forms(string typed)
     {
         var (code, _, error) = await new Run().Of(["history", "--since", typed]);
         Assert.Equal(ExitCodes.Bad, code);
@@ -45,7 +45,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task What_is_asked_for_goes_to_the_agent_as_it_was_typed()
+    public async Task History_filters_are_passed_to_the_agent()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = new HistoryDto([], 9, 9, Chosen: true);
@@ -55,7 +55,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task All_comes_in_pages_from_the_beginning()
+    public async Task Limit_all_reads_every_page_from_the_beginning()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = (Func<HttpContext, Task>)(context =>
@@ -75,7 +75,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public async Task That_there_are_more_is_said_to_who_has_chosen()
+    public async Task A_filtered_history_says_when_there_are_more_entries()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = Samples.History with { Chosen = true, More = true };
@@ -86,7 +86,7 @@ public sealed class HistoryTests
 
     /// <summary>It would give everything, and nobody would notice.</summary>
     [Fact]
-    public async Task An_agent_that_cannot_choose_is_not_believed()
+    public async Task The_answer_of_an_agent_that_cannot_filter_is_refused()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /history"] = Samples.History;

@@ -23,7 +23,7 @@ public sealed class JournalAcceptTests
     [InlineData(true, "other\n")]
     [InlineData(true, "")]
     [InlineData(false, "ppnrw\n")]
-    public async Task Anything_else_accepts_nothing(bool person, string typed)
+    public async Task The_journal_is_not_accepted_without_the_typed_cluster_name(bool person, string typed)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Status;

@@ -20,7 +20,7 @@ public sealed class MemberReportTests
     ], [new("not-in-site", "rainbowdash lives and is not in the site's cluster for 70 s: TCP 192.0.2.12:7411 does not answer")]);
 
     [Fact]
-    public async Task Each_members_word_stands_on_the_status_page_of_any()
+    public async Task Status_shows_the_report_of_each_member()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
@@ -40,7 +40,7 @@ public sealed class MemberReportTests
     }
 
     [Fact]
-    public async Task Programs_get_it_beside_what_they_know()
+    public async Task The_json_status_includes_the_member_reports()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;

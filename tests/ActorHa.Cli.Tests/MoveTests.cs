@@ -34,7 +34,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public async Task On_a_terminal_it_shows_the_progress_until_the_vm_has_moved()
+    public async Task A_move_on_a_terminal_shows_its_progress_until_the_vm_has_moved()
     {
         await using var agent = await AgentAsync("0.3.0", Copying, Mail with { Host = "rainbowdash" });
         var (code, said, _) = await new Run { Colour = true }.Of(["vm", "move", "mail", "--socket", agent.Socket]);

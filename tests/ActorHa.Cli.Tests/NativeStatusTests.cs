@@ -12,7 +12,7 @@ public sealed class NativeStatusTests
     [InlineData("status --json", true, null)]
     [InlineData("--socket /a status --json", true, "/a")]
     [InlineData("status --socket /a", false, "/a")]
-    public void It_runs_status_itself(string line, bool json, string? socket) =>
+    public void The_native_program_runs_status_itself(string line, bool json, string? socket) =>
         Assert.Equal(new NativeStatus(json, socket), NativeStatus.Parse(line.Split(' ')));
 
     [Theory]
@@ -22,10 +22,11 @@ public sealed class NativeStatusTests
     [InlineData("status --socket --json")]
     [InlineData("--socket /a status --socket /b")]
     [InlineData("hook status")]
-    public void It_leaves_everything_else_to_the_full_program(string line) => Assert.Null(NativeStatus.Parse(line.Split(' ')));
+    public void The_native_program_leaves_other_commands_to_the_full_program(
+        string line) => Assert.Null(NativeStatus.Parse(line.Split(' ')));
 
     [Fact]
-    public async Task It_sends_the_same_requests_and_prints_the_same_as_the_full_program()
+    public async Task The_native_program_sends_and_prints_the_same_as_the_full_program()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.InTrouble;
@@ -41,7 +42,7 @@ public sealed class NativeStatusTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task It_answers_DRBD_with_success_only_if_the_cluster_has_accepted(bool isAccepted)
+    public async Task The_native_program_answers_DRBD_with_success_only_if_the_cluster_has_accepted(bool isAccepted)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers[$"POST {ApiContract.FencePeer}"] = new CommandResult(isAccepted, "");

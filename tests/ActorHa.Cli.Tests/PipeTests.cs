@@ -25,7 +25,7 @@ public sealed class PipeTests
     }
 
     [NeedsFact("dotnet")]
-    public async Task Who_follows_ends_when_nobody_reads_any_more()
+    public async Task A_following_command_ends_when_its_pipe_is_closed()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
@@ -34,7 +34,7 @@ public sealed class PipeTests
     }
 
     [NeedsFact("dotnet")]
-    public async Task One_interrupt_ends_who_follows()
+    public async Task One_interrupt_ends_a_following_command()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;

@@ -60,7 +60,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Trouble_stands_first_and_exits_4()
+    public async Task Status_shows_problems_first_and_exits_4()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.InTrouble;
@@ -262,7 +262,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Watching_shows_it_again_and_ends_with_the_last_news()
+    public async Task Status_watch_refreshes_and_exits_with_the_code_of_the_last_status()
     {
         await using var agent = await FakeAgent.StartAsync();
         using var interrupt = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -278,7 +278,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Watching_for_a_program_keeps_complaints_out_of_the_json()
+    public async Task Status_watch_keeps_errors_out_of_the_json()
     {
         await using var agent = await FakeAgent.StartAsync();
         using var interrupt = new CancellationTokenSource(TimeSpan.FromMinutes(1));

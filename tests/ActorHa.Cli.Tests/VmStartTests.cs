@@ -14,7 +14,7 @@ public sealed class VmStartTests
     [InlineData("y\n", ExitCodes.Ok)]
     [InlineData("n\n", ExitCodes.Bad)]
     [InlineData("", ExitCodes.Bad)]
-    public async Task On_a_terminal_it_starts_the_vm_only_after_a_yes(string typed, int expected)
+    public async Task A_vm_that_may_run_outside_starts_on_a_terminal_only_after_a_yes(string typed, int expected)
     {
         await using var agent = await AgentAsync();
         var (code, text, error) = await new Run { Person = true, Typed = typed }.Of(["vm", "start", "mail", "--socket", agent.Socket]);
@@ -25,7 +25,7 @@ public sealed class VmStartTests
     }
 
     [Fact]
-    public async Task Without_a_terminal_it_warns_and_starts_the_vm()
+    public async Task A_vm_that_may_run_outside_starts_with_a_warning_without_a_terminal()
     {
         await using var agent = await AgentAsync();
         Assert.Equal((ExitCodes.Ok, Accepted, Warning), await Run.Plain(agent, "vm", "start", "mail"));
@@ -33,7 +33,7 @@ public sealed class VmStartTests
     }
 
     [Fact]
-    public async Task With_yes_it_warns_and_does_not_ask()
+    public async Task A_vm_that_may_run_outside_starts_with_a_warning_and_no_question_with_yes()
     {
         await using var agent = await AgentAsync();
         var result = await new Run { Person = true }.Of(["vm", "start", "mail", "--yes", "--socket", agent.Socket]);

@@ -42,7 +42,7 @@ public sealed class HookAfterBootTests : IDisposable
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task One_that_came_to_the_cluster_meanwhile_never_starts(string shell)
+    public async Task A_vm_that_became_managed_while_the_host_was_down_does_not_autostart(string shell)
     {
         Define("mail");
         Assert.Equal((1, Later), await host.LibvirtAsync(shell, "mail"));

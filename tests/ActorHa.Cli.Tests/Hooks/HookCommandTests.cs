@@ -26,7 +26,7 @@ public sealed class HookCommandTests : IDisposable
     public void Dispose() => host.Dispose();
 
     [Fact]
-    public async Task Libvirt_asks_ours_beside_the_hooks_that_are_there()
+    public async Task The_libvirt_hook_is_installed_beside_existing_hooks()
     {
         host.Write("etc/libvirt/hooks/qemu", "theirs");
         host.Write("etc/libvirt/hooks/qemu.d/gpu", "theirs, too");
@@ -52,7 +52,7 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_not_ours_is_left_alone()
+    public async Task A_hook_file_of_another_program_is_left_alone()
     {
         host.Write("etc/libvirt/hooks/qemu.d/actorha", "theirs");
         var (code, _, error) = await RunAsync("hook", "on");
@@ -71,7 +71,7 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_an_agent_nothing_is_set()
+    public async Task No_hook_is_installed_without_an_agent()
     {
         host.Write("etc/libvirt/libvirtd.conf", "");
         Assert.Equal(ExitCodes.NoAnswer, (await RunAsync(away: true, "hook", "on")).Code);
@@ -96,7 +96,7 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Proxmox_is_told_once_every_host_has_the_file()
+    public async Task Proxmox_vms_get_the_hookscript_once_every_host_has_the_file()
     {
         Proxmox();
         var file = host.At("var/lib/vz/snippets/actorha-hook");
@@ -123,7 +123,7 @@ public sealed class HookCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Proxmox_gets_back_what_it_had()
+    public async Task Hook_off_restores_the_previous_hookscripts()
     {
         Proxmox();
         other = new HookDto("proxmox", true, false, 1, "");

@@ -61,7 +61,7 @@ public sealed class HookScriptTests : IDisposable
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task Names_are_only_names(string shell)
+    public async Task Special_characters_in_vm_names_are_not_interpreted(string shell)
     {
         host.Manage([.. Mail.Libvirt(), Mail.Proxmox()]);
         string[] names =
@@ -178,7 +178,7 @@ public sealed class HookScriptTests : IDisposable
     [NeedsTheory("dash busybox")]
     [InlineData("dash")]
     [InlineData("busybox")]
-    public async Task What_was_asked_before_is_asked_still(string shell)
+    public async Task A_previous_hookscript_is_still_called(string shell)
     {
         host.Manage(Mail.Proxmox());
         host.Program("gpu", "echo \"$@\"; exit 3");

@@ -173,7 +173,7 @@ public sealed class ClusterConfTests : IDisposable
     [InlineData("namespace")]
     [InlineData("prefix")]
     [InlineData("comments")]
-    public async Task The_same_file_as_people_have_it_says_the_same(string how)
+    public async Task Differently_saved_copies_of_a_cluster_conf_give_the_same_result(string how)
     {
         var noted = Blades.Replace("<rm/>", "<!-- für später -->\n  <rm/>", StringComparison.Ordinal);
         var bytes = how switch
@@ -211,7 +211,7 @@ public sealed class ClusterConfTests : IDisposable
     [InlineData("<!DOCTYPE cluster [<!ENTITY a 'b'>]>\n<cluster name='&a;'/>", "found a document type (<!DOCTYPE), expected none")]
     [InlineData("<!DOCTYPE cluster SYSTEM 'file:///etc/hostname'><cluster/>", "found a document type (<!DOCTYPE), expected none")]
     [InlineData("<cluster name='&own;'/>", "found XML that cannot be read: Reference to undeclared entity '…', expected well-formed XML")]
-    public async Task What_is_no_such_file_is_refused_with_its_place(string text, string error)
+    public async Task A_file_that_is_no_cluster_conf_is_refused_with_the_position(string text, string error)
     {
         var (code, output, said) = await bench.Import("cluster-conf", bench.File("cluster.conf", text));
         Assert.Equal((ExitCodes.Bad, ""), (code, output));
@@ -411,7 +411,7 @@ public sealed class ClusterConfTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_written_is_said()
+    public async Task An_output_that_cannot_be_written_is_reported()
     {
         var file = bench.File("cluster.conf", Blades);
         var (code, _, error) = await bench.Import("cluster-conf", file, "--output", bench.At("no/such/folder"));

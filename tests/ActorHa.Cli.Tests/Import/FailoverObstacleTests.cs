@@ -19,7 +19,7 @@ public sealed class FailoverObstacleTests : IDisposable
     [InlineData("[PENDING]\nscsi1: tank:vm-101-disk-1", "pending scsi1 is on tank, which is local to one host", true)]
     [InlineData("scsi1: old-san:vm-101-disk-1", "storage.cfg has no old-san", false)]
     [InlineData("scsi1: /dev/mapper/lun", "the VM is not moved until the drive has shared=1", false)]
-    public async Task What_ties_a_vm_of_proxmox_is_unsafe(string lines, string said, bool isBound)
+    public async Task Host_dependencies_of_a_proxmox_vm_are_reported_as_unsafe(string lines, string said, bool isBound)
     {
         var (text, report) = await ProxmoxAsync(lines);
         Assert.Contains(said, Assert.Single(Unsafe(report)), StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class FailoverObstacleTests : IDisposable
     [InlineData("<input type='evdev'><source dev='/dev/input/event3'/></input>", "an input device of the host")]
     [InlineData("<graphics type='vnc' listen='0.0.0.0'/><graphics type='spice'><listen address='::1'/></graphics>", null)]
     [InlineData("<disk type='file' device='cdrom'><source startupPolicy='optional'/><target dev='sda'/><readonly/></disk>", null)]
-    public async Task What_ties_a_domain_is_unsafe(string devices, string? said)
+    public async Task Host_dependencies_of_a_domain_are_reported_as_unsafe(string devices, string? said)
     {
         var found = Unsafe(await LibvirtAsync(devices))
             .Where(l => l.Contains("unsafe: mail:", StringComparison.Ordinal) && !l.Contains("no password", StringComparison.Ordinal));
@@ -109,7 +109,7 @@ public sealed class FailoverObstacleTests : IDisposable
     [Theory]
     [InlineData("libvirt")]
     [InlineData("cluster-conf")]
-    public async Task Pacemakers_file_is_refused_with_the_way(string source)
+    public async Task A_pacemaker_file_is_refused_with_advice(string source)
     {
         var (code, _, error) = await bench.Import(source, bench.File("cib.xml", "<cib><configuration/></cib>"));
         Assert.Equal(ExitCodes.Bad, code);

@@ -141,7 +141,7 @@ public sealed class LibvirtTests : IDisposable
         "/var/lib/libvirt/images/a.qcow2 is in libvirt's local image directory")]
     [InlineData("<filesystem type='mount'><source dir='/srv/data'/></filesystem>", "its folder /srv/data is local to the host")]
     [InlineData("<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>", "its TPM state is stored only on this host")]
-    public async Task What_may_not_be_on_the_other_host_is_said(string device, string danger)
+    public async Task Resources_that_another_host_may_lack_are_reported(string device, string danger)
     {
         var domain = Mail.Replace("<devices>", $"<devices>\n{device}", StringComparison.Ordinal);
         var (code, text, error) = await bench.Import("libvirt", bench.File("mail.xml", domain));
@@ -180,7 +180,7 @@ public sealed class LibvirtTests : IDisposable
     [InlineData("<hostdev mode='subsystem' type='usb'><source><vendor id='0x1234'/></source></hostdev>")]
     [InlineData("<interface type='hostdev'><mac address='52:54:00:41:00:11'/><source/></interface>")]
     [InlineData("<serial type='dev'><source path='/dev/ttyS0'/></serial>")]
-    public async Task What_has_a_device_of_its_host_stays_there(string device)
+    public async Task A_domain_with_a_host_device_is_bound_to_its_host(string device)
     {
         var domain = Mail.Replace("<devices>", $"<devices>\n{device}", StringComparison.Ordinal);
         var (_, text, error) = await bench.Import("libvirt", bench.File("mail.xml", domain));
@@ -209,7 +209,7 @@ public sealed class LibvirtTests : IDisposable
         "5:4: found a domain without memory, expected <memory unit='KiB'>4194304</memory>")]
     [InlineData("<name>mail</name>", "", "1:2: found a domain without a name, expected <name> in <domain>")]
     [InlineData("<domain ", "<network/>\n<domain ", "1:2: found <network>, expected <domain>, as virsh dumpxml --inactive NAME writes it")]
-    public async Task What_is_no_domain_is_refused_with_its_place(string right, string wrong, string error)
+    public async Task A_file_that_is_no_domain_is_refused_with_the_position(string right, string wrong, string error)
     {
         var (code, _, said) = await bench.Import("libvirt", bench.File("mail.xml", Mail.Replace(right, wrong, StringComparison.Ordinal)));
         Assert.Equal(ExitCodes.Bad, code);
@@ -228,7 +228,7 @@ public sealed class LibvirtTests : IDisposable
 
     /// <summary>A loop over all names writes them into one file.</summary>
     [Fact]
-    public async Task Names_fit_and_differ()
+    public async Task Imported_names_are_valid_and_unique()
     {
         var names = new[] { "mail", "Mail", "mail.example.org", "Pinkie Pie's blog", "\u30dd\u30cb\u30fc", new string('x', 70) };
         string Domain(string name, int number) => Mail
@@ -281,7 +281,7 @@ public sealed class LibvirtTests : IDisposable
     }
 
     [Fact]
-    public async Task Text_of_others_moves_no_cursor_and_ends_no_comment()
+    public async Task Imported_text_cannot_move_the_cursor_or_end_a_comment()
     {
         var domain = Mail.Replace("bridge='br0'", "bridge='a&#10;} # \u202e'", StringComparison.Ordinal)
             .Replace("of\" the", "of\"\"\" the", StringComparison.Ordinal);
@@ -335,7 +335,7 @@ public sealed class LibvirtTests : IDisposable
     }
 
     [Fact]
-    public async Task Virtual_machines_alone_are_included_in_a_cluster_that_there_is()
+    public async Task Vms_only_output_can_be_included_in_an_existing_cluster()
     {
         await bench.Import("libvirt", bench.File("mail.xml", Mail), "--vms-only", "--output", bench.At("vms.conf"));
         Assert.Equal("OK: ppnrw, 2 hosts, 1 witness, 1 virtual machine", await bench.Check("""

@@ -102,7 +102,7 @@ public sealed class ProxmoxTests : IDisposable
     [InlineData("hostpci0: 0000:06:00.0,pcie=1", "a device of the host is passed through to it (hostpci0)")]
     [InlineData("usb0: host=1234:5678", "a device of the host is passed through to it (usb0)")]
     [InlineData("serial0: /dev/ttyS0", "the port /dev/ttyS0 is passed through to it (serial0)")]
-    public async Task What_one_host_has_alone_binds_it(string line, string why)
+    public async Task A_local_resource_binds_a_vm_to_its_host(string line, string why)
     {
         var (_, text, error) = await bench.Import("proxmox", Site($"{line}\n{Mail}"));
         Assert.Contains("failover = no\n      hosts = [ celestia ]\n", text, StringComparison.Ordinal);
@@ -121,7 +121,7 @@ public sealed class ProxmoxTests : IDisposable
     [InlineData("hostpci0: mapping=card", "the device card must be mapped on each host")]
     [InlineData("lock: suspended", "mail: its memory was saved, and is lost when ActorHa starts it: qm start 101 before you apply")]
     [InlineData("lock: backup", "mail is locked (backup): it cannot start until the lock is released, or you run qm unlock 101")]
-    public async Task What_a_person_must_look_at_is_said(string line, string danger)
+    public async Task Risky_settings_are_reported(string line, string danger)
     {
         var (_, text, error) = await bench.Import("proxmox", Site($"{line}\n{Mail}"));
         Assert.Contains("hosts = [ celestia, luna ]", text, StringComparison.Ordinal);
@@ -149,7 +149,7 @@ public sealed class ProxmoxTests : IDisposable
     [InlineData("# hostpci0: 0000:06:00.0")]
     [InlineData("unused0: fast:vm-101-disk-9")]
     [InlineData("scsi1: both:101/disk.qcow2")]
-    public async Task What_binds_nothing_is_no_danger(string line)
+    public async Task Settings_that_bind_a_vm_to_no_host_are_not_reported_as_unsafe(string line)
     {
         var (_, text, error) = await bench.Import("proxmox", Site($"{line}\n{Mail}"));
         Assert.DoesNotContain("failover = no", text, StringComparison.Ordinal);
@@ -157,7 +157,7 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Fact]
-    public async Task What_the_other_high_availability_manages_is_said_with_the_way_out()
+    public async Task A_vm_under_proxmox_ha_is_reported_with_the_fix()
     {
         var site = Site();
         bench.File("pve/ha/resources.cfg", "vm: 101\n\tgroup nights\n\tmax_restart 2\n\tstate started\n\nct: 200\n\tstate started\n");
@@ -172,7 +172,7 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Fact]
-    public async Task Rules_of_newer_versions_place_it_too()
+    public async Task Ha_rules_of_newer_versions_set_the_placement()
     {
         var site = Site();
         bench.File("pve/ha/resources.cfg", "vm: 101\n\tstate started\n");
@@ -229,7 +229,7 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Fact]
-    public async Task Its_own_cluster_has_a_name_and_members()
+    public async Task The_name_and_members_of_the_proxmox_cluster_are_imported()
     {
         var site = Site();
         bench.File("pve/cluster.conf", "left behind by an upgrade");
@@ -311,7 +311,7 @@ public sealed class ProxmoxTests : IDisposable
 
     /// <summary>Its VMs start only where the member is found as a node.</summary>
     [Fact]
-    public async Task A_nodes_name_may_differ_in_its_letters_and_in_nothing_else()
+    public async Task A_node_name_may_differ_from_its_host_name_only_in_case()
     {
         const string tooLong = "a-node-with-a-name-of-35-characters";
         bench.File("pve/nodes/PVE1/qemu-server/101.conf", Mail);
@@ -323,7 +323,7 @@ public sealed class ProxmoxTests : IDisposable
     }
 
     [Fact]
-    public async Task One_file_will_do()
+    public async Task A_single_vm_file_can_be_imported()
     {
         var file = bench.File("101.conf", Mail.ReplaceLineEndings("\r\n"));
         var (code, text, _) = await bench.Import("proxmox", file);
@@ -338,7 +338,7 @@ public sealed class ProxmoxTests : IDisposable
     [InlineData("101.conf", "", "found no settings, expected the configuration of a virtual machine")]
     [InlineData("101.conf", "name: a\nmemory: much", "101.conf:2:1: found memory: much, expected a number of MiB")]
     [InlineData("resources.cfg", "\tstate started", "resources.cfg:1:1: found an indented line, expected \"kind: name\"")]
-    public async Task What_is_no_such_file_is_refused(string name, string text, string error)
+    public async Task A_file_that_is_no_proxmox_configuration_is_refused(string name, string text, string error)
     {
         var (code, _, said) = await bench.Import("proxmox", bench.File(name, text));
         Assert.Equal(ExitCodes.Bad, code);

@@ -14,7 +14,7 @@ public sealed partial class CommandsInPagesTests
     private static readonly Dictionary<string, string> Examples = new() { ["N"] = "5", ["DURATION"] = "10s", ["WHEN"] = "2026-01-31" };
 
     [Fact]
-    public void Every_command_in_the_pages_is_one()
+    public void Every_command_in_the_manual_exists()
     {
         Assert.True(Page.Manual.Sum(p => Typed(p).Count()) > 300);
         Page.None(Page.All.Where(p => p.Path != "CHANGELOG.md").SelectMany(ErrorsOf));
@@ -33,7 +33,7 @@ public sealed partial class CommandsInPagesTests
     [InlineData("```\nactorha init --name office \\\n  --witnes spike=192.0.2.3\n```")]
     [InlineData("```\nactorha status   # then stop it (actorha vm halt VM)\n```")]
     [InlineData("```\nSHUTDOWNCMD \"/usr/bin/actorha cluster stop --for ever; /bin/systemctl poweroff\"\n```")]
-    public void A_command_that_is_none_is_seen(string text) => Assert.NotEmpty(ErrorsOf(new Page("page.md", text)));
+    public void An_unknown_command_in_a_page_is_detected(string text) => Assert.NotEmpty(ErrorsOf(new Page("page.md", text)));
 
     [Theory]
     [InlineData("Run the `actorha join` that it prints.")]

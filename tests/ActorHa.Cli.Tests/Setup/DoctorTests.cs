@@ -64,7 +64,7 @@ public sealed class DoctorTests : IDisposable
     [InlineData("/sys/class/net/bond0/bonding/mode", "802.3ad 4\n", "bond")]
     [InlineData("/sys/class/net/bond0/bonding/mode", "active-backup 1\n", "")]
     [InlineData("/sys/class/net/bond1/bonding/mode", "802.3ad 4\n", "")]
-    public void A_host_finds_on_its_own_machine(string file, string text, string check) =>
+    public void Doctor_finds_the_faults_of_a_hosts_own_machine(string file, string text, string check) =>
         Assert.Equal(check, string.Join(' ', OnMachine(file, text, Config)));
 
     [Theory]

@@ -37,7 +37,7 @@ public sealed class FenceConfirmTests
     [InlineData(true, "yes\n", "actorha: that is not its name, nothing was confirmed\n")]
     [InlineData(true, "", "actorha: that is not its name, nothing was confirmed\n")]
     [InlineData(false, "applejack\n", "actorha: this must be confirmed at a terminal\n")]
-    public async Task Anything_else_confirms_nothing(bool person, string typed, string message)
+    public async Task A_fence_is_not_confirmed_without_the_typed_host_name(bool person, string typed, string message)
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /fence/confirm/applejack"] = Open;
@@ -47,7 +47,7 @@ public sealed class FenceConfirmTests
     }
 
     [Fact]
-    public async Task Without_an_open_request_it_is_refused()
+    public async Task Fence_confirm_is_refused_without_an_open_request()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /fence/confirm/applejack"] = Open with { Open = false, Because = "no fence request is open against applejack" };

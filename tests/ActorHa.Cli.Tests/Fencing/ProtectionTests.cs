@@ -35,7 +35,7 @@ public sealed class ProtectionTests
     }
 
     [Fact]
-    public async Task Well_is_zero_and_programs_get_json()
+    public async Task Protection_exits_0_when_all_hosts_are_protected_and_can_print_json()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well;
@@ -45,7 +45,7 @@ public sealed class ProtectionTests
     }
 
     [Fact]
-    public async Task No_hosts_is_not_well()
+    public async Task Protection_without_hosts_needs_attention()
     {
         await using var agent = await FakeAgent.StartAsync();
         agent.Answers["GET /status"] = Samples.Well with { Members = [] };

@@ -28,7 +28,7 @@ public sealed class FenceDrillTests
     }
 
     [Fact]
-    public async Task Its_steps_are_told_until_it_has_ended()
+    public async Task A_drill_prints_its_steps_until_it_has_ended()
     {
         await using var agent = await DrillsAsync("drill of rainbowdash: good: proven off after 0.50 s");
         var (code, text, error) = await Run.Plain(agent, "fence", "drill", "rainbowdash", "--yes");
