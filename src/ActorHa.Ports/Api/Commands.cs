@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorHa.Core;
 
 namespace ActorHa.Ports.Api;
 
@@ -6,7 +7,8 @@ namespace ActorHa.Ports.Api;
 /// <param name="Text">HOCON that stands for itself: no includes, nothing from the environment.</param>
 /// <param name="ExpectedNumber">Number that the printed difference was against; refused when another is in force by now.</param>
 /// <param name="Operator">Who.</param>
-public sealed record ApplyConfigCommand(string Text, long ExpectedNumber, string Operator)
+public sealed record ApplyConfigCommand(
+    [property: JsonConverter(typeof(LongTextConverter))] string Text, long ExpectedNumber, string Operator)
 {
     /// <summary>VMs that get the disks which the text names, also where they have written to newer ones; null = none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
