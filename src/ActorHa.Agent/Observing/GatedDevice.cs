@@ -23,7 +23,10 @@ internal sealed class GatedDevice(IFenceDevice inner, ActionGate gate) : IFenceD
         gate.IsOpen ? inner.PowerOnAsync(patience, cancel) : NotSent;
 
     public Task<ProtectionCheck> CheckAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
-        gate.IsOpen ? inner.CheckAsync(hostMacs, patience, cancel) : inner.InspectAsync(hostMacs, patience, cancel);
+        gate.IsOpen ? inner.CheckAsync(hostMacs, patience, cancel) : InspectAsync(hostMacs, patience, cancel);
+
+    public Task<ProtectionCheck> InspectAsync(IReadOnlyList<string> hostMacs, TimeSpan patience, CancellationToken cancel) =>
+        inner.InspectAsync(hostMacs, patience, cancel);
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 }

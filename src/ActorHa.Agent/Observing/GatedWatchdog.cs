@@ -15,6 +15,8 @@ internal sealed class GatedWatchdog(IWatchdogDevice inner, ActionGate gate) : IW
 
     public void SetTimeout(TimeSpan timeout) => inner.SetTimeout(timeout);
 
+    public bool ClearPretimeout() => inner.ClearPretimeout();
+
     public void Feed() => inner.Feed();
 
     public bool Release() => inner.Release();

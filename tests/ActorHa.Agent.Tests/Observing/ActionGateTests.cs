@@ -37,6 +37,16 @@ public sealed class ActionGateTests : IDisposable
         Assert.Equal(["off", "on", "check", "start", "stop", "describe", "open"], await TryEverythingAsync());
     }
 
+    [Theory]
+    [InlineData(typeof(GatedWatchdog))]
+    [InlineData(typeof(GatedDevice))]
+    [InlineData(typeof(GatedHypervisor))]
+    public void A_gate_hides_no_method_of_its_driver_behind_the_default_of_an_interface(Type gate)
+    {
+        var implementations = gate.GetInterfaces().SelectMany(each => gate.GetInterfaceMap(each).TargetMethods);
+        Assert.Empty(implementations.Where(method => method.DeclaringType != gate).Select(method => method.Name));
+    }
+
     [Fact]
     public void Routes_are_allowed_from_protect_until_every_host_has_given_its_vms_back()
     {
