@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorHa.Dashboard.Tests;
 using ActorHa.Lab;
 using ActorHa.Ports.Api;
@@ -22,12 +23,17 @@ public sealed class BmcOnlySite : SiteUnderTest
     protected override SiteDescription Describe(SiteDescription site) =>
         Description = site with { Device = "fence_ipmilan", Dashboards = LabDashboards.For(site, isSecure: false) };
 
-    protected override Task BeforeConfigurationAsync() => File.AppendAllTextAsync(Paths.ClusterConf, $$"""
+    protected override Task BeforeConfigurationAsync()
+    {
+        // The shared folder outlives a lab.
+        File.Delete(Notified);
+        return File.AppendAllTextAsync(Paths.ClusterConf, $$"""
 
-        cluster.hosts.rainbowdash.memory = 2G
-        cluster.vms.monitor { failover = yes, hosts = [applejack, rainbowdash] }
-        cluster.notify.log { by = command, command = ["/bin/sh", "-c", "cat >>{{Notified}}"] }
-        """);
+            cluster.hosts.rainbowdash.memory = 2G
+            cluster.vms.monitor { failover = yes, hosts = [applejack, rainbowdash] }
+            cluster.notify.log { by = command, command = ["/bin/sh", "-c", "awk 1 >>{{Notified}}"] }
+            """);
+    }
 }
 
 [Trait("Length", "Long")]
@@ -71,8 +77,22 @@ public sealed class PulledCordTests(BmcOnlySite site, ITestOutputHelper output) 
             Say(status);
             Assert.StartsWith(situation.Text, string.Join(' ', status.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)));
             Assert.DoesNotContain("import", status);
-            await UntilAsync("the notification", async () =>
-                File.Exists(Site.Notified) && (await File.ReadAllTextAsync(Site.Notified)).Contains($"\"body\":\"{situation.Text}"));
+            try
+            {
+                await UntilAsync("the notification", () => Task.FromResult(Bodies().Exists(BeginsWithSituation)));
+            }
+            finally
+            {
+                Bodies().ForEach(Say);
+            }
+
+            // A witness does not poll the power, so until its next check of the device it knows only that there is no proof.
+            bool BeginsWithSituation(string body) => body
+                .Replace("has not confirmed that it is off", "does not answer", StringComparison.Ordinal)
+                .StartsWith(situation.Text, StringComparison.Ordinal);
         }
     }
+
+    private List<string> Bodies() =>
+        File.Exists(Site.Notified) ? [.. File.ReadLines(Site.Notified).Select(line => (string)JsonNode.Parse(line)!["body"]!)] : [];
 }

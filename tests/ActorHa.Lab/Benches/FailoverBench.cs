@@ -88,7 +88,7 @@ public static class FailoverBench
         await site.Lab.PowerOnAsync("applejack");
         // On a busy machine the chassis may have answered too late: then the host is rightly kept out for set-lifetime.
         await site.AwaitAsync("applejack to rejoin", site.IsReadyAsync, Patience + new Core.Timers().SetLifetime);
-        var away = (await site.StatusAsync(site.Third))!.Vms.Where(vm => vm.Host != "applejack").Select(vm => vm.Name).ToList();
+        var away = (await site.StatusAsync(site.Third))!.Vms.Where(vm => vm.Wanted && vm.Host != "applejack").Select(vm => vm.Name);
         foreach (var vm in away)
         {
             var move = new VmCommand(vm, VmAction.Move, "applejack", "bench") { Live = false };

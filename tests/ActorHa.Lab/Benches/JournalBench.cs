@@ -18,21 +18,30 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     {
         var agents = await HostAgentsAsync();
         List<JournalRow> rows = [];
+        // The emulated guests would take a processor away from the filling.
+        await CommandGuestsAsync(VmAction.Stop);
         foreach (var entries in (int[])[options.Entries / 10, options.Entries])
         {
-            for (var i = 0; i < ChangesPerRow; i++) await ChangeOneGuestAsync();
+            await ChangeOneGuestAsync();
             Bench.Progress($"{_changes} changes; filling the journal to {entries} entries");
             using var filler = await StartOnWitnessAsync($"{entries}");
             await filler.WaitForExitAsync();
             if (filler.ExitCode != 0) throw new LabException("the journal could not be filled");
+            while (_changes % ChangesPerRow != 0) await ChangeOneGuestAsync();
             rows.Add(await MeasureAsync());
             Bench.Progress($"{rows[^1]}");
         }
 
         if (await HostAgentsAsync() != agents) throw new LabException("the agent of a host has restarted");
+        await CommandGuestsAsync(VmAction.Start);
         var usual = await FailoverBench.RunAsync(site, options);
         var beside = await FailoverBench.RunAsync(site, options, MakeCheckpointDueAsync);
         return new JournalResult(rows, usual, beside);
+    }
+
+    private async Task CommandGuestsAsync(VmAction action)
+    {
+        foreach (var vm in SiteFiles.Vms) await site.PostAsync("applejack", ApiContract.Vm, new VmCommand(vm, action, null, "bench"));
     }
 
     private async Task ChangeOneGuestAsync()
@@ -66,7 +75,7 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     }
 
     private async Task<string> EtcdctlAsync(params string[] words) =>
-        (await site.Lab.AskAsync("inside", ["witness", Path.Combine(paths.Etc("witness"), "etcdctl"), .. words])).Text;
+        (await site.Lab.AskAsync("inside", ["witness", "etcdctl", "--endpoints=https://127.0.0.1:2379", .. words])).Text;
 
     /// <summary>Seconds until its first entry. It has no history database, and so reads what a new witness reads.</summary>
     private async Task<double> StartWitnessAsync(long index)
@@ -92,7 +101,8 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     {
         var init = (await site.Lab.StatusAsync())["witness"].Process("init")!.Pid;
         var (program, file) = (typeof(JournalBench).Assembly.Location, Path.Combine(paths.Etc("witness"), "actorha.conf"));
-        string[] words = [$"--target={init}", "--net", "--mount", "dotnet", program, "bench", "fill-journal", file, .. until];
+        string[] words =
+            [$"--target={init}", "--net", "--mount", "--pid", "dotnet", program, "bench", "fill-journal", file, .. until];
         return Process.Start(new ProcessStartInfo("nsenter", words) { RedirectStandardOutput = true })!;
     }
 

@@ -20,7 +20,7 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, E
     private static readonly string Padding = new('.', 450);
 
     private readonly EtcdCheckpointStore _checkpoints = new(etcd, settings.Cluster);
-    private readonly DecisionEngine _reader = new(new View { Self = new("filler"), Run = new("filler"), Keys = new JournalKeys() }, null);
+    private readonly DecisionEngine _reader = new(new View { Self = new("filler"), Run = new("filler"), Keys = KeysOf(settings) }, null);
 
     private long NextCheckpoint => (_reader.State.Checkpoint?.Index ?? 0) + Interval;
 
@@ -48,7 +48,18 @@ internal sealed class JournalFiller(EtcdMembers etcd, MemberSettings settings, E
         return 0;
     }
 
-    private Task ReadAsync() => JournalReplay.CatchUpAsync(_reader, journal, _checkpoints, CancellationToken.None);
+    private static JournalKeys KeysOf(MemberSettings settings)
+    {
+        var keys = new JournalKeys();
+        keys.Load(new Setup.SetupFiles(Hooks.Host.This), settings);
+        return keys;
+    }
+
+    private async Task ReadAsync()
+    {
+        await JournalReplay.CatchUpAsync(_reader, journal, _checkpoints, CancellationToken.None);
+        if (_reader.ReadOnly is { } why) throw new LabException(why);
+    }
 
     private async Task FillAsync(long until)
     {
