@@ -22,12 +22,13 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
         await CommandGuestsAsync(VmAction.Stop);
         foreach (var entries in (int[])[options.Entries / 10, options.Entries])
         {
-            await ChangeOneGuestAsync();
+            // The filler hashes the state for each entry, so the definitions are short meanwhile.
+            await ApplyAsync(definitionBytes: 8);
             Bench.Progress($"{_changes} changes; filling the journal to {entries} entries");
             using var filler = await StartOnWitnessAsync($"{entries}");
             await filler.WaitForExitAsync();
             if (filler.ExitCode != 0) throw new LabException("the journal could not be filled");
-            while (_changes % ChangesPerRow != 0) await ChangeOneGuestAsync();
+            for (var i = 0; i < ChangesPerRow; i++) await ApplyAsync(DefinitionBytes);
             rows.Add(await MeasureAsync());
             Bench.Progress($"{rows[^1]}");
         }
@@ -44,12 +45,13 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
         foreach (var vm in SiteFiles.Vms) await site.PostAsync("applejack", ApiContract.Vm, new VmCommand(vm, action, null, "bench"));
     }
 
-    private async Task ChangeOneGuestAsync()
+    /// <summary>Each configuration gives the first guest another priority.</summary>
+    private async Task ApplyAsync(int definitionBytes)
     {
         var names = Enumerable.Range(0, Domains).Select(number => $"big{number}").ToList();
         var guests = names.Select((name, number) =>
             $"cluster.vms.{name} {{\n  priority = {(number == 0 ? 1 + _changes : 1)}\n  memory = 64M\n"
-            + $"  definition = [\"-smbios\", \"type=11,value={new Random(number).GetHexString(DefinitionBytes)}\"]\n}}\n");
+            + $"  definition = [\"-smbios\", \"type=11,value={new Random(number).GetHexString(definitionBytes)}\"]\n}}\n");
         var command = new ApplyConfigCommand(_configuration + string.Concat(guests), ++_changes, "bench") { KeepStopped = names };
         var answer = await site.PostAsync("rainbowdash", ApiContract.ConfigApply, command);
         if (!answer.Accepted) throw new LabException(answer.Because);
