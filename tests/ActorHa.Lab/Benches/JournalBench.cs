@@ -18,29 +18,40 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     {
         var agents = await HostAgentsAsync();
         List<JournalRow> rows = [];
+        // The emulated guests would take a processor away from the filling.
+        await CommandGuestsAsync(VmAction.Stop);
         foreach (var entries in (int[])[options.Entries / 10, options.Entries])
         {
-            for (var i = 0; i < ChangesPerRow; i++) await ChangeOneGuestAsync();
+            // The filler hashes the state for each entry, so the definitions are short meanwhile.
+            await ApplyAsync(definitionBytes: 8);
             Bench.Progress($"{_changes} changes; filling the journal to {entries} entries");
             using var filler = await StartOnWitnessAsync($"{entries}");
             await filler.WaitForExitAsync();
             if (filler.ExitCode != 0) throw new LabException("the journal could not be filled");
+            for (var i = 0; i < ChangesPerRow; i++) await ApplyAsync(DefinitionBytes);
             rows.Add(await MeasureAsync());
             Bench.Progress($"{rows[^1]}");
         }
 
         if (await HostAgentsAsync() != agents) throw new LabException("the agent of a host has restarted");
+        await CommandGuestsAsync(VmAction.Start);
         var usual = await FailoverBench.RunAsync(site, options);
         var beside = await FailoverBench.RunAsync(site, options, MakeCheckpointDueAsync);
         return new JournalResult(rows, usual, beside);
     }
 
-    private async Task ChangeOneGuestAsync()
+    private async Task CommandGuestsAsync(VmAction action)
+    {
+        foreach (var vm in SiteFiles.Vms) await site.PostAsync("applejack", ApiContract.Vm, new VmCommand(vm, action, null, "bench"));
+    }
+
+    /// <summary>Each configuration gives the first guest another priority.</summary>
+    private async Task ApplyAsync(int definitionBytes)
     {
         var names = Enumerable.Range(0, Domains).Select(number => $"big{number}").ToList();
         var guests = names.Select((name, number) =>
             $"cluster.vms.{name} {{\n  priority = {(number == 0 ? 1 + _changes : 1)}\n  memory = 64M\n"
-            + $"  definition = [\"-smbios\", \"type=11,value={new Random(number).GetHexString(DefinitionBytes)}\"]\n}}\n");
+            + $"  definition = [\"-smbios\", \"type=11,value={new Random(number).GetHexString(definitionBytes)}\"]\n}}\n");
         var command = new ApplyConfigCommand(_configuration + string.Concat(guests), ++_changes, "bench") { KeepStopped = names };
         var answer = await site.PostAsync("rainbowdash", ApiContract.ConfigApply, command);
         if (!answer.Accepted) throw new LabException(answer.Because);
@@ -66,7 +77,7 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     }
 
     private async Task<string> EtcdctlAsync(params string[] words) =>
-        (await site.Lab.AskAsync("inside", ["witness", Path.Combine(paths.Etc("witness"), "etcdctl"), .. words])).Text;
+        (await site.Lab.AskAsync("inside", ["witness", "etcdctl", "--endpoints=https://127.0.0.1:2379", .. words])).Text;
 
     /// <summary>Seconds until its first entry. It has no history database, and so reads what a new witness reads.</summary>
     private async Task<double> StartWitnessAsync(long index)
@@ -92,7 +103,8 @@ internal sealed class JournalBench(RunningSite site, LabPaths paths, BenchOption
     {
         var init = (await site.Lab.StatusAsync())["witness"].Process("init")!.Pid;
         var (program, file) = (typeof(JournalBench).Assembly.Location, Path.Combine(paths.Etc("witness"), "actorha.conf"));
-        string[] words = [$"--target={init}", "--net", "--mount", "dotnet", program, "bench", "fill-journal", file, .. until];
+        string[] words =
+            [$"--target={init}", "--net", "--mount", "--pid", "dotnet", program, "bench", "fill-journal", file, .. until];
         return Process.Start(new ProcessStartInfo("nsenter", words) { RedirectStandardOutput = true })!;
     }
 
