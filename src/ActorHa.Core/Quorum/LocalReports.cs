@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+
+namespace ActorHa.Core;
+
+/// <summary>Stores in the view what this member's own actors and monitors report.</summary>
+internal sealed class LocalReports
+{
+    /// <summary>The descriptions from which <see cref="View.Described"/> was built.</summary>
+    private ImmutableArray<VmDescription> _descriptions = [];
+
+    public View Apply(QuorumMessage message, ClusterState s, View v, Instant now) => message switch
+    {
+        LinksSaid report => v with { Links = report.Links },
+        FencerSaid report => v with { Fencers = v.Fencers.SetItem(report.Host, report.Report) },
+        ProtectionSaid report when v.MayFence(s) => WithProtection(v, report.Host, report.Protection),
+        VmStatusReported report => v with { Vms = v.Vms.SetItem(report.Vm, report.Seen) },
+        VmsDescribed report => WithDescriptions(v, report.Vms),
+        GuestsListed report => v with { Listed = report },
+        LacksSaid report => v with { Lacks = v.Lacks.Looked(report.Missing, now) },
+        FailoverLacksReported report => v with { FailoverLacks = v.FailoverLacks.Looked(report.Missing, now) },
+        StorageSaid report => v with { Storage = report.Vms, UnmanagedReplicas = report.UnmanagedReplicas },
+        GuestsSaid report => v with { Guests = report },
+        SleepSaid report => v with { CanSleep = report.CanSleep },
+        WellSaid report => HostRecovery.HearOwn(v, report.Well, now) with { Well = report.Well, WhyUnwell = report.Detail },
+        GiveBackSaid report => v with { GiveBack = report },
+        OtherAuthoritySeen report => v with { OtherAuthority = report.Hosts },
+        HistoryArchived report => v with { Growth = v.Growth with { Archived = report.Position } },
+        StopBegun => v with { Stopping = true },
+        _ => v,
+    };
+
+    private static View WithProtection(View v, MemberName host, Protection check)
+    {
+        var readyAt = check.Ready ? check.At : v.Protections.GetValueOrDefault(host)?.ReadyAt;
+        return v with { Protections = v.Protections.SetItem(host, check with { ReadyAt = readyAt }) };
+    }
+
+    private View WithDescriptions(View v, ImmutableArray<VmDescription> descriptions)
+    {
+        // The rules cache what they derive from the descriptions for as long as the view has the same object.
+        if (descriptions.SequenceEqual(_descriptions)) return v;
+        _descriptions = descriptions;
+
+        // While a VM's driver changes, both hypervisors may describe it.
+        var distinct = descriptions.DistinctBy(description => description.Vm);
+        return v with { Described = distinct.ToImmutableSortedDictionary(description => description.Vm, description => description) };
+    }
+}

@@ -1,0 +1,32 @@
+namespace ActorHa.Core;
+
+/// <summary>
+/// Tells the watchdog thread until when it may feed this host's watchdog. Only writes that a majority accepts extend that.
+/// </summary>
+internal sealed class WatchdogOrderPublisher(DecisionContext context)
+{
+    private WatchdogFeed _feed = WatchdogFeed.Empty;
+    private WatchdogOrder _published = WatchdogOrder.Nothing;
+
+    public void OnProbeAccepted(PulseSettled probe, JournalHead readUpTo) => _feed = _feed.Pulsed(probe.Sent, probe.Head, readUpTo);
+
+    public void OnAppendCommitted(Instant firstSent) => _feed = _feed.Appended(firstSent);
+
+    public void OnEntryApplied(JournalHead head) => _feed = _feed.Folded(head);
+
+    public void OnReport(WatchdogReport report) => context.View = context.View with { Watchdog = _published.Believe(report) };
+
+    /// <summary>
+    /// Publishes the order if it has changed. An arming must be binding before its entry is sent, so the order comes first.
+    /// </summary>
+    public void Publish(ClusterState s, JournalEntry? pendingEntry)
+    {
+        var pendingArming = pendingEntry?.Events.OfType<WatchdogArmed>().FirstOrDefault();
+        var order = _feed.Order(s, context.View, pendingArming).After(_published);
+        if (order == _published) return;
+
+        _published = order;
+        OnReport(context.View.Watchdog);
+        context.EmitFirst(new HoldWatchdog(order));
+    }
+}
